@@ -13,15 +13,15 @@ const DATASOURCE = { type: 'prometheus', uid: formatGrafanaVariable('datasource'
 const VERSIONS = ['stable', 'canary'] as const;
 const COLOURS = { stable: 'blue', canary: 'orange' } as const;
 
-const buildRateQuery = (selector: string, arm: VersionRole): string => {
-  const suffix = arm === 'canary' ? formatGrafanaVariable('suffix') : '';
+const buildRateQuery = (selector: string, version: VersionRole): string => {
+  const suffix = version === 'canary' ? formatGrafanaVariable('suffix') : '';
   const deployment = formatGrafanaVariable('deployment') + suffix;
   const boundSelector = bindPlaceholders(selector, {
     namespace: formatGrafanaVariable('namespace'),
     deployment,
     service: formatGrafanaVariable('service') + suffix,
     route: '.+',
-    arm,
+    arm: version,
     // A ReplicaSet hash has no vowels, so stable's pattern does not match the canary's pods.
     pods: `${deployment}-[b-df-hj-np-tv-xz0-9]+-[a-z0-9]{5}`,
     window: '',
@@ -29,32 +29,32 @@ const buildRateQuery = (selector: string, arm: VersionRole): string => {
   return `rate(${boundSelector}[$__rate_interval])`;
 };
 
-type PanelQueryBuilder = (variant: PresetVariant, arm: VersionRole) => string | null;
+type PanelQueryBuilder = (variant: PresetVariant, version: VersionRole) => string | null;
 
-const getSelectorsForVersion = (variant: PresetVariant, arm: VersionRole) =>
-  arm === 'canary' ? (variant.canary ?? variant) : variant;
+const getSelectorsForVersion = (variant: PresetVariant, version: VersionRole) =>
+  version === 'canary' ? (variant.canary ?? variant) : variant;
 
-const buildRequestRateQuery: PanelQueryBuilder = (variant, arm) =>
-  `sum(${buildRateQuery(getSelectorsForVersion(variant, arm).requests, arm)})`;
+const buildRequestRateQuery: PanelQueryBuilder = (variant, version) =>
+  `sum(${buildRateQuery(getSelectorsForVersion(variant, version).requests, version)})`;
 
-const buildTrafficShareQuery: PanelQueryBuilder = (variant, arm) => {
+const buildTrafficShareQuery: PanelQueryBuilder = (variant, role) => {
   const totalQuery = VERSIONS.map((version) => `(${buildRequestRateQuery(variant, version)} or vector(0))`).join(' + ');
-  return `${buildRequestRateQuery(variant, arm)} / (${totalQuery} > 0)`;
+  return `${buildRequestRateQuery(variant, role)} / (${totalQuery} > 0)`;
 };
 
 /**
  * The failure series does not exist before the first failure, so it defaults to 0. Without requests, the panel shows no
  * line.
  */
-const buildErrorRateQuery: PanelQueryBuilder = (variant, arm) =>
-  `(sum(${buildRateQuery(getSelectorsForVersion(variant, arm).failures, arm)}) or vector(0)) / (${buildRequestRateQuery(variant, arm)} > 0)`;
+const buildErrorRateQuery: PanelQueryBuilder = (variant, version) =>
+  `(sum(${buildRateQuery(getSelectorsForVersion(variant, version).failures, version)}) or vector(0)) / (${buildRequestRateQuery(variant, version)} > 0)`;
 
-const buildP95LatencyQuery: PanelQueryBuilder = (variant, arm) => {
-  const { histogram } = getSelectorsForVersion(variant, arm);
+const buildP95LatencyQuery: PanelQueryBuilder = (variant, version) => {
+  const { histogram } = getSelectorsForVersion(variant, version);
   const seconds = variant.unit === 'ms' ? ' / 1000' : '';
   return histogram === null
     ? null
-    : `histogram_quantile(0.95, sum by (le) (${buildRateQuery(histogram, arm)}))${seconds} >= 0`;
+    : `histogram_quantile(0.95, sum by (le) (${buildRateQuery(histogram, version)}))${seconds} >= 0`;
 };
 
 const PANELS: readonly (readonly [title: string, unit: string, query: PanelQueryBuilder])[] = [
@@ -73,16 +73,16 @@ const buildPanels = ({ variants }: Preset): readonly object[] =>
     gridPos: { x: (index % 2) * 12, y: Math.floor(index / 2) * 9, w: 12, h: 9 },
     fieldConfig: {
       defaults: { unit, min: 0 },
-      overrides: VERSIONS.map((arm) => ({
-        matcher: { id: 'byName', options: arm },
-        properties: [{ id: 'color', value: { mode: 'fixed', fixedColor: COLOURS[arm] } }],
+      overrides: VERSIONS.map((version) => ({
+        matcher: { id: 'byName', options: version },
+        properties: [{ id: 'color', value: { mode: 'fixed', fixedColor: COLOURS[version] } }],
       })),
     },
     // `or` picks the first metric variant that Prometheus has, as a release does.
-    targets: VERSIONS.map((arm) => ({
-      refId: arm,
-      legendFormat: arm,
-      expr: [...new Set(variants.flatMap((variant) => query(variant, arm) ?? []))].join('\nor '),
+    targets: VERSIONS.map((version) => ({
+      refId: version,
+      legendFormat: version,
+      expr: [...new Set(variants.flatMap((variant) => query(variant, version) ?? []))].join('\nor '),
     })),
   }));
 

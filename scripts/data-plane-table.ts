@@ -7,8 +7,8 @@ import { formatInlineCode, renderDocsTable } from './tables.ts';
 const formatStableRequirement = ({ needsReadyStable }: DataPlane): string => {
   if (needsReadyStable === null) return 'no';
   if (needsReadyStable === 'unknown') return '*unknown*';
-  const { status, unless } = needsReadyStable;
-  return unless === undefined ? `yes: ${status}` : `yes: ${status}, unless ${unless}`;
+  const { status, workaround } = needsReadyStable;
+  return workaround === undefined ? `yes: ${status}` : `yes: ${status}, unless ${workaround}`;
 };
 
 const formatMetricsLimits = (limits: DataPlane['hiddenErrors'], { preset }: DataPlane): string => {

@@ -60,11 +60,11 @@ const renderMetricsSourcesTable = (): string =>
 const renderMetricsVendorsTable = (): string =>
   renderDocsTable(
     ['`store`', '`bucket`', '`delay`', 'Queries in one request', 'Further settings'],
-    METRICS_VENDORS.map(({ name, bucketMs, delayMs, perRequest, settings }) => [
+    METRICS_VENDORS.map(({ name, bucketMs, delayMs, queriesPerRequest, settings }) => [
       `[${formatInlineCode(name)}](${findVendorDocs(name).link})`,
       `${bucketMs / 1000}s`,
       `${delayMs / 1000}s`,
-      `${perRequest}`,
+      `${queriesPerRequest}`,
       Object.keys(settings).map(formatInlineCode).join(', '),
     ]),
   );

@@ -9,6 +9,7 @@ import { routers } from '../src/adapters/routers/index.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/adapters/routers/unsupported.ts';
 import { getApiGroup, type Permission } from '../src/base/kube/objects/objects.ts';
 import { mergePermissions } from '../src/base/kube/objects/rbac.ts';
+import { canRouteBy } from '../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../src/base/ports/traffic-router.ts';
 import { formatDuration } from '../src/base/util/format.ts';
 import { ALL_ROUTER_ROWS, type RouterRow } from '../test/e2e/suites/routers/rows.ts';
@@ -19,8 +20,8 @@ const formatBasisPoints = (basisPoints: number): string => `${basisPoints / 100}
 const listRouterTestRows = (router: TrafficRouter): readonly RouterRow[] =>
   ALL_ROUTER_ROWS.filter((row) => row.router === router.name);
 
-const formatSmallestStep = ({ abilities }: TrafficRouter): string =>
-  abilities.unit === 'pods' ? 'one pod' : formatBasisPoints(abilities.granularity);
+const formatSmallestStep = ({ capabilities }: TrafficRouter): string =>
+  capabilities.splitUnit === 'pods' ? 'one pod' : formatBasisPoints(capabilities.granularity);
 
 /** Groups test rows by a shared text. If there are several groups, each lists its kinds. */
 const formatGroupedRows = (rows: readonly RouterRow[], getGroupText: (row: RouterRow) => string): string => {
@@ -53,12 +54,13 @@ const formatTestedOnCell = (router: TrafficRouter): string =>
 const formatRouterLink = ({ name }: TrafficRouter, folder: string): string =>
   `[${formatInlineCode(name)}](${folder}${findRouterDocs(name).link})`;
 
-const formatPreviewMethods = ({ abilities, preview }: TrafficRouter): string =>
+const formatPreviewMethods = ({ capabilities, preview }: TrafficRouter): string =>
   preview === undefined
     ? 'no'
-    : [...(['header', 'cookie'] as const).filter((kind) => abilities[kind]), ...(abilities.headerPatterns ?? [])].join(
-        ', ',
-      );
+    : [
+        ...(['header', 'cookie'] as const).filter((kind) => canRouteBy(capabilities, kind)),
+        ...(capabilities.headerPatterns ?? []),
+      ].join(', ');
 
 /** Renders the table of all routers. `folder` is the path from the document to docs/routers. */
 export const renderAllRoutersTable = (folder: string): string =>
@@ -68,7 +70,7 @@ export const renderAllRoutersTable = (folder: string): string =>
       formatRouterLink(router, folder),
       formatSmallestStep(router),
       formatPreviewMethods(router),
-      VERIFICATION_LABELS[router.abilities.rung],
+      VERIFICATION_LABELS[router.capabilities.verificationLevel],
       formatTestedOnCell(router),
     ]),
   );
@@ -127,10 +129,10 @@ const listPreviewOnlyPermissions = (router: TrafficRouter): readonly Permission[
 const renderRouterSummary = (router: TrafficRouter): string => {
   const facts: readonly (readonly [string, string])[] = [
     ['Routes', formatRouteKinds(router)],
-    ['Writes', router.writes.join('; ')],
+    ['Writes', router.writtenFields.join('; ')],
     [
       'Verification',
-      `${VERIFICATION_LABELS[router.abilities.rung]}, settle time ${formatDuration(router.abilities.settleMs)}`,
+      `${VERIFICATION_LABELS[router.capabilities.verificationLevel]}, settle time ${formatDuration(router.capabilities.settleMs)}`,
     ],
     ['RBAC', formatPermissions(router.permissions)],
     ['RBAC for `preview`', formatPermissions(listPreviewOnlyPermissions(router))],
@@ -140,12 +142,12 @@ const renderRouterSummary = (router: TrafficRouter): string => {
 };
 
 const formatGatewayLimits = ({ limits }: GatewayProfile): string =>
-  `weights up to ${limits.relative.largest.toLocaleString('en-US')}, ${limits.maxBackends} backends`;
+  `weights up to ${limits.relative.maxWeight.toLocaleString('en-US')}, ${limits.maxBackends} backends`;
 
 const NOTE_FORMATTERS: readonly ((profile: GatewayProfile) => string)[] = [
-  ({ acceptance }) => `accepted ${acceptance}`,
+  ({ acceptanceNote }) => `accepted ${acceptanceNote}`,
   formatGatewayLimits,
-  ({ stickiness }) => `sticky sessions: ${stickiness}`,
+  ({ stickinessNote }) => `sticky sessions: ${stickinessNote}`,
   ({ dataPlane: { preset }, metrics }) =>
     preset === null ? metrics : `${formatInlineCode(`preset: ${preset}`)} (${metrics})`,
 ];
@@ -156,7 +158,7 @@ const renderGatewayProfilesTable = (): string =>
     ['Implementation', 'Verification, settle time', 'Notes'],
     [...GATEWAY_PROFILES, GENERIC_GATEWAY_PROFILE].map((profile) => [
       profile.title,
-      `${VERIFICATION_LABELS[profile.accepted]}, ${formatDuration(profile.settleMs)}`,
+      `${VERIFICATION_LABELS[profile.acceptedLevel]}, ${formatDuration(profile.settleMs)}`,
       NOTE_FORMATTERS.filter(
         (note) => profile === GENERIC_GATEWAY_PROFILE || note(profile) !== note(GENERIC_GATEWAY_PROFILE),
       )
@@ -175,9 +177,9 @@ export const ROUTER_TABLES: Readonly<Record<string, () => string>> = {
 export const renderUnsupportedRoutersTable = (): string =>
   renderDocsTable(
     ['Unsupported', 'Why', 'Instead'],
-    UNSUPPORTED_ROUTERS.map(({ name, why, wayOut, docsAnchor }) => [
+    UNSUPPORTED_ROUTERS.map(({ name, why, advice, docsAnchor }) => [
       docsAnchor === undefined ? name : `[${name}](#${docsAnchor})`,
       why,
-      wayOut,
+      advice,
     ]),
   );

@@ -1,8 +1,8 @@
 // Generates the sections of docs/reference/rules.md.
-import { APPLICATION_CATALOG } from '../src/base/findings/catalog/application.ts';
+
 import { CLUSTER_CATALOG } from '../src/base/findings/catalog/cluster.ts';
 import { CONFIG_CATALOG } from '../src/base/findings/catalog/config.ts';
-import { EXTERNAL_CATALOG } from '../src/base/findings/catalog/external.ts';
+import { EXTERNAL_CATALOG } from '../src/base/findings/catalog/controllers.ts';
 import { LOAD_CATALOG } from '../src/base/findings/catalog/load.ts';
 import { METRICS_CATALOG } from '../src/base/findings/catalog/metrics.ts';
 import { POLICIES_CATALOG } from '../src/base/findings/catalog/policies.ts';
@@ -10,6 +10,7 @@ import { ROLLOUT_CATALOG } from '../src/base/findings/catalog/rollout.ts';
 import { ROUTES_CATALOG } from '../src/base/findings/catalog/routes.ts';
 import type { FindingDefinition } from '../src/base/findings/catalog/rule.ts';
 import { STICKY_CATALOG } from '../src/base/findings/catalog/sticky.ts';
+import { WHOLE_RELEASE_CATALOG } from '../src/base/findings/catalog/whole-release.ts';
 import { WORKLOAD_CATALOG } from '../src/base/findings/catalog/workload.ts';
 import { formatInlineCode } from './tables.ts';
 
@@ -19,7 +20,7 @@ export const CATALOGS_BY_HEADING: Readonly<Record<string, Readonly<Record<string
   'Cluster access, discovery and checks': CLUSTER_CATALOG,
   'Steps and the plan': ROLLOUT_CATALOG,
   Workloads: WORKLOAD_CATALOG,
-  'Helm, apply and followers': APPLICATION_CATALOG,
+  'Helm, apply and followers': WHOLE_RELEASE_CATALOG,
   Routers: ROUTES_CATALOG,
   'Session affinity': STICKY_CATALOG,
   Policies: POLICIES_CATALOG,

@@ -48,8 +48,9 @@ export const selectErrorsThatBlockCommand = (
   if (!isEmergencyCommand(command)) return issues;
   const scope = getCommandScope(reader, command);
   return issues.filter(
-    ({ at }) =>
-      (command === 'status' && affectsStatusPage(at, sources.inputs)) || affectsCommandTarget(at, sources, scope),
+    ({ position }) =>
+      (command === 'status' && affectsStatusPage(position, sources.inputs)) ||
+      affectsCommandTarget(position, sources, scope),
   );
 };
 

@@ -25,9 +25,9 @@ export const buildControlSpec = (
   const target = targetsAllNamespaces(reader, command)
     ? readAllNamespacesTarget(reader)
     : readCommandTarget(reader, command);
-  const sources = {
+  const providers = {
     ...readValidMetricSources(withDefaultRule('invalid-provider', reader)),
-    ...(inputs.store && { store: inputs.store }),
+    ...(inputs.provider && { provider: inputs.provider }),
   };
   if (target === null) return null;
 
@@ -35,14 +35,14 @@ export const buildControlSpec = (
   return {
     command,
     ...target,
-    sources,
+    providers,
     until: readUntilInputForResume(reader, inputs, command),
     podLogs: inputs.podLogs,
     ...buildFlaggerOrArgoCommandSettings(reader, inputs),
     failOnRollback: inputs.failOnRollback,
     ...(jobs && { jobs }),
     ...(inputs.load && { load: inputs.load }),
-    ...(inputs.application && { application: inputs.application }),
+    ...(inputs.wholeRelease && { wholeRelease: inputs.wholeRelease }),
   };
 };
 
@@ -79,4 +79,4 @@ const readUntilInputForResume = (
   reader: ConfigReader,
   inputs: ParsedInputs,
   command: ControlSpec['command'],
-): Until | null => (command === 'resume' && reader.getInput('until')?.source === 'input' ? inputs.conduct.until : null);
+): Until | null => (command === 'resume' && reader.getInput('until')?.source === 'input' ? inputs.policy.until : null);

@@ -129,7 +129,7 @@ const reportTypeErrors = (values: ReadonlyMap<string, InputValue>, issues: Confi
     if (source === 'input' && !YAML_INPUTS.includes(name)) continue;
     const typeIssues = checkInputTypes(name, tree);
     issues.push(...typeIssues.filter((issue) => !issues.some((other) => isSamePosition(issue, other))));
-    for (const issue of typeIssues) paths.add(issue.at.path);
+    for (const issue of typeIssues) paths.add(issue.position.path);
   }
   return paths;
 };
@@ -142,7 +142,8 @@ const checkUnknownInputs = (text: RawConfigText, report: ReportIssue): void => {
   }
 };
 
-const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean => a.where === b.where && a.at.path === b.at.path;
+const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean =>
+  a.where === b.where && a.position.path === b.position.path;
 
 /**
  * An input overrides the same key in the config file. A `weights` input also overrides the file's `steps`, and vice

@@ -1,7 +1,7 @@
 import { type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { buildWholeInputPosition, createConfigFinding } from '../base/findings/position.ts';
-import { MAX_GROUP_SIZE } from '../base/model/application.ts';
 import type { Spec } from '../base/model/spec.ts';
+import { MAX_GROUP_SIZE } from '../base/model/whole-release.ts';
 import type { RawConfigText } from './create-reader.ts';
 import { createConfigReader, listSetInputNames } from './create-reader.ts';
 import { parseConfigFile } from './file.ts';
@@ -87,8 +87,8 @@ const checkHiddenOverrides = (text: RawConfigText, report: ReportFinding): void 
 
 const checkGroupRelease = (specs: readonly Spec[], texts: readonly RawConfigText[], report: ReportIssue): void => {
   checkReleaseWideKeys(texts.map(createSilentReader), report);
-  const lacksFiles = ({ command, application }: Spec): boolean =>
-    command !== 'rollback' && application?.helm == null && !application?.apply.length;
+  const lacksFiles = ({ command, wholeRelease }: Spec): boolean =>
+    command !== 'rollback' && wholeRelease?.helm == null && !wholeRelease?.apply.length;
   if (!specs.some(lacksFiles)) return;
   const message =
     'Several Deployments in one step need `helm` or `apply`. With `image` or `manifest`, use one job per Deployment, for example with a matrix';

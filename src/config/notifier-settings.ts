@@ -28,7 +28,7 @@ const parseSlackMentions = (text: string): string | null => {
  */
 const NOTIFIER_VALUE_PARSERS: Readonly<
   Record<
-    Exclude<NotifierInput['form'], 'headers'>,
+    Exclude<NotifierInput['format'], 'headers'>,
     readonly [parse: (text: string) => string | null, errorMessage: string]
   >
 > = {
@@ -77,21 +77,21 @@ const checkNotifierDependencies = (
 
 const readNotifierValue = (
   reader: ConfigReader,
-  { form, commonMistakes }: NotifierInput,
+  { format, commonMistakes }: NotifierInput,
   rawText: string,
   place: SourcePosition,
 ): string | null => {
-  if (form === 'headers') return null;
+  if (format === 'headers') return null;
   const text = stripSurroundingQuotes(rawText.trim()).replace(/^bearer\s+/i, '');
-  const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[form];
+  const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[format];
   const knownMistake = commonMistakes.find(([pattern]) => pattern.test(text))?.[1];
   const value = knownMistake === undefined ? parseValue(text) : null;
   if (value === null) reader.report(place, knownMistake ?? formatHint);
   return value;
 };
 
-/** Returns the `receivers` field of the settings, or an empty object if no notifications are configured. */
-export const readNotifierSettings = (reader: ConfigReader): { readonly receivers?: NotifierSettings } => {
+/** Returns the `notifiers` field of the settings, or an empty object if no notifications are configured. */
+export const readNotifierSettings = (reader: ConfigReader): { readonly notifiers?: NotifierSettings } => {
   const values: Record<string, string> = {};
   const headers: Record<string, readonly Header[]> = {};
   for (const definition of NOTIFIER_INPUTS) {
@@ -99,8 +99,8 @@ export const readNotifierSettings = (reader: ConfigReader): { readonly receivers
     if (tree === null) continue;
     const value = readNotifierValue(reader, definition, tree.text, tree.place);
     if (value !== null) values[definition.name] = value;
-    if (definition.form === 'headers') headers[definition.name] = readHeadersInput(tree, reader.report) ?? [];
-    if (value !== null || definition.form === 'headers') checkNotifierDependencies(reader, definition, tree.place);
+    if (definition.format === 'headers') headers[definition.name] = readHeadersInput(tree, reader.report) ?? [];
+    if (value !== null || definition.format === 'headers') checkNotifierDependencies(reader, definition, tree.place);
   }
-  return Object.keys(values).length === 0 ? {} : { receivers: { values, headers } };
+  return Object.keys(values).length === 0 ? {} : { notifiers: { values, headers } };
 };

@@ -15,18 +15,18 @@ import {
   readOptionalChoiceInput,
 } from './reader/fields.ts';
 import { readObjectNameInput } from './reader/object-names.ts';
-import { readHelmApplyAndRelatedInputs } from './release/application.ts';
 import { readCanarySize } from './release/canary-size.ts';
 import { readChecksInput } from './release/checks.ts';
 import { readAllowCopyAndPromoteAtInputs } from './release/cluster-options.ts';
-import { readMirrorPercentage, readPreviewAndMatchInputs } from './release/cohort.ts';
 import { readEngineInput } from './release/external-controller.ts';
+import { readMirrorPercentage, readPreviewAndMatchInputs } from './release/header-routing.ts';
 import { readImageInput } from './release/images.ts';
 import { readLoadSpec } from './release/load.ts';
 import { readLockInputs, readRolloutPolicy } from './release/policy.ts';
 import { type AdapterCatalog, readRouteInputEntries } from './release/routes.ts';
 import { readRolloutSteps, resolveSelectorSwitchFallback } from './release/steps.ts';
 import { readWatchdogSpec } from './release/watchdog.ts';
+import { readHelmApplyAndRelatedInputs } from './release/whole-release.ts';
 import { withDefaultRule } from './text/reporter.ts';
 import { warnOfSuspectVendorQueries, withTargetGroupLookup, withVendorApiCallCount } from './vendors/queries.ts';
 import { readVendorConfig } from './vendors/vendor.ts';
@@ -37,13 +37,13 @@ import { readVendorConfig } from './vendors/vendor.ts';
  */
 export type ParsedInputs = Omit<
   Spec,
-  'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'sources'
+  'command' | 'images' | 'deployment' | 'namespace' | 'steps' | 'metrics' | 'providers'
 > & {
   readonly images: readonly ImageChange[] | null;
   readonly splitBy: 'router' | 'replicas';
   readonly steps: readonly StepSpec[] | null;
   readonly metrics: readonly ConfiguredMetric[] | null;
-  readonly store: ProviderSpec | null;
+  readonly provider: ProviderSpec | null;
 };
 
 /**
@@ -53,7 +53,7 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
   // The route is read first, because it determines the default weights.
   const route = readRouteInput(withDefaultRule('invalid-route', reader), catalog);
   const splitBy = route?.kind === 'replicas' ? 'replicas' : 'router';
-  const cohort = readPreviewAndMatchInputs(withDefaultRule('invalid-traffic-match', reader));
+  const headerRouting = readPreviewAndMatchInputs(withDefaultRule('invalid-traffic-match', reader));
   const mirror = readMirrorPercentage(withDefaultRule('invalid-mirror', reader));
   const steps = readRolloutSteps(
     withDefaultRule('invalid-steps', reader),
@@ -61,7 +61,7 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
   );
 
   const images = readImages(withDefaultRule('invalid-image', reader));
-  const application = readHelmApplyAndRelatedInputs(reader, images);
+  const wholeRelease = readHelmApplyAndRelatedInputs(reader, images);
   const service = readObjectNameInput(reader, 'service', 'label');
   const selectorFallback = resolveSelectorSwitchFallback(reader, route, steps);
   const canarySize = readCanarySize(reader, splitBy);
@@ -72,11 +72,11 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
   const failOnRollback = readBooleanInput(reader, 'fail-on-rollback');
 
   const lock = readLockInputs(reader);
-  const engine = readEngineInput(reader);
-  const conduct = readRolloutPolicy(reader);
+  const controller = readEngineInput(reader);
+  const policy = readRolloutPolicy(reader);
   const watchdog = readWatchdogSpec(withDefaultRule('invalid-watchdog', reader));
   const canaryDeployment = readObjectNameInput(reader, 'canary-deployment', 'subdomain');
-  const surroundings = readAllowCopyAndPromoteAtInputs(reader);
+  const clusterOptions = readAllowCopyAndPromoteAtInputs(reader);
 
   const checks = readChecksInput(withDefaultRule('invalid-check', reader));
   const load = readLoadSpec(withDefaultRule('invalid-load', reader));
@@ -84,7 +84,7 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
 
   return {
     images,
-    ...application,
+    ...wholeRelease,
     service,
     route,
     splitBy,
@@ -96,16 +96,16 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
     podLogs,
     failOnRollback,
     ...lock,
-    ...engine,
-    conduct,
+    ...controller,
+    policy,
     watchdog,
     // The manifest is read later, once the target Deployment is known.
     manifest: null,
     canaryDeployment,
-    surroundings,
+    clusterOptions,
     ...checks,
     ...load,
-    ...cohort,
+    ...headerRouting,
     ...(mirror !== null && { mirror }),
     ...(isSticky && { sticky: true }),
   };
@@ -127,10 +127,10 @@ const readImages = (reader: ConfigReader): ParsedInputs['images'] => {
 const readAnalysisInputs = (
   reader: ConfigReader,
   catalog: AdapterCatalog,
-): Pick<ParsedInputs, 'metrics' | 'store' | 'judgement'> => {
+): Pick<ParsedInputs, 'metrics' | 'provider' | 'analysis'> => {
   const { metrics, store } = readMetricsAndProvider(withDefaultRule('invalid-metric', reader), catalog);
-  const judgement = readAnalysisSpec(withDefaultRule('invalid-analysis', reader));
-  return moveLogsPresetToAnalysis(movePodsPresetToAnalysis({ metrics, store, judgement }));
+  const analysis = readAnalysisSpec(withDefaultRule('invalid-analysis', reader));
+  return moveLogsPresetToAnalysis(movePodsPresetToAnalysis({ metrics, provider: store, analysis }));
 };
 
 /**
@@ -139,14 +139,14 @@ const readAnalysisInputs = (
  */
 const readMetricsAndProvider = (
   reader: ConfigReader,
-  { presets, stores = [] }: AdapterCatalog,
+  { presets, providers = [] }: AdapterCatalog,
 ): { readonly metrics: readonly ConfiguredMetric[] | null; readonly store: ProviderSpec | null } => {
-  const provider = readVendorConfig(reader, stores);
+  const provider = readVendorConfig(reader, providers);
   if (provider === null && reader.getInput('store') !== null) return { metrics: null, store: null };
   const tree = getValidInput(reader, 'metrics');
   const metrics = tree === null ? [] : readMetricList(tree, presets, reader, provider);
   if (provider === null) return { metrics, store: null };
-  if (metrics?.every((metric) => metric.store === undefined))
+  if (metrics?.every((metric) => metric.provider === undefined))
     reader.warn(
       'store-unused',
       '`store` is unused, because no metric has `requests` and `failures`, or `query`, in its query language',

@@ -89,7 +89,7 @@ const parseReleaseConfig = (command: Spec['command'], context: ParseContext): Co
   const settings = readRunSettings(reader);
   const spec = buildReleaseSpec(reader, isAnalysisSkipped ? withSkipAnalysisStep(inputs) : inputs, command);
 
-  const { allow } = inputs.surroundings;
+  const { allow } = inputs.clusterOptions;
   if (spec === null || issues.length > 0)
     return { kind: 'invalid', issues: sortByPosition(issues), settings, allow, warnings };
   return { kind: 'release', spec, settings, allow, warnings };
@@ -104,7 +104,7 @@ const withIneffectiveMetricErrorsAsWarnings = (reader: ConfigReader, warnings: F
 const withSkipAnalysisStep = (inputs: ParsedInputs): ParsedInputs => ({
   ...inputs,
   skipsAnalysis: true,
-  steps: [buildSkipAnalysisStep(inputs.splitBy === 'replicas' || inputs.surroundings.promoteAt === 'last-step')],
+  steps: [buildSkipAnalysisStep(inputs.splitBy === 'replicas' || inputs.clusterOptions.promoteAt === 'last-step')],
 });
 
 /** Parses the configuration of a command that does not release. `requestedCommand` is null if `command` is invalid. */
@@ -122,7 +122,7 @@ const parseNonReleaseCommandConfig = (
   const settings = readRunSettings(reader);
   const control = buildControlSpec(reader, inputs, command);
 
-  const { allow } = inputs.surroundings;
+  const { allow } = inputs.clusterOptions;
   const sortedIssues = sortByPosition(issues);
   if (requestedCommand === null) return { kind: 'invalid', issues: sortedIssues, settings, allow, warnings };
 
@@ -183,7 +183,7 @@ export const listConfigErrors = (result: ConfigResult): readonly ConfigFinding[]
   result.kind === 'invalid' ? result.issues : [];
 
 const sortByPosition = (issues: readonly ConfigFinding[]): readonly ConfigFinding[] =>
-  issues.toSorted(({ at: a }, { at: b }) => {
+  issues.toSorted(({ position: a }, { position: b }) => {
     if (a.file !== b.file) return a.file < b.file ? -1 : 1;
     return (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0);
   });
@@ -198,13 +198,17 @@ export const deferControllerDependentErrors = (
   controllerResult: ConfigResult,
 ): ConfigResult => {
   if (controllerResult.kind === 'control')
-    return controllerResult.control.engine === 'none' ? rejection : controllerResult;
+    return controllerResult.control.controller === 'none' ? rejection : controllerResult;
   if (controllerResult.kind !== 'release') return rejection;
-  const { followed, engine } = controllerResult.spec;
-  if (followed === undefined || engine === 'none' || (followed.foreign.length > 0 && !followed.isKindNamed))
+  const { forController, controller } = controllerResult.spec;
+  if (
+    forController === undefined ||
+    controller === 'none' ||
+    (forController.overriddenInputs.length > 0 && !forController.isKindNamed)
+  )
     return rejection;
   return {
     ...controllerResult,
-    spec: { ...controllerResult.spec, followed: { ...followed, otherwise: rejection.issues } },
+    spec: { ...controllerResult.spec, forController: { ...forController, errorsWithoutController: rejection.issues } },
   };
 };

@@ -7,12 +7,12 @@ import type { ParsedInputs } from './parsed-inputs.ts';
 import { readMetricSources } from './providers/providers.ts';
 import { type ConfigReader, locateInput, requireInput } from './reader/fields.ts';
 import { readNamespaceInput, readObjectNameInput } from './reader/object-names.ts';
-import { usesHelmOrApply } from './release/application.ts';
 import { checkInputCombinations } from './release/conflicts.ts';
 import { readExternalControllerSettings } from './release/external-controller.ts';
 import { resolveKnativeRoute } from './release/knative.ts';
 import { readManifestInput } from './release/manifest.ts';
 import { explainUninferableDeployment, inferDeploymentFromManifest } from './release/manifest-target.ts';
+import { usesHelmOrApply } from './release/whole-release.ts';
 import { withDefaultRule } from './text/reporter.ts';
 
 /**
@@ -27,7 +27,7 @@ const DROPPED_OUTPUT_HINT =
  * required input is missing or invalid, which is reported.
  */
 export const buildReleaseSpec = (reader: ConfigReader, inputs: ParsedInputs, command: Spec['command']): Spec | null => {
-  const { splitBy, images: inputImages, steps, metrics: parsedMetrics, store, ...rest } = inputs;
+  const { splitBy, images: inputImages, steps, metrics: parsedMetrics, provider, ...rest } = inputs;
   const usesManifest = command !== 'rollback' && reader.getInput('manifest') !== null;
 
   const images = resolveReleasedImages(reader, command, inputImages);
@@ -38,15 +38,15 @@ export const buildReleaseSpec = (reader: ConfigReader, inputs: ParsedInputs, com
   const manifest = usesManifest ? readManifestInput(withDefaultRule('invalid-manifest', reader), manifestTarget) : null;
 
   const providerReader = withDefaultRule('invalid-provider', reader);
-  const sources = { ...readMetricSources(providerReader), ...(store && { store }) };
+  const providers = { ...readMetricSources(providerReader), ...(provider && { provider }) };
   let metrics = parsedMetrics;
   if (metrics !== null) {
-    metrics = relativiseMetricUrls(providerReader, metrics, sources.web);
+    metrics = relativiseMetricUrls(providerReader, metrics, providers.web);
     metrics = applyVersionSelectorChecks(metrics, deployment, reader.warn);
   }
 
   const conflictReader = withDefaultRule('conflicting-inputs', reader);
-  checkInputCombinations(conflictReader, { ...inputs, metrics, sources, deployment });
+  checkInputCombinations(conflictReader, { ...inputs, metrics, providers, deployment });
   const knativeFields = resolveKnativeRoute(conflictReader, inputs, command, deployment);
   const controllerFields = readExternalControllerSettings(reader, manifest);
 
@@ -59,7 +59,7 @@ export const buildReleaseSpec = (reader: ConfigReader, inputs: ParsedInputs, com
     namespace,
     steps,
     metrics,
-    sources,
+    providers,
     ...rest,
     manifest,
     ...knativeFields,

@@ -21,7 +21,7 @@ export interface Settings extends FleetSettings {
    */
   readonly githubToken: string | null;
   /** The notification settings. Unset if no notification target is configured. */
-  readonly receivers?: NotifierSettings;
+  readonly notifiers?: NotifierSettings;
   readonly comment: AutoSwitch;
   readonly commitStatus: AutoSwitch;
   /** The cluster's display name in reports. Unset if the user did not set `cluster-name`. */

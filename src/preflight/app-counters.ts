@@ -90,7 +90,7 @@ const extractAppCounters = (series: readonly Series[], pods: string, deployment:
     const status = findStatusLabelWithSuccesses(labelSets.filter((labels) => labels['__name__'] === name));
     if (status === undefined) continue;
     counters.push({
-      calls: 'http',
+      protocol: 'http',
       requests: `${name}{${pods}, ${status}!=""}`,
       failures: `${name}{${pods}, ${status}=~"${HTTP_ERROR_PATTERN}"}`,
       ...findMatchingHistogram(name, names, pods),

@@ -53,15 +53,15 @@ const selectErrorFindings = (findings: readonly Finding[]): readonly Finding[] =
 /** True if there are errors, and all of them may clear after further scrapes. */
 const hasOnlyTransientErrors = (findings: readonly Finding[]): boolean => {
   const errors = selectErrorFindings(findings);
-  return errors.length > 0 && errors.every(({ passes }) => passes !== undefined);
+  return errors.length > 0 && errors.every(({ clearsUp }) => clearsUp !== undefined);
 };
 
 const needsSecondScrape = (findings: readonly Finding[]): boolean =>
-  selectErrorFindings(findings).some(({ passes }) => passes === 'soon');
+  selectErrorFindings(findings).some(({ clearsUp }) => clearsUp === 'soon');
 
 /** Returns the creation time of stable's oldest pod, or null if no pod was read. */
 export const findOldestStablePodCreationTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
-  const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
+  const names = new Set(Object.keys(workload.observe(cache, target).stable?.restartFingerprints ?? {}));
   const creationTimes = [...cache.lists.values()]
     .flat()
     .filter(({ metadata }) => names.has(metadata.name))

@@ -73,11 +73,11 @@ export const calibrateMetrics = (
   for (const metric of metrics) {
     const historySample = findMetricSample(history, metric);
     const calibration = calibrateMetric(metric, historySample, canaryPods, findMetricSample(current, metric), isSticky);
-    const bounds = metric.kind === 'counted' ? [null] : calibration.bounds;
+    const bounds = metric.kind === 'counted' ? [null] : calibration.latencyBounds;
     calibratedMetrics.push(withStableBaselineFailureRatio(metric, historySample, bounds));
     calibrations.set(metric.name, calibration);
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history)) reportNoHistory(metric, report);
-    if (metric.kind === 'latency' && calibration.bounds.length === 0 && !hasMeanLatency(metric, current))
+    if (metric.kind === 'latency' && calibration.latencyBounds.length === 0 && !hasMeanLatency(metric, current))
       reportMissingBuckets(metric, findMetricSample(current, metric), report);
   }
   return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations) };

@@ -60,9 +60,10 @@ export const chooseRoute = async (
 ): Promise<Result<RouteSelection, Finding>> => {
   const { namespace, name } = service;
   const router = findRouterNamedByRouteInput(routing.routers, choice);
-  if (choice?.kind === 'replicas' && router !== null) return ok({ router, routes: [], words: [], findings: [] });
+  if (choice?.kind === 'replicas' && router !== null)
+    return ok({ router, routes: [], routePrefixes: [], findings: [] });
   if (choice?.kind === 'selector' && router !== null && name !== null)
-    return ok({ router, routes: [createObjectRef(SERVICE, namespace, name)], words: [], findings: [] });
+    return ok({ router, routes: [createObjectRef(SERVICE, namespace, name)], routePrefixes: [], findings: [] });
   if (name === null && (router === null || choice?.kind === 'selector')) {
     return problem(
       createFinding('route-without-service', {
@@ -81,7 +82,7 @@ export const chooseRoute = async (
     const groupFinding = await checkUnsupportedRouteGroup(cluster, routing, choice, namespace, signal);
     return problem(groupFinding ?? selection.problem);
   }
-  const meshFinding = await checkUnsupportedMesh(cluster, routing.refused, selection.value.routes, signal);
+  const meshFinding = await checkUnsupportedMesh(cluster, routing.unsupportedRouters, selection.value.routes, signal);
   return meshFinding === null ? selection : problem(meshFinding);
 };
 
@@ -104,7 +105,7 @@ export const chooseRouteForWorkload = async (
   const { spec, namespace, cluster, workload, signal } = input;
   const selection = await chooseRoute(cluster, input, spec.route, { namespace, name }, signal);
   if (selection.ok || selection.problem.code !== 'ambiguous-route') return selection;
-  const subsets = workload.resolve(discoveryCache, { ...request, bySubsets: true }).target?.subsets;
+  const subsets = workload.resolve(discoveryCache, { ...request, supportsSubsets: true }).target?.subsets;
   if (subsets === undefined) return selection;
   const subsetSelection = await chooseRoute(cluster, input, spec.route, { namespace, name, subsets }, signal);
   return subsetSelection.ok || subsetSelection.problem.code === 'ambiguous-route' ? subsetSelection : selection;
@@ -116,7 +117,7 @@ export const chooseRouteForWorkload = async (
  */
 const checkUnsupportedRouteGroup = async (
   cluster: Cluster,
-  { routers, refused }: RouteSupport,
+  { routers, unsupportedRouters }: RouteSupport,
   choice: RouteChoice | null,
   namespace: string,
   signal: AbortSignal,
@@ -126,7 +127,12 @@ const checkUnsupportedRouteGroup = async (
     aliases.includes(namedRoute?.kind ?? ''),
   );
   if (namedRoute === undefined || type === undefined) return null;
-  return checkRouteInUnsupportedGroup(cluster, refused, { kind: type.kind, namespace, name: namedRoute.name }, signal);
+  return checkRouteInUnsupportedGroup(
+    cluster,
+    unsupportedRouters,
+    { kind: type.kind, namespace, name: namedRoute.name },
+    signal,
+  );
 };
 
 const resolveNamedRoutes = async (
@@ -167,7 +173,7 @@ const resolveNamedRoutes = async (
     }
     routes.push(createObjectRef(type, namedRoute.namespace ?? namespace, namedRoute.name));
   }
-  return ok({ router, routes, words: choice.routes.map(({ kind }) => kind), findings: [] });
+  return ok({ router, routes, routePrefixes: choice.routes.map(({ kind }) => kind), findings: [] });
 };
 
 /** Lists the names of routes of the same kind in the namespace. Returns an empty list if the request fails. */
@@ -187,8 +193,8 @@ const formatMissingRouteAdvice = (
   const namespaceAdvice = canRouteAcrossNamespaces(ref)
     ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`'
     : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`;
-  const { elsewhere } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
-  const elsewhereText = elsewhere === undefined ? '' : `; ${elsewhere}`;
+  const { notFoundHint } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
+  const elsewhereText = notFoundHint === undefined ? '' : `; ${notFoundHint}`;
   return `Check the name${existingNamesText}, or omit \`route\`. ${namespaceAdvice}${elsewhereText}.`;
 };
 
@@ -221,13 +227,13 @@ export const checkMissingRoutes = (
 export const withChosenRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: RouteSelection): Target => {
   const target: Target = { ...unroutedTarget, router: router.name, routes };
   const createdRefs = router.listCreatedObjects?.(target) ?? [];
-  return createdRefs.length === 0 ? target : { ...target, made: createdRefs };
+  return createdRefs.length === 0 ? target : { ...target, routerObjects: createdRefs };
 };
 
 interface ServiceInferenceInput {
   readonly spec: Spec;
   readonly routers: readonly TrafficRouter[];
-  readonly paths: readonly TrafficPathKind[];
+  readonly routeKinds: readonly TrafficPathKind[];
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly signal: AbortSignal;
@@ -244,20 +250,20 @@ interface RouteSource {
  * kind.
  */
 const listRouteObjectsToRead = (
-  { routers, paths }: ServiceInferenceInput,
+  { routers, routeKinds }: ServiceInferenceInput,
   choice: RouteChoice | null,
   namespace: string,
 ): readonly RouteSource[] => {
   const router = findRouterNamedByRouteInput(routers, choice);
   if (choice?.kind !== 'objects' || router === null)
-    return paths.map((path) => {
+    return routeKinds.map((path) => {
       const ref = createListRef(path.type, namespace);
       return { path, ref, listObjects: (cache) => getCachedList(cache, ref) };
     });
   const sources: RouteSource[] = [];
   for (const { kind: alias, name, namespace: routeNamespace } of choice.routes) {
     const kind = router.kinds.find(({ aliases }) => aliases.includes(alias))?.kind;
-    const path = paths.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
+    const path = routeKinds.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
     if (path === undefined) continue;
     const ref = createObjectRef(path.type, routeNamespace ?? namespace, name);
     sources.push({
@@ -278,8 +284,9 @@ export const withInferredService = async (
   request: WorkloadRequest,
   discoveryCache: ObjectCache,
 ): Promise<WorkloadRequest> => {
-  const { namespace, service, unit } = request;
-  const names = service === null && unit === 'requests' ? input.workload.listServices(discoveryCache, request) : [];
+  const { namespace, service, splitUnit } = request;
+  const names =
+    service === null && splitUnit === 'requests' ? input.workload.listServices(discoveryCache, request) : [];
   if (names.length < 2) return request;
   const sources = listRouteObjectsToRead(input, input.spec.route, namespace);
   const responses = await Promise.all(

@@ -22,16 +22,16 @@ export interface PreflightInput
   readonly run: RunInfo;
   readonly cluster: Cluster;
   readonly workload: Workload;
-  readonly checks: readonly ClusterCheck[];
+  readonly clusterChecks: readonly ClusterCheck[];
   readonly watchdog: Watchdog | null;
-  readonly source: MetricsProvider | null;
+  readonly provider: MetricsProvider | null;
   readonly presets: readonly Preset[];
-  readonly sourcePermissions: readonly Permission[];
+  readonly providerPermissions: readonly Permission[];
   /** Notices about the metrics providers, which only `command: plan` reports. */
-  readonly sourceNotices: readonly Finding[];
+  readonly providerNotes: readonly Finding[];
   readonly now: number;
   readonly signal: AbortSignal;
 }
 
 /** The pre-flight input, with the route kinds that the cluster serves. */
-export type PreflightContext = PreflightInput & Pick<RuleContext, 'paths'>;
+export type PreflightContext = PreflightInput & Pick<RuleContext, 'routeKinds'>;

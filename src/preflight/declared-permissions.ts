@@ -14,11 +14,11 @@ import { listNamedRoutePermissions } from './target-permissions.ts';
 import { REFERENCE_PERMISSIONS } from './validate-references.ts';
 
 export const listDeclaredPermissions = (input: PreflightContext): readonly Permission[] => {
-  const { spec, routers, workload, checks, watchdog, sourcePermissions, paths } = input;
+  const { spec, routers, workload, clusterChecks, watchdog, providerPermissions, routeKinds } = input;
   const permissions = [
     ...BASE_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log'),
     ...workload.permissions,
-    ...listCopyPermissions(spec.surroundings.copy),
+    ...listCopyPermissions(spec.clusterOptions.copy),
     ...listSmokeTestPermissions(spec),
     ...listLoadTestPermissions(spec),
     ...listLogsPresetPermissions(spec),
@@ -27,10 +27,10 @@ export const listDeclaredPermissions = (input: PreflightContext): readonly Permi
   // route discovery.
   const namedRouter = findRouterNamedByRouteInput(routers, spec.route);
   if (namedRouter !== null) permissions.push(...listNamedRoutePermissions(namedRouter, spec.route));
-  permissions.push(...sourcePermissions);
+  permissions.push(...providerPermissions);
   if (spec.watchdog !== null && watchdog !== null) permissions.push(...watchdog.permissions);
-  permissions.push(...listClusterCheckPermissions(checks));
+  permissions.push(...listClusterCheckPermissions(clusterChecks));
   if (spec.manifest !== null) permissions.push(...REFERENCE_PERMISSIONS);
-  permissions.push(...listPermissionsToDetectBypassingRoutes(paths));
+  permissions.push(...listPermissionsToDetectBypassingRoutes(routeKinds));
   return permissions;
 };

@@ -62,8 +62,8 @@ export const withDefaultPolicyCopies = async (
   };
 };
 
-export const listKindsCopiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
-  COPIED_KINDS.filter((kind) => !copy.includes(kind) && !OPT_IN_COPY_KINDS.includes(kind));
+export const listKindsCopiedByDefault = ({ copiedKinds }: WorkloadRequest): readonly CopiedKind[] =>
+  COPIED_KINDS.filter((kind) => !copiedKinds.includes(kind) && !OPT_IN_COPY_KINDS.includes(kind));
 
 export const withKindsToCopyForCanary = (
   request: WorkloadRequest,
@@ -73,5 +73,5 @@ export const withKindsToCopyForCanary = (
   const excludedObjects = allow.filter((entry) =>
     kinds.some((kind) => entry.startsWith(`${COPIED_RESOURCE_KINDS[kind].kind}/`)),
   );
-  return { ...request, copy: [...request.copy, ...kinds], left: excludedObjects };
+  return { ...request, copiedKinds: [...request.copiedKinds, ...kinds], uncopiedObjects: excludedObjects };
 };

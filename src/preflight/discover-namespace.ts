@@ -26,7 +26,7 @@ export const discoverObjectsInNamespace = async (
   const { request, copyErrors } = await withDefaultPolicyCopies(
     cluster,
     buildWorkloadRequest(input),
-    spec.surroundings.allow,
+    spec.clusterOptions.allow,
     signal,
   );
   const discovery = await readNamespaceUntilTransientErrorsClear(input, request);
@@ -63,7 +63,7 @@ const findTransientError = (cache: ObjectCache, workload: Workload, request: Wor
   const errors = workload
     .resolve(cache, request)
     .findings.filter(({ severity, code }) => severity === 'error' && code !== 'ambiguous-service');
-  return errors.every(({ passes }) => passes !== undefined) ? (errors[0] ?? null) : null;
+  return errors.every(({ clearsUp }) => clearsUp !== undefined) ? (errors[0] ?? null) : null;
 };
 
 /**

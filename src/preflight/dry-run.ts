@@ -39,19 +39,19 @@ export interface DryRunInput {
   readonly workload: Workload;
   readonly watchdog: Watchdog | null;
   readonly guard: FencingGuard;
-  readonly seen: ObjectCache;
+  readonly cache: ObjectCache;
   readonly plan: Plan;
 }
 
-const listWorkloadOperationsToDryRun = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] => {
+const listWorkloadOperationsToDryRun = ({ target, capabilities, steps }: Plan): readonly WorkloadStage[] => {
   const { updatesStable } = getWorkloadKind(target);
   const stages: WorkloadStage[] = [];
   if (target.autoscaler !== null) stages.push({ kind: 'hold-autoscaler' });
   if (target.canaryService !== null) stages.push({ kind: 'canary-service' });
-  if (target.companions.length > 0) stages.push({ kind: 'companions' });
+  if (target.copiedResources.length > 0) stages.push({ kind: 'companions' });
   if (!updatesStable) stages.push({ kind: 'pin' });
-  if (target.preview?.own != null) stages.push({ kind: 'preview' });
-  stages.push({ kind: 'canary', replicas: abilities.unit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) });
+  if (target.preview?.pod != null) stages.push({ kind: 'preview' });
+  stages.push({ kind: 'canary', replicas: capabilities.splitUnit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) });
   if (updatesStable) stages.push({ kind: 'update-stable' });
   return stages;
 };
@@ -65,19 +65,22 @@ export const buildPlannedWrites = ({
   workload,
   watchdog,
   guard,
-  seen,
+  cache,
   plan,
 }: DryRunInput): { readonly requests: readonly WriteRequest[]; readonly findings: readonly Finding[] } => {
-  const { target, original, steps } = plan;
-  const results = listWorkloadOperationsToDryRun(plan).map((stage) => workload.planStage(seen, target, stage, guard));
+  const { target, originalRoutes, steps } = plan;
+  const results = listWorkloadOperationsToDryRun(plan).map((stage) => workload.planStage(cache, target, stage, guard));
   // With `route: selector`, which switches the Service's selector, nothing is written at weight 0. The dry run
   // therefore uses the last step instead of the first.
   const step = target.selectors === undefined ? steps[0] : steps.at(-1);
   // If traffic is split by pod count, no weight is dry-run. Setting one would scale the canary Deployment, which does
   // not exist yet.
-  if (plan.abilities.unit !== 'pods' && step !== undefined) {
-    const traffic = { ...buildTrafficSplitFromWeight(step.weight), cohort: target.preview?.cohort ?? null };
-    results.push(router.planTraffic(seen, target, traffic, guard, original));
+  if (plan.capabilities.splitUnit !== 'pods' && step !== undefined) {
+    const traffic = {
+      ...buildTrafficSplitFromWeight(step.weight),
+      headerRouting: target.preview?.headerRouting ?? null,
+    };
+    results.push(router.planTraffic(cache, target, traffic, guard, originalRoutes));
   }
   const writes: WriteRequest[] = [];
   const findings: Finding[] = [];
@@ -87,12 +90,12 @@ export const buildPlannedWrites = ({
     else report('route-write-impossible', { where: 'plan', message: result.problem });
   }
   const claims = [...target.routes, ...workload.listFencedObjects(target)]
-    .map((ref) => buildTakeOwnershipPatch(seen, ref, [guard.holder, guard.wayBack]))
+    .map((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.rollbackPatch]))
     .filter((request) => request !== null);
   const requests = [
     ...claims,
-    ...selectDryRunnableRequests(writes, seen, target),
-    ...buildWatchdogDryRunRequests({ router, watchdog, guard }, plan, seen),
+    ...selectDryRunnableRequests(writes, cache, target),
+    ...buildWatchdogDryRunRequests({ router, watchdog, guard }, plan, cache),
   ];
   return { requests, findings };
 };
@@ -106,7 +109,7 @@ export const checkWritesAreAdmitted = async (
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment, rolloutId } = plan.target;
   const guard = createRolloutFencingTokens(namespace, deployment, DRY_RUN_TOKEN, rolloutId);
-  const findings = await dryRunPlannedWrites({ cluster, router, workload, watchdog, guard, seen: cache, plan }, signal);
+  const findings = await dryRunPlannedWrites({ cluster, router, workload, watchdog, guard, cache, plan }, signal);
   return findings.map((finding) => withManifestLocationAdvice(finding, spec.manifest));
 };
 
@@ -119,9 +122,9 @@ const MAX_DRY_RUN_ATTEMPTS = 3;
  */
 export const dryRunPlannedWrites = async (input: DryRunInput, signal: AbortSignal): Promise<readonly Finding[]> => {
   const { cluster, router, workload, plan } = input;
-  let { seen } = input;
+  let { cache } = input;
   for (let attempt = 1; ; attempt += 1) {
-    const { findings, isTransient } = await sendDryRunRequests({ ...input, seen }, signal);
+    const { findings, isTransient } = await sendDryRunRequests({ ...input, cache }, signal);
     if (!isTransient || attempt === MAX_DRY_RUN_ATTEMPTS || signal.aborted) return findings;
     const refs = [
       ...router.listReads(plan.target),
@@ -129,7 +132,7 @@ export const dryRunPlannedWrites = async (input: DryRunInput, signal: AbortSigna
       ...workload.listReads(plan.target, true),
     ];
     const reread = await readObjectsIntoCache(cluster, refs, signal);
-    if (reread.kind === 'read') seen = mergeCaches(seen, reread.cache);
+    if (reread.kind === 'read') cache = mergeCaches(cache, reread.cache);
   }
 };
 
@@ -139,12 +142,12 @@ const sendDryRunRequests = async (
   signal: AbortSignal,
 ): Promise<{ findings: readonly Finding[]; isTransient: boolean }> => {
   const { requests, findings: planFindings } = buildPlannedWrites(input);
-  const pod = input.workload.samplePod(input.seen, input.plan.target);
+  const pod = input.workload.samplePod(input.cache, input.plan.target);
   // Pre-flight may already have dry-run a sample canary pod, to see what admission control changes in it. If the pod
   // was admitted then, it is not sent again.
-  const isPodAdmitted = getCachedObject(input.seen, pod.ref) !== null;
+  const isPodAdmitted = getCachedObject(input.cache, pod.ref) !== null;
   const sentRequests = requests.map((request) =>
-    withEmptyAnnotationsAddedFirst(withoutFencingTokenTests(request, input), input.seen),
+    withEmptyAnnotationsAddedFirst(withoutFencingTokenTests(request, input), input.cache),
   );
   if (!isPodAdmitted) sentRequests.push(pod);
   const responses = await Promise.all(
@@ -192,7 +195,7 @@ const isWatchdogNameConflict = (request: WriteRequest, response: CallResult<unkn
  * mirror. The stored template would never equal the requested one, so stable would never appear to run the new version.
  */
 const checkAdmissionRewritesTemplate = (
-  { seen, plan, workload, guard }: DryRunInput,
+  { cache, plan, workload, guard }: DryRunInput,
   requests: readonly WriteRequest[],
   responses: readonly CallResult<KubeObject>[],
   report: ReportFinding,
@@ -201,12 +204,12 @@ const checkAdmissionRewritesTemplate = (
   const stage: WorkloadStage = getWorkloadKind(plan.target).updatesStable
     ? { kind: 'update-stable' }
     : { kind: 'canary', replicas: 1 };
-  const update = workload.planStage(seen, plan.target, stage, guard);
+  const update = workload.planStage(cache, plan.target, stage, guard);
   const [request] = update.ok ? update.value : [];
   const response =
     responses[requests.findIndex((candidate) => toCanonicalJson(candidate) === toCanonicalJson(request))];
   if (request === undefined || response?.kind !== 'ok') return;
-  const cacheAfterWrite = mergeCaches(seen, {
+  const cacheAfterWrite = mergeCaches(cache, {
     objects: new Map([[toCacheKey(request.ref), response.value]]),
     lists: new Map(),
   });
@@ -224,7 +227,7 @@ const checkAdmissionRewritesTemplate = (
  * webhook can assign those routes to a different controller than the user's route.
  */
 const checkAdmissionRewritesRoute = (
-  { seen, plan, router }: DryRunInput,
+  { cache, plan, router }: DryRunInput,
   sentRequests: readonly WriteRequest[],
   responses: readonly CallResult<KubeObject>[],
   report: ReportFinding,
@@ -237,8 +240,8 @@ const checkAdmissionRewritesRoute = (
     if (isCreated) createdObjects.set(toCacheKey(ref), response.value);
   }
   if (createdObjects.size === 0) return;
-  const cacheAfterWrite = mergeCaches(seen, { objects: createdObjects, lists: new Map() });
-  const currentTraffic = router.readTraffic(cacheAfterWrite, plan.target, plan.original);
+  const cacheAfterWrite = mergeCaches(cache, { objects: createdObjects, lists: new Map() });
+  const currentTraffic = router.readTraffic(cacheAfterWrite, plan.target, plan.originalRoutes);
   if (currentTraffic.ok) return;
   report('admission-rewrites-route', {
     where: plan.target.routes.map(formatObjectRef).join(', '),

@@ -18,7 +18,7 @@ export interface RouteSelection {
   readonly router: TrafficRouter;
   readonly routes: readonly ObjectRef[];
   /** The `route` prefix of each chosen route, such as `httproute`. */
-  readonly words: readonly string[];
+  readonly routePrefixes: readonly string[];
   /** The objects that discovery listed, keyed by the `toCacheKey` of each list. */
   readonly lists?: ObjectCache['lists'];
   readonly findings: readonly Finding[];
@@ -58,7 +58,7 @@ const matchesRequestedRoutes = (
  */
 export const discoverRoute = async (
   cluster: Cluster,
-  { routers, refused }: RouteSupport,
+  { routers, unsupportedRouters }: RouteSupport,
   service: StableService,
   signal: AbortSignal,
   requestedRoutes: RequestedRoutes | null = null,
@@ -69,7 +69,9 @@ export const discoverRoute = async (
   const candidates = listResult.value.candidates.filter((candidate) => isRequestedRoute(candidate, requestedRoutes));
   const [first, ...others] = candidates;
   if (first === undefined)
-    return problem(await buildNoRouteFinding(cluster, { routers, refused }, service, listResult.value, signal));
+    return problem(
+      await buildNoRouteFinding(cluster, { routers, unsupportedRouters }, service, listResult.value, signal),
+    );
   if (
     others.length > 0 &&
     !matchesRequestedRoutes(candidates, requestedRoutes) &&
@@ -79,7 +81,7 @@ export const discoverRoute = async (
   return ok({
     router: first.router,
     routes: candidates.map(({ ref }) => ref),
-    words: candidates.map(({ prefix }) => prefix),
+    routePrefixes: candidates.map(({ prefix }) => prefix),
     lists,
     findings: unlisted === null ? [] : [buildUnlistedKindsFinding(unlisted)],
   });

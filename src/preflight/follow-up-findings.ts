@@ -133,22 +133,22 @@ export const explainWhyNoRouteWasChosen = (
 
 /** Runs the cluster checks that do not depend on the route, and returns their errors. */
 export const findRouteIndependentErrors = async (
-  input: Pick<RuleContext, 'spec' | 'paths'> & {
+  input: Pick<RuleContext, 'spec' | 'routeKinds'> & {
     readonly cluster: Cluster;
-    readonly checks: readonly ClusterCheck[];
+    readonly clusterChecks: readonly ClusterCheck[];
     readonly workload: Workload;
     readonly signal: AbortSignal;
   },
   unroutedTarget: UnroutedTarget | null,
   discoveryCache: ObjectCache,
 ): Promise<readonly Finding[]> => {
-  const { cluster, spec, paths, signal } = input;
+  const { cluster, spec, routeKinds, signal } = input;
   if (unroutedTarget === null) return [];
   const target: Target = { ...unroutedTarget, router: '', routes: [] };
   const readResult = await readObjectsIntoCache(cluster, input.workload.listReads(target, true), signal);
   if (readResult.kind === 'failed') return [];
-  const checks = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
-  const context: RuleContext = { spec, target, plan: null, fields: {}, paths };
+  const checks = input.clusterChecks.filter(({ withoutRoute }) => withoutRoute === true);
+  const context: RuleContext = { spec, target, plan: null, writtenFields: {}, routeKinds };
   const findings = await runClusterChecks(
     cluster,
     checks,
@@ -156,5 +156,5 @@ export const findRouteIndependentErrors = async (
     mergeCaches(discoveryCache, readResult.cache),
     signal,
   );
-  return downgradeAllowedErrors(findings, spec.surroundings.allow).filter(({ severity }) => severity === 'error');
+  return downgradeAllowedErrors(findings, spec.clusterOptions.allow).filter(({ severity }) => severity === 'error');
 };

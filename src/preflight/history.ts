@@ -93,9 +93,9 @@ const raceWithAbort = async <T>(promise: Promise<T>, signal: AbortSignal): Promi
   }
 };
 
-const buildUnreachableSample = ({ metric, arm }: HistoryQuery, message: string): Sample => ({
+const buildUnreachableSample = ({ metric, version }: HistoryQuery, message: string): Sample => ({
   metric,
-  arm,
+  version,
   kind: 'error',
   code: 'metrics-unreachable',
   message,
@@ -103,7 +103,7 @@ const buildUnreachableSample = ({ metric, arm }: HistoryQuery, message: string):
 });
 
 const prependOlderHistoryChunk = ({ query, sample }: QueryProgress, chunkSamples: readonly Sample[]): QueryProgress => {
-  const older = chunkSamples.find(({ metric, arm }) => metric === query.metric && arm === query.arm);
+  const older = chunkSamples.find(({ metric, version }) => metric === query.metric && version === query.version);
   if (older === undefined) return { query, sample, needsOlderChunk: false };
   if (sample === null) return { query, sample: older, needsOlderChunk: isCounterOrHistogramSample(older) };
   const joined = joinConsecutiveMetricSamples(older, sample);

@@ -21,7 +21,7 @@ import type { PreflightResult, ReadyPreflight } from './preflight.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 interface JobCheckInput {
-  readonly spec: Pick<Spec, 'command' | 'jobs' | 'surroundings'>;
+  readonly spec: Pick<Spec, 'command' | 'jobs' | 'clusterOptions'>;
   readonly cluster: Cluster;
   readonly cancelled: AbortSignal;
 }
@@ -31,7 +31,7 @@ export const validateAndPlanCheckJobs = async (
   input: JobCheckInput,
   preflight: PreflightResult,
 ): Promise<PreflightResult> => {
-  const { jobs = [], command, surroundings } = input.spec;
+  const { jobs = [], command, clusterOptions } = input.spec;
   if (preflight.kind !== 'ready' || jobs.length === 0) return preflight;
   const findingsByJob = await Promise.all(jobs.map((job) => validateCheckJob(input, preflight, job)));
   const jobFindings = findingsByJob.flat();
@@ -39,12 +39,12 @@ export const validateAndPlanCheckJobs = async (
     return { kind: 'rejected', findings: [...preflight.findings, ...jobFindings] };
   const plannedJobs = jobs
     .filter((_, index) => findingsByJob[index]?.length === 0)
-    .map(({ file, withinMs, at }): PlannedWorkflow => ({ file, withinMs, at, ref: '' }));
+    .map(({ file, timeoutMs, at }): PlannedWorkflow => ({ file, timeoutMs, at, ref: '' }));
   const warnings = jobFindings.map((jobFinding): Finding => ({ ...jobFinding, severity: 'warning' }));
   return {
     ...preflight,
     plan: { ...preflight.plan, workflows: [...(preflight.plan.workflows ?? []), ...plannedJobs] },
-    findings: [...preflight.findings, ...withoutAllowedWarnings(warnings, surroundings.allow)],
+    findings: [...preflight.findings, ...withoutAllowedWarnings(warnings, clusterOptions.allow)],
   };
 };
 
@@ -91,14 +91,14 @@ const EMPTY_PLACEHOLDER_ADVICE = {
  * Returns the Service's or Deployment's selector, for stable or the canary, that would select a pod with these labels.
  * The result is `key=value` text, or null if no selector matches.
  */
-const findMatchingAppSelector = ({ plan: { target }, seen }: ReadyPreflight, labels: UnknownRecord): string | null => {
-  const service = getCachedObject(seen, createObjectRef(SERVICE, target.namespace, target.service ?? ''));
-  const deployment = getCachedObject(seen, createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
+const findMatchingAppSelector = ({ plan: { target }, cache }: ReadyPreflight, labels: UnknownRecord): string | null => {
+  const service = getCachedObject(cache, createObjectRef(SERVICE, target.namespace, target.service ?? ''));
+  const deployment = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
   const matchingSelector = [
     service && asBuiltInKind('Service', service).spec?.selector,
     deployment && asBuiltInKind('Deployment', deployment).spec?.selector?.matchLabels,
   ]
-    .flatMap((selector) => [selector ?? {}, { ...selector, ...target.relabel }])
+    .flatMap((selector) => [selector ?? {}, { ...selector, ...target.labelOverrides }])
     .map(Object.entries)
     .find((pairs) => pairs.length > 0 && pairs.every(([key, value]) => labels[key] === value));
   return matchingSelector?.map((pair) => pair.join('=')).join(', ') ?? null;

@@ -138,7 +138,7 @@ const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoa
 
 export const checkLoadRequests = async (
   input: LoadCheckInput,
-  { target, load, abilities }: Plan,
+  { target, load, capabilities }: Plan,
   cache: ObjectCache,
   report: ReportFinding,
 ): Promise<void> => {
@@ -157,7 +157,7 @@ export const checkLoadRequests = async (
     report('load-fails-on-stable', { where: 'load', message, advice, rollbackRisk });
   }
   checkLoadRedirects(trials, load, report);
-  if (abilities.unit === 'pods' && target.service !== null) {
+  if (capabilities.splitUnit === 'pods' && target.service !== null) {
     const message =
       'Traffic is split by pod count, so a canary pod gets users as soon as it is ready. `load` analyses it from then on, not before.';
     const advice = 'To analyse the canary before its first user, use a route that splits requests.';

@@ -12,14 +12,14 @@ const WHERE = 'preset: logs';
 const MAX_PODS_TO_TRY = 3;
 
 /** The analysis needs `pods/log` even with `pod-logs: off`, which only keeps log lines out of the reports. */
-export const listLogsPresetPermissions = ({ judgement }: Spec): readonly Permission[] =>
-  judgement.logs === undefined
+export const listLogsPresetPermissions = ({ analysis }: Spec): readonly Permission[] =>
+  analysis.logs === undefined
     ? []
     : [{ group: '', resource: 'pods/log', verbs: ['get'], why: 'compare the errors that canary and stable log' }];
 
 export const checkLogsPreset = async (
   { cluster, workload, signal }: PreflightContext,
-  { judgement: { logs }, steps, target }: Plan,
+  { analysis: { logs }, steps, target }: Plan,
   cache: ObjectCache,
   report: ReportFinding,
 ): Promise<void> => {

@@ -48,7 +48,7 @@ export type PermissionDiscoveryInput = Parameters<typeof buildWorkloadRequest>[0
   Parameters<typeof withInferredService>[0] &
   Parameters<typeof chooseRouteForWorkload>[0] & {
     readonly watchdog: Watchdog | null;
-    readonly sourcePermissions: readonly Permission[];
+    readonly providerPermissions: readonly Permission[];
     readonly controllers?: readonly ExternalController[];
   };
 
@@ -85,8 +85,8 @@ const discoverKindsPresentInNamespace = async (
 
 interface DiscoveredTarget {
   readonly target: Target | null;
-  readonly chosen: RouteSelection | null;
-  readonly seen: ObjectCache;
+  readonly routeSelection: RouteSelection | null;
+  readonly cache: ObjectCache;
 }
 
 /**
@@ -99,26 +99,26 @@ export const discoverWorkloadAndRoute = async (
 ): Promise<DiscoveredTarget> => {
   const { cluster, workload, spec, signal } = input;
   const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(initialRequest), signal);
-  if (readResult.kind === 'failed') return { target: null, chosen: null, seen: EMPTY_CACHE };
+  if (readResult.kind === 'failed') return { target: null, routeSelection: null, cache: EMPTY_CACHE };
   const request = await withInferredService(input, initialRequest, readResult.cache);
   const initialTarget = workload.resolve(readResult.cache, request).target;
   const route = await chooseRouteForWorkload(input, initialTarget?.service ?? spec.service, request, readResult.cache);
   if (!route.ok)
     return {
       target: initialTarget && { ...initialTarget, router: '', routes: [] },
-      chosen: null,
-      seen: readResult.cache,
+      routeSelection: null,
+      cache: readResult.cache,
     };
   const { router } = route.value;
-  const resolvedTarget = router.bySubsets
-    ? workload.resolve(readResult.cache, { ...request, bySubsets: true }).target
+  const resolvedTarget = router.supportsSubsets
+    ? workload.resolve(readResult.cache, { ...request, supportsSubsets: true }).target
     : initialTarget;
   const targetWithPreview =
     resolvedTarget && applyPreviewMirrorAndStickyInputs(resolvedTarget, spec, router, input.routers, () => {});
   return {
     target: targetWithPreview && withChosenRoutes(targetWithPreview, route.value),
-    chosen: route.value,
-    seen: readResult.cache,
+    routeSelection: route.value,
+    cache: readResult.cache,
   };
 };
 
@@ -138,7 +138,7 @@ const listRouterPermissions = (
  */
 const listPossibleRoutePermissions = (
   { spec, routers }: PermissionDiscoveryInput,
-  { chosen }: DiscoveredTarget,
+  { routeSelection }: DiscoveredTarget,
   getPresence: PresenceLookup,
 ): readonly Permission[] => {
   const namedRouter = findRouterNamedByRouteInput(routers, spec.route);
@@ -148,7 +148,8 @@ const listPossibleRoutePermissions = (
       ...listNamedRoutePermissions(namedRouter, spec.route),
       ...listPreviewPermissions(spec, namedRouter, routePrefixes),
     ];
-  if (chosen !== null) return listRouterPermissions(spec, chosen.router, chosen.words, true);
+  if (routeSelection !== null)
+    return listRouterPermissions(spec, routeSelection.router, routeSelection.routePrefixes, true);
   return routers.flatMap((router) => {
     // `ingress/NAME` names the route's kind, but not its router.
     const kinds = router.kinds.filter(
@@ -222,7 +223,7 @@ const listExternalControllerPermissions = (
   getPresence: PresenceLookup,
 ): readonly Permission[] =>
   controllers
-    .filter(({ kind }) => spec.engine !== 'none' && getPresence(kind) !== 'none')
+    .filter(({ kind }) => spec.controller !== 'none' && getPresence(kind) !== 'none')
     .flatMap(({ permissions, title }) =>
       permissions.map((permission) => toConditionalPermission(permission, `if ${title} manages the workload`)),
     );
@@ -231,8 +232,8 @@ const listExternalControllerPermissions = (
  * Lists the metrics provider's optional RBAC permissions as conditional ones. They are needed if the runner cannot
  * reach pod IPs, which is only known at run time.
  */
-const listMetricsProviderPermissions = ({ sourcePermissions }: PermissionDiscoveryInput): readonly Permission[] =>
-  sourcePermissions
+const listMetricsProviderPermissions = ({ providerPermissions }: PermissionDiscoveryInput): readonly Permission[] =>
+  providerPermissions
     .filter(({ verbs }) => verbs.length === 0)
     .map((permission) => toConditionalPermission(permission, `if the runner cannot reach pod IPs: ${permission.why}`));
 
@@ -254,14 +255,14 @@ const withoutPermissionsForUnservedKinds = async (
 
 const buildWatchdogRbacYaml = (
   input: PermissionDiscoveryInput,
-  { target, chosen }: DiscoveredTarget,
+  { target, routeSelection }: DiscoveredTarget,
   routeRbac: readonly Permission[],
 ): string | null => {
   const { spec, namespace, watchdog } = input;
   if (spec.watchdog === null || watchdog === null) return null;
   const { serviceAccount } = spec.watchdog;
   const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${formatServiceAccountYaml(serviceAccount, namespace)}---\n`;
-  if (target !== null && chosen !== null)
+  if (target !== null && routeSelection !== null)
     return `${serviceAccountManifest}${watchdog.formatRole({ target, watchdog: spec.watchdog })}`;
   const statePermission = { name: buildStateObjectName(getStateOwner(spec)), verbs: ['get'], why: '' };
   const patchedResources: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
@@ -312,7 +313,7 @@ export const discoverNeededPermissions = async (
   const presentKinds = kinds.filter((kind) => getPresence(COPIED_RESOURCE_KINDS[kind]) === 'some');
   const discovered = await discoverWorkloadAndRoute(
     input,
-    withKindsToCopyForCanary(request, presentKinds, spec.surroundings.allow),
+    withKindsToCopyForCanary(request, presentKinds, spec.clusterOptions.allow),
   );
   const routeRbac = listPossibleRoutePermissions(input, discovered, getPresence);
   const permissions = [...declaredPermissions, ...routeRbac];

@@ -27,9 +27,9 @@ export const checkUnreleasedManifestObjects = async (
   signal: AbortSignal,
   report: ReportFinding,
 ): Promise<void> => {
-  const { file, others } = manifest;
+  const { file, otherObjects } = manifest;
   const comparisons = await Promise.all(
-    others.map((object, index) =>
+    otherObjects.map((object, index) =>
       compareWithLiveObject(cluster, namespace, object, index < MAX_COMPARED_OBJECTS, signal),
     ),
   );

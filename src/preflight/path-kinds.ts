@@ -8,20 +8,20 @@ import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../bas
 interface RouterKind {
   readonly router: TrafficRouter;
   readonly kind: UnsplittableKind;
-  readonly word: string | null;
+  readonly routePrefix: string | null;
 }
 
 const getRouteInputKindAlias = ({ aliases, kind }: SupportedRouteKind): string => aliases[0] ?? kind.toLowerCase();
 
 const listRouteKindsOfRouter = (router: TrafficRouter): readonly RouterKind[] => [
-  ...router.kinds.map((kind) => ({ router, kind, word: getRouteInputKindAlias(kind) })),
-  ...(router.unsplit ?? []).map((kind) => ({ router, kind, word: null })),
+  ...router.kinds.map((kind) => ({ router, kind, routePrefix: getRouteInputKindAlias(kind) })),
+  ...(router.unsplittableKinds ?? []).map((kind) => ({ router, kind, routePrefix: null })),
 ];
 
-const toServedRouteKind = ({ router, kind, word }: RouterKind, apiVersion: string): TrafficPathKind => ({
+const toServedRouteKind = ({ router, kind, routePrefix }: RouterKind, apiVersion: string): TrafficPathKind => ({
   type: { apiVersion, kind: kind.kind, plural: kind.plural },
   router: router.name,
-  word,
+  routePrefix,
   routesToService: (object, service) => router.routesToService(object, service),
   ...(router.sharesSplit === undefined ? {} : { sharesSplit: router.sharesSplit }),
   canSplit: (object, service) => router.selectRoutes([object], service).length > 0,

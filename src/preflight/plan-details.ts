@@ -28,7 +28,7 @@ import { buildPlannedWrites, listWrittenFields } from './dry-run.ts';
 import { readMetricHistory } from './history.ts';
 import type { ReadyPreflight } from './preflight.ts';
 
-type ObjectChange = PlanDetails['touches'][number];
+type ObjectChange = PlanDetails['writtenObjects'][number];
 
 /** How far back stable's metrics are read for the forecast of false alarms and detectable regressions. */
 const FORECAST_HISTORY_MS: Ms = 3 * 3_600_000;
@@ -39,28 +39,28 @@ const FORECAST_HISTORY_MS: Ms = 3 * 3_600_000;
  */
 export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDetailsInput): Promise<PlanDetails> => {
   const forecast = await buildForecastFromStableHistory(preflight, input);
-  const { plan, findings, router, seen, permissions } = preflight;
+  const { plan, findings, router, cache, permissions } = preflight;
   const guard = createRolloutFencingTokens(
     plan.target.namespace,
     plan.target.deployment,
     'plan',
     plan.target.rolloutId,
   );
-  const { requests } = buildPlannedWrites({ ...input, router, guard, seen, plan });
-  const routerFields = router.listWrittenFields(seen, plan.target);
+  const { requests } = buildPlannedWrites({ ...input, router, guard, cache, plan });
+  const routerFields = router.listWrittenFields(cache, plan.target);
   return {
     plan,
     findings,
     durationMs: estimateMinRolloutDuration(plan),
-    touches: [
+    writtenObjects: [
       ...listStateObjectChanges(plan),
       ...mergeObjectChanges(requests.map((request) => toObjectChange(request, routerFields))),
       ...listCleanupDeletions(plan, input.watchdog),
     ],
     role: formatRolesPerNamespace(permissions, plan.target.namespace),
     watchdogRole: input.watchdog?.formatRole(plan) ?? null,
-    peak: input.workload.computePeakResources(seen, plan),
-    foresight: forecast,
+    peak: input.workload.computePeakResources(cache, plan),
+    forecast,
   };
 };
 
@@ -80,22 +80,22 @@ export interface PlanDetailsInput {
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly watchdog: Watchdog | null;
-  readonly source: MetricsProvider | null;
+  readonly provider: MetricsProvider | null;
   readonly now: Ms;
   readonly signal: AbortSignal;
 }
 
 const buildForecastFromStableHistory = async (
-  { plan, seen }: ReadyPreflight,
+  { plan, cache }: ReadyPreflight,
   input: PlanDetailsInput,
 ): Promise<Forecast | null> => {
-  const { source, workload, now, signal } = input;
-  const queries = bindMetricQueries(plan.metrics, workload, seen, plan.target, {
+  const { provider, workload, now, signal } = input;
+  const queries = bindMetricQueries(plan.metrics, workload, cache, plan.target, {
     windowMs: FORECAST_HISTORY_MS,
-    arms: ['stable'],
+    versions: ['stable'],
   });
   const samples =
-    source === null ? [] : await readMetricHistory(source, queries, now - FORECAST_HISTORY_MS, now, signal);
+    provider === null ? [] : await readMetricHistory(provider, queries, now - FORECAST_HISTORY_MS, now, signal);
   return buildPlanForecast(plan, samples, FORECAST_HISTORY_MS);
 };
 
@@ -139,11 +139,11 @@ const listCleanupDeletions = (
   { target, watchdog: watchdogSpec }: Plan,
   watchdog: Watchdog | null,
 ): readonly ObjectChange[] => {
-  const { namespace, canaryDeployment, canaryService, companions } = target;
+  const { namespace, canaryDeployment, canaryService, copiedResources } = target;
   const refs: ObjectRef[] = [];
   if (getWorkloadKind(target).canary === 'created') refs.push(createObjectRef(DEPLOYMENT, namespace, canaryDeployment));
   if (canaryService !== null) refs.push(createObjectRef(SERVICE, namespace, canaryService));
-  refs.push(...listRouterCreatedRefs(target), ...companions.map(({ ref }) => ref));
+  refs.push(...listRouterCreatedRefs(target), ...copiedResources.map(({ ref }) => ref));
   if (watchdogSpec !== null && watchdog !== null) refs.push(watchdog.getJobRef(target));
   return refs.map((ref) => ({ object: formatObjectRef(ref), action: 'delete', fields: [] }));
 };

@@ -54,12 +54,12 @@ export const planRollout = async (
   cache: ObjectCache,
 ): Promise<RolloutPlanning> => {
   const findings: Finding[] = [];
-  const [metrics, abilities, cacheWithSamplePod] = await Promise.all([
+  const [metrics, capabilities, cacheWithSamplePod] = await Promise.all([
     validateMetrics({ ...input, dataPlanes: router.dataPlanes }, target, cache),
     resolveWeightGranularity(input, router, target, cache, reportTo(findings)),
     addDryRunCanaryPodToCache(input, target, cache),
   ]);
-  const planResult = buildPlanFromCache(input, target, { ...router, abilities }, cache, metrics);
+  const planResult = buildPlanFromCache(input, target, { ...router, capabilities }, cache, metrics);
   if (planResult.ok) findings.push(...planResult.value.findings);
   else findings.push(planResult.problem);
   return {
@@ -84,7 +84,7 @@ const buildPlanFromCache = (
   target: Target,
   router: TrafficRouter,
   cache: ObjectCache,
-  { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: MetricsCheckResult,
+  { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, minPollIntervalMs, directScrape }: MetricsCheckResult,
 ): Result<PlanWithFindings, Finding> => {
   const { stable } = workload.observe(cache, target);
   if (stable === null) {
@@ -99,10 +99,14 @@ const buildPlanFromCache = (
   return buildRolloutPlan(spec, {
     target,
     run,
-    abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
-    yieldsToHelm: isRouteOrAutoscalerInHelmChart({ spec, target, fields: router.listWrittenFields(cache, target) }),
-    settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
-    revertMs: getSelfHealWaitMs(
+    capabilities: router.narrowCapabilities?.(router.capabilities, cache, target) ?? router.capabilities,
+    helmOwnsRoute: isRouteOrAutoscalerInHelmChart({
+      spec,
+      target,
+      writtenFields: router.listWrittenFields(cache, target),
+    }),
+    settleMs: router.settleMs?.(cache, target) ?? router.capabilities.settleMs,
+    revertWaitMs: getSelfHealWaitMs(
       listGitOpsOwnersOfRoutes(cache, target.routes, router.listWrittenFields(cache, target)).map(({ owner }) => owner),
     ),
     // Stable's replica count is capped at the `minReplicas` that the rollout sets on the autoscaler. Pods above that
@@ -111,30 +115,30 @@ const buildPlanFromCache = (
       Math.max(stable.replicas, stable.ready),
       getPinnedMinReplicas(target) ?? Number.POSITIVE_INFINITY,
     ),
-    stableTemplate: stable.version ?? stable.template,
+    stableTemplateHash: stable.restartFreeHash ?? stable.template,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
     uids: collectObjectUids(cache, [...target.routes, ...workload.listFencedObjects(target)]),
     fieldOwners: recordFieldOwners(
       listBorrowedObjects(workload, target).map((ref) => ({ ref, live: findObjectOrListItem(cache, ref) })),
     ),
-    original: router.recordOriginal(cache, target),
+    originalRoutes: router.recordOriginal(cache, target),
     scrapeIntervalMs,
     counterIntervalMs,
-    paceMs,
-    ahead,
+    minPollIntervalMs,
+    directScrape,
     metrics,
     calibrations,
     readsPerPoll: lightReads.length,
     smoke: planSmokeTests(spec, target, cache),
     load: planLoadTest(spec, target, cache),
-    profile: parseLastReleaseAnnotation(
+    serviceProfile: parseLastReleaseAnnotation(
       getCachedObject(cache, workload.getStableRef(target.namespace, target.deployment)),
     ).profile,
   });
 };
 
 const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {
-  const pinnedValue = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.held;
+  const pinnedValue = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.pinnedValue;
   return typeof pinnedValue === 'number' ? pinnedValue : null;
 };
 

@@ -47,7 +47,7 @@ export interface ReadyPreflight {
   readonly findings: readonly Finding[];
   readonly router: TrafficRouter;
   /** The objects that pre-flight read, including the sample canary pod as admission returned it. */
-  readonly seen: ObjectCache;
+  readonly cache: ObjectCache;
   readonly permissions: readonly Permission[];
 }
 
@@ -61,7 +61,7 @@ const MAX_BYPASS_PATHS = 20;
 export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightResult> => {
   const initialInput = await buildPreflightContext(rawInput);
   const { cluster, workload, namespace, signal } = initialInput;
-  const { allow } = initialInput.spec.surroundings;
+  const { allow } = initialInput.spec.clusterOptions;
   const declaredPermissions = listDeclaredPermissions(initialInput);
   // Warnings that the user acknowledged in `allow` are removed only when pre-flight returns. Until then they are
   // needed, because parts of the plan are derived from warnings.
@@ -124,9 +124,15 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
 
   // 6. Test the metrics, make the plan, and run the cluster checks of `src/preflight/rules` against it.
   const { plan, metrics, cacheWithSamplePod, findings: planFindings } = await planRollout(input, router, target, cache);
-  const ruleContext = { spec, target, plan, fields: router.listWrittenFields(cache, target), paths: input.paths };
+  const ruleContext = {
+    spec,
+    target,
+    plan,
+    writtenFields: router.listWrittenFields(cache, target),
+    routeKinds: input.routeKinds,
+  };
   const ruleCache = mergeCaches({ objects: new Map(), lists: selection.lists ?? new Map() }, cacheWithSamplePod);
-  const checks = withNeighbourCheck(input.checks, router);
+  const checks = withNeighbourCheck(input.clusterChecks, router);
   const ruleFindings = await runClusterChecks(cluster, checks, ruleContext, ruleCache, signal);
   findings.push(...downgradeAllowedErrors([...routeFindings, ...planFindings, ...ruleFindings], allow));
   // A policy may lack its copy only because a read failed. That error is reported instead, so the run tries again.
@@ -150,17 +156,17 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   checkMetricsConfigured(spec, report);
   if (spec.command === 'plan') {
     checkSuspectImageNames(spec, report);
-    findings.push(...input.sourceNotices);
+    findings.push(...input.providerNotes);
   }
   if (hasErrors(findings)) return reject(findings);
 
-  const bypassPaths = ruleFindings.flatMap((finding) => finding.beside ?? []).slice(0, MAX_BYPASS_PATHS);
+  const bypassPaths = ruleFindings.flatMap((finding) => finding.bypassingObjects ?? []).slice(0, MAX_BYPASS_PATHS);
   return {
     kind: 'ready',
-    plan: { ...plan, beside: bypassPaths },
+    plan: { ...plan, bypassingObjects: bypassPaths },
     findings: withoutAllowedWarnings(findings, allow),
     router,
-    seen: cacheWithSamplePod,
+    cache: cacheWithSamplePod,
     permissions,
   };
 };
@@ -178,7 +184,7 @@ export const discoverReleasePermissions = async (rawInput: PreflightInput): Prom
 export const buildPreflightContext = async (rawInput: PreflightInput): Promise<PreflightContext> => {
   const { workload } = rawInput.spec;
   const routers = rawInput.routers.filter((router) => router.workload === workload);
-  const checks = rawInput.checks.filter(
+  const clusterChecks = rawInput.clusterChecks.filter(
     ({ appliesToAllWorkloads }) => workload === undefined || appliesToAllWorkloads === true,
   );
   const cluster = withDiscoveryCache(rawInput.cluster);
@@ -186,7 +192,7 @@ export const buildPreflightContext = async (rawInput: PreflightInput): Promise<P
     ...rawInput,
     cluster,
     routers,
-    checks,
-    paths: await discoverServedRouteKinds(cluster, routers, rawInput.signal),
+    clusterChecks,
+    routeKinds: await discoverServedRouteKinds(cluster, routers, rawInput.signal),
   };
 };

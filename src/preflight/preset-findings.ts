@@ -30,13 +30,13 @@ const rejectPreset = (finding: Finding): PresetResolution => ({
 });
 
 /** Marks a finding as possibly transient, because the next scrapes may create the missing series. */
-const MAY_BE_TRANSIENT = { passes: 'perhaps' } as const;
+const MAY_BE_TRANSIENT = { clearsUp: 'perhaps' } as const;
 
 export const formatMetricLocation = ({ name }: { readonly name: string }): string => `metric "${name}"`;
 
 /**
  * The reason why a preset is unusable: it has no usable series (`empty`), or cannot distinguish canary from stable
- * (`blended`).
+ * (`blendedSeries`).
  */
 export type PresetMiss =
   | {
@@ -173,8 +173,10 @@ export const rejectUnusablePreset = (
   return rejectPreset(createFinding('preset-no-data', { where, ...text, ...MAY_BE_TRANSIENT }));
 };
 
-const getAdviceForPresetMixingVersions = ({ kind, blended, advice }: Preset): string =>
-  blended === null && kind === 'router' ? "Use the pods' own metrics with `preset: http` or `preset: otel`." : advice;
+const getAdviceForPresetMixingVersions = ({ kind, blendedSeries, advice }: Preset): string =>
+  blendedSeries === null && kind === 'router'
+    ? "Use the pods' own metrics with `preset: http` or `preset: otel`."
+    : advice;
 
 const formatCodeList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
@@ -198,7 +200,7 @@ export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]
   const generalAdvice = `Check that stable receives traffic and is scraped, and that its series have \`namespace\` and \`pod\` labels. Otherwise, define a metric with your own \`requests\` and \`failures\`.${names}`;
   // A router with series that mix the versions is scraped, so its own advice comes first.
   const routerAdvice =
-    gap?.advice ?? inseparableMisses.find(({ preset, why }) => why === preset.blended?.why)?.preset.advice;
+    gap?.advice ?? inseparableMisses.find(({ preset, why }) => why === preset.blendedSeries?.why)?.preset.advice;
   const advice = routerAdvice === undefined ? generalAdvice : `${routerAdvice} ${generalAdvice}`;
   const details = { where: formatMetricLocation(spec), message, advice };
   if (noStatusReason !== undefined) return rejectPreset(createFinding('preset-no-status', details));

@@ -50,7 +50,7 @@ const buildErrorPageMetric = (
   });
   const selectors = { ...selectStatus(variant), ...(variant.canary && { canary: selectStatus(variant.canary) }) };
   const name = `${spec.name === AUTO_PRESET ? preset.name : spec.name}: ${status} error pages`;
-  return buildErrorRateMetric({ ...spec, ceiling: null, slo: null, off: SIGNALS }, name, selectors, target);
+  return buildErrorRateMetric({ ...spec, ceiling: null, slo: null, disabledChecks: SIGNALS }, name, selectors, target);
 };
 
 /** Adds a finding for each of the preset's gaps that stable's series do not disprove. */
@@ -66,14 +66,14 @@ export const withMetricsGaps = async (
   const report = reportTo(findings);
   let prefersAppMetrics = false;
   for (const gap of resolution.isUnreachable ? [] : (preset.gaps ?? [])) {
-    if (gap.isHttpOnly === true && variant.calls !== 'http') continue;
+    if (gap.isHttpOnly === true && variant.protocol !== 'http') continue;
     if (gap.disprovedBy !== undefined) {
       const requests = `${variant.requests.slice(0, -1)}, ${gap.disprovedBy}}`;
       if (await hasData(buildErrorRateMetric(spec, spec.name, { requests, failures: requests }, target))) continue;
     }
     let message = `${gap.message}.`;
     // `client-errors: false` says that this release is expected to return more 4xx responses.
-    if (gap.errorPageStatus !== undefined && spec.off?.includes('client-errors') !== true) {
+    if (gap.errorPageStatus !== undefined && spec.disabledChecks?.includes('client-errors') !== true) {
       metrics.push(buildErrorPageMetric(spec, preset, variant, gap.errorPageStatus, target));
       message += ` The rate of ${gap.errorPageStatus}, the default page's status, is therefore compared too. A page with status 200 hides the error.`;
     }

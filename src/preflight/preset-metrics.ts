@@ -22,23 +22,28 @@ const EMPTY_SIGNALS = {
 
 type SharedMetricOptions = Pick<CountedSpec, 'onNoData' | 'dryRun' | 'replicaLabels' | 'signals'>;
 
-const getSharedMetricOptions = ({ onNoData, dryRun, replicaLabels, off = [] }: PresetSpec): SharedMetricOptions => ({
+const getSharedMetricOptions = ({
   onNoData,
   dryRun,
   replicaLabels,
-  signals: { ...EMPTY_SIGNALS, off },
+  disabledChecks = [],
+}: PresetSpec): SharedMetricOptions => ({
+  onNoData,
+  dryRun,
+  replicaLabels,
+  signals: { ...EMPTY_SIGNALS, disabledChecks },
 });
 
 export const buildErrorRateMetric = (
   spec: PresetSpec,
   name: string,
-  { canary, unanswered, ...stable }: Pick<PresetVariant, 'requests' | 'failures' | 'canary' | 'unanswered'>,
+  { canary, unansweredStatus, ...stable }: Pick<PresetVariant, 'requests' | 'failures' | 'canary' | 'unansweredStatus'>,
   target: Target,
 ): CountedSpec => {
   const statuses =
-    unanswered === undefined || spec.off?.includes('unanswered')
+    unansweredStatus === undefined || spec.disabledChecks?.includes('unanswered')
       ? HTTP_ERROR_PATTERN
-      : `${HTTP_ERROR_PATTERN}|${unanswered}`;
+      : `${HTTP_ERROR_PATTERN}|${unansweredStatus}`;
   const buildVersionSelectors = ({ requests, failures }: Pick<PresetVariant, 'requests' | 'failures'>) => ({
     requests: expandRoutePlaceholders(requests, target),
     failures: expandRoutePlaceholders(failures.replace(`"${HTTP_ERROR_PATTERN}"`, `"${statuses}"`), target),

@@ -68,10 +68,10 @@ const selectProbesCountedAsRequests = (
   if (areRouteLabelsPaths(routeLabels))
     return podProbes
       .filter(({ path }) => path !== null && !isProbeRoute(path))
-      .map(({ path, everyMs, isStartup }) => ({ route: path, everyMs, isStartup }));
+      .map(({ path, intervalMs, isStartup }) => ({ route: path, intervalMs, isStartup }));
   return routes.some(isProbeRoute)
     ? []
-    : podProbes.map(({ everyMs, isStartup }) => ({ route: null, everyMs, isStartup }));
+    : podProbes.map(({ intervalMs, isStartup }) => ({ route: null, intervalMs, isStartup }));
 };
 
 /**
@@ -141,7 +141,7 @@ const estimatePrometheusScrapeInterval = (histories: readonly Sample[]): Ms => {
 export const withCountedScrapes = (
   metric: EvidenceSpec,
   histories: readonly Sample[],
-  directScrapes: NonNullable<Signals['direct']>['scrapes'] | null,
+  directScrapes: NonNullable<Signals['directScrape']>['scrapes'] | null,
 ): EvidenceSpec => {
   const { signals } = metric;
   if (signals === undefined || signals.podLabel === null) return metric;
@@ -156,7 +156,7 @@ export const withCountedScrapes = (
   if (scrapes === 'not-counted' || (scrapes === 'maybe' && directScrapes !== 'not-counted')) return metric;
   if (directScrapes === null) return { ...metric, signals: refined };
   const prometheusMs = estimatePrometheusScrapeInterval(histories);
-  return { ...metric, signals: { ...refined, direct: { prometheusMs, scrapes: directScrapes } } };
+  return { ...metric, signals: { ...refined, directScrape: { prometheusMs, scrapes: directScrapes } } };
 };
 
 /**

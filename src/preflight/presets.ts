@@ -206,13 +206,13 @@ const findPresetVariantWithData = async (
     if (!isMissingStatusFinding(probeResult.problem)) return { kind: 'query-failed', finding: probeResult.problem };
     noStatusReasons.push(probeResult.problem.message.replace(/\.$/, ''));
   }
-  const { blended } = preset;
+  const { blendedSeries } = preset;
   const counters = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
-  if (blended === null) return { kind: 'empty', preset, counters, noStatusReasons };
-  const selectors = { requests: blended.requests, failures: blended.requests };
+  if (blendedSeries === null) return { kind: 'empty', preset, counters, noStatusReasons };
+  const selectors = { requests: blendedSeries.requests, failures: blendedSeries.requests };
   const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
   if (!probeResult.ok) return { kind: 'query-failed', finding: probeResult.problem };
-  if (probeResult.value) return { kind: 'blended', preset, why: blended.why };
+  if (probeResult.value) return { kind: 'blended', preset, why: blendedSeries.why };
   return { kind: 'empty', preset, counters, noStatusReasons };
 };
 
@@ -222,7 +222,8 @@ const findPresetVariantWithData = async (
 export const explainWhyPresetMixesVersions = (preset: Preset, target: Target): string | null => {
   if (preset.variants.length === 0)
     return (
-      preset.blended?.why ?? `${preset.title} does not break down its metrics by version for the routes of this rollout`
+      preset.blendedSeries?.why ??
+      `${preset.title} does not break down its metrics by version for the routes of this rollout`
     );
   const reasons = preset.variants.map((variant) => explainUnsuitablePresetSelectors(variant, target));
   return reasons.includes(null) ? null : [...new Set(reasons)].join('; ');
@@ -238,7 +239,7 @@ const explainUnsuitablePresetSelectors = (variant: PresetVariant, target: Target
       ? 'requests are counted per Service, and the workload has no Service'
       : `requests are counted per Service, and both versions are behind Service ${target.service}`;
   }
-  return detectRouteProtocols(target) === 'grpc' && variant.calls === 'http'
+  return detectRouteProtocols(target) === 'grpc' && variant.protocol === 'http'
     ? 'the metrics do not show which gRPC calls failed'
     : null;
 };
@@ -277,8 +278,8 @@ const buildPresetMetrics = async (
   const report = reportTo(findings);
   if (spec.preset === AUTO_PRESET)
     report('preset-auto-selected', { where: formatMetricLocation(spec), ...selectionText });
-  if (detectRouteProtocols(target) === 'both' && variant.calls !== 'any')
-    reportOneProtocol(spec, preset, variant.calls, report);
+  if (detectRouteProtocols(target) === 'both' && variant.protocol !== 'any')
+    reportOneProtocol(spec, preset, variant.protocol, report);
   if (latency === null) {
     reportNoLatencyHistogram(spec, preset, variant, report);
     return { metrics: [buildErrorRateMetric(spec, name, variant, target)], findings, isUnreachable: false };

@@ -2,10 +2,11 @@
 
 import type { ReportFinding } from '../base/findings/finding.ts';
 import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
-import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../base/model/cohort-text.ts';
+import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../base/model/header-routing.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target, UnroutedTarget } from '../base/model/target.ts';
-import type { Cohort } from '../base/model/traffic.ts';
+import type { HeaderRouting } from '../base/model/traffic.ts';
+import { canRouteBy } from '../base/model/traffic.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import { formatWeight } from '../base/util/format.ts';
 import { withStickyCookie } from './sticky.ts';
@@ -15,20 +16,24 @@ type SpecWithMetrics = { readonly metrics: readonly unknown[] };
 
 const PREVIEW_INPUT = 'preview';
 
-const canRouterMatchCohort = ({ abilities }: TrafficRouter, { kind, pattern }: Cohort): boolean =>
-  abilities[kind] && (pattern === undefined || abilities.headerPatterns?.includes(pattern.type) === true);
+const canRouterRouteByHeader = ({ capabilities }: TrafficRouter, { kind, pattern }: HeaderRouting): boolean =>
+  canRouteBy(capabilities, kind) &&
+  (pattern === undefined || capabilities.headerPatterns?.includes(pattern.type) === true);
 
-const formatRoutersWithHeaderOrCookieMatch = (routers: readonly TrafficRouter[], cohort: Cohort): string =>
+const formatRoutersWithHeaderOrCookieMatch = (
+  routers: readonly TrafficRouter[],
+  headerRouting: HeaderRouting,
+): string =>
   routers
-    .filter((router) => canRouterMatchCohort(router, cohort))
+    .filter((router) => canRouterRouteByHeader(router, headerRouting))
     .map(({ name }) => `\`${name}\``)
     .join(', ');
 
 /** Reports that canary pods would also serve the testers, whose requests would then influence the canary analysis. */
-const reportPreviewSkewsAnalysis = (cohort: Cohort, reason: string, report: ReportFinding): void =>
+const reportPreviewSkewsAnalysis = (headerRouting: HeaderRouting, reason: string, report: ReportFinding): void =>
   report('preview-counted', {
     where: PREVIEW_INPUT,
-    message: `${reason}, so canary pods would serve requests with ${describeRoutingHeaderOrCookie(cohort)}, and those requests would count in the canary analysis.`,
+    message: `${reason}, so canary pods would serve requests with ${describeRoutingHeaderOrCookie(headerRouting)}, and those requests would count in the canary analysis.`,
     advice: 'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
     allow: 'counted-preview',
   });
@@ -42,25 +47,26 @@ const applyPreviewOrMatchInput = (
   report: ReportFinding,
 ): PreviewTarget => {
   const { preview, ...targetWithoutPreview } = target;
-  const cohort = spec.match ?? spec.preview;
-  if (cohort === undefined) return target;
+  const headerRouting = spec.match ?? spec.preview;
+  if (headerRouting === undefined) return target;
   // A workload that manages its own revisions, such as a Knative Service, has no pod or Service for testers.
   const hasPreviewBackend = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
-  if (!hasPreviewBackend || router.preview === undefined || !canRouterMatchCohort(router, cohort)) {
-    const reason = `Router \`${router.name}\` cannot match requests by ${describeRoutingHeaderOrCookie(cohort)}.`;
-    const advice = `Supported routers: ${formatRoutersWithHeaderOrCookieMatch(routers, cohort)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
+  if (!hasPreviewBackend || router.preview === undefined || !canRouterRouteByHeader(router, headerRouting)) {
+    const reason = `Router \`${router.name}\` cannot match requests by ${describeRoutingHeaderOrCookie(headerRouting)}.`;
+    const advice = `Supported routers: ${formatRoutersWithHeaderOrCookieMatch(routers, headerRouting)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
     const where = spec.match === undefined ? PREVIEW_INPUT : 'match';
     report('preview-unsupported', { where, message: reason, advice });
     return targetWithoutPreview;
   }
-  if (spec.match !== undefined) return { ...targetWithoutPreview, preview: { cohort, own: null, match: true } };
-  if (router.preview.ownPod && preview?.own !== null) return target;
-  const reason = router.preview.ownPod
+  if (spec.match !== undefined)
+    return { ...targetWithoutPreview, preview: { headerRouting, pod: null, isForUsers: true } };
+  if (router.preview.supportsPreviewPod && preview?.pod !== null) return target;
+  const reason = router.preview.supportsPreviewPod
     ? 'With `canary-deployment`, no separate preview pod is created'
     : `Router \`${router.name}\` supports only one canary per route`;
   // Without metrics there is no canary analysis for testers' requests to distort.
-  if (spec.metrics.length > 0) reportPreviewSkewsAnalysis(cohort, reason, report);
-  return { ...targetWithoutPreview, preview: { cohort, own: null } };
+  if (spec.metrics.length > 0) reportPreviewSkewsAnalysis(headerRouting, reason, report);
+  return { ...targetWithoutPreview, preview: { headerRouting, pod: null } };
 };
 
 /**
@@ -68,7 +74,7 @@ const applyPreviewOrMatchInput = (
  */
 export const applyPreviewMirrorAndStickyInputs = (
   target: PreviewTarget,
-  spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'surroundings'> & SpecWithMetrics,
+  spec: Pick<Spec, 'mirror' | 'preview' | 'match' | 'sticky' | 'timeoutMs' | 'clusterOptions'> & SpecWithMetrics,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
   report: ReportFinding,
@@ -103,8 +109,10 @@ const applyMirrorInput = (
   report: ReportFinding,
 ): PreviewTarget => {
   if (mirror === undefined) return target;
-  if (!router.abilities.mirror) {
-    const supportingRouters = routers.filter(({ abilities }) => abilities.mirror).map(({ name }) => `\`${name}\``);
+  if (!router.capabilities.supportsMirror) {
+    const supportingRouters = routers
+      .filter(({ capabilities }) => capabilities.supportsMirror)
+      .map(({ name }) => `\`${name}\``);
     report('mirror-unsupported', {
       where: 'mirror',
       message: `Router \`${router.name}\` cannot mirror a percentage of requests.`,

@@ -254,11 +254,11 @@ export const checkRouteAndAutoscalerRbac = async (
   { spec, cluster, namespace, signal }: TargetRbacInput,
   target: Target,
   permissions: readonly Permission[],
-  { router, words }: Pick<RouteSelection, 'router' | 'words'>,
+  { router, routePrefixes }: Pick<RouteSelection, 'router' | 'routePrefixes'>,
 ): Promise<{ readonly findings: readonly Finding[]; readonly permissions: readonly Permission[] }> => {
   const routeRbac: Permission[] = [];
-  if (spec.route === null) routeRbac.push(...listRoutePermissions(router, words, true));
-  routeRbac.push(...listPreviewPermissions(spec, router, words));
+  if (spec.route === null) routeRbac.push(...listRoutePermissions(router, routePrefixes, true));
+  routeRbac.push(...listPreviewPermissions(spec, router, routePrefixes));
   const neededPermissions = [...permissions, ...routeRbac, ...listAutoscalerAndPolicyCopyPermissions(target)];
   const findingLists = await Promise.all([
     routeRbac.length === 0 ? [] : checkRbacPermissions(cluster, routeRbac, namespace, signal),

@@ -108,10 +108,12 @@ export const resolveTargetWithRoute = async (
     route = await chooseRouteForWorkload(input, serviceName, request, cache);
   }
   const { spec } = input;
-  const { allow } = spec.surroundings;
+  const { allow } = spec.clusterOptions;
 
-  const bySubsets = route.ok && route.value.router.bySubsets === true;
-  const resolution = bySubsets ? await resolveWorkload(input, { ...request, bySubsets }, cache) : initialResolution;
+  const supportsSubsets = route.ok && route.value.router.supportsSubsets === true;
+  const resolution = supportsSubsets
+    ? await resolveWorkload(input, { ...request, supportsSubsets }, cache)
+    : initialResolution;
   findings.push(...resolution.findings);
   const reject = async (reasons: readonly Finding[]) =>
     problem([...reasons, ...(await findRouteIndependentErrors(input, resolution.target, cache))]);

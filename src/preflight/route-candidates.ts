@@ -83,7 +83,7 @@ const findRouteKind = (
 const isFallbackRouteKind = (
   routers: readonly TrafficRouter[],
   ref: Pick<ObjectRef, 'apiVersion' | 'plural'>,
-): boolean => routers.map((router) => findRouteKind(router, ref)).some((kind) => kind?.yields === true);
+): boolean => routers.map((router) => findRouteKind(router, ref)).some((kind) => kind?.isDetectedLast === true);
 
 export interface RouteCandidates {
   readonly candidates: readonly RouteCandidate[];

@@ -114,13 +114,13 @@ const findRoutesInOtherNamespaces = async (
 
 export const buildNoRouteFinding = async (
   cluster: Cluster,
-  { routers, refused }: RouteSupport,
+  { routers, unsupportedRouters }: RouteSupport,
   service: StableService,
   { unlisted, referencingRoutes }: RouteCandidates,
   signal: AbortSignal,
 ): Promise<Finding> => {
   const [unsupportedRoutes, versionNotes, otherNamespaceRoutes] = await Promise.all([
-    findUnsupportedRouteKinds(cluster, refused, service, signal),
+    findUnsupportedRouteKinds(cluster, unsupportedRouters, service, signal),
     describeUnsupportedApiVersions(cluster, routers, signal),
     findRoutesInOtherNamespaces(cluster, routers, service, signal),
   ]);
@@ -144,7 +144,7 @@ export const buildNoRouteFinding = async (
   workarounds.push(REPLICAS_ROUTE_ADVICE);
   for (const { evidence, route } of unsupportedRoutes) {
     clauses.push(`${evidence}, but ${route.why}`);
-    workarounds.push(`${route.name}: ${route.wayOut}`);
+    workarounds.push(`${route.name}: ${route.advice}`);
   }
   return createFinding('route-none-found', {
     where: 'route',

@@ -70,7 +70,7 @@ const explainServiceQuotaShortage = (
   copies: readonly CopiedResource[],
 ): string | null => {
   const { namespace, canaryService, preview } = target;
-  const otherServiceCount = [canaryService, preview?.own ?? null].filter((service) => service !== null).length;
+  const otherServiceCount = [canaryService, preview?.pod ?? null].filter((service) => service !== null).length;
   const neededCount = otherServiceCount + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
   const existingCount = getCachedList(cache, createListRef(SERVICE, namespace)).length;
   const exhaustedQuota = getCachedList(cache, createListRef(RESOURCE_QUOTA, namespace)).find(
@@ -91,10 +91,10 @@ const dryRunCopiedMonitorsAndServices = async (
   { cluster, workload, signal }: CopiesInput,
   cache: ObjectCache,
   target: Target,
-  companions: readonly CopiedResource[],
+  copiedResources: readonly CopiedResource[],
 ): Promise<string | null> => {
   const guard = createRolloutFencingTokens(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
-  const writes = workload.planStage(cache, { ...target, companions }, { kind: 'companions' }, guard);
+  const writes = workload.planStage(cache, { ...target, copiedResources }, { kind: 'companions' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const rejection = responses.filter((response) => response.kind !== 'ok').find(isDefiniteRejection);
@@ -120,7 +120,7 @@ export const withCanaryMonitorsAndMetricsServices = async (
   if (copies.length === 0) return target;
   let reason = explainServiceQuotaShortage(cache, target, copies);
   if (reason === null) reason = await dryRunCopiedMonitorsAndServices(input, cache, target, copies);
-  if (reason === null) return { ...target, companions: [...target.companions, ...copies] };
+  if (reason === null) return { ...target, copiedResources: [...target.copiedResources, ...copies] };
   const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;
   report('scrape-copy-refused', { where, message });

@@ -33,7 +33,7 @@ export const fallBackToSelectorSwitch = (spec: Spec, routeFinding: Finding, repo
   )
     return null;
   const steps = spec.steps.map((step) => (step.weight < ALL_TRAFFIC ? { ...step, weight: 0 } : step));
-  const { until } = spec.conduct;
+  const { until } = spec.policy;
   if (until?.kind === 'weight' && !steps.some(({ weight }) => weight === until.weight)) return null;
   report('selector-chosen', {
     where: 'route',
@@ -52,8 +52,8 @@ const buildCanaryServiceSelector = (cache: ObjectCache, target: Target, stable: 
   const labels = getPodLabelsByVersion(cache, target)?.canary ?? {};
   const narrowSelector = Object.fromEntries(Object.entries(labels).filter(([key]) => Object.hasOwn(stable, key)));
   const canaryDeploymentLabels =
-    target.pair === null ? {} : findVersionDeployment(cache, target, 'canary')?.selector.matchLabels;
-  const fullSelector = { ...narrowSelector, ...canaryDeploymentLabels, ...target.relabel };
+    target.existingCanary === null ? {} : findVersionDeployment(cache, target, 'canary')?.selector.matchLabels;
+  const fullSelector = { ...narrowSelector, ...canaryDeploymentLabels, ...target.labelOverrides };
   const existingLabelSets = [
     ...getCachedList(cache, createListRef(DEPLOYMENT, target.namespace)).map(
       (deployment) => parseDeployment(deployment).labels,
@@ -83,7 +83,7 @@ const isMetricSelectedByService = (metric: ConfiguredMetric): boolean => {
 
 /** Warns about inputs that work differently with `route: selector`. */
 export const checkSelectorSwitchInputs = (
-  { metrics, conduct }: Spec,
+  { metrics, policy }: Spec,
   { selectors, service, canaryService }: Target,
   report: ReportFinding,
 ): void => {
@@ -96,7 +96,7 @@ export const checkSelectorSwitchInputs = (
     const advice = 'Select by `{{pods}}` or `{{deployment}}`.';
     report('selector-metric-by-service', { where: formatMetricLocation(metric), message, advice });
   }
-  if (conduct.onFailure === 'hold') {
+  if (policy.onFailure === 'hold') {
     const message =
       'A selector switch closes no connections, so their clients stay on a failed canary for as long as its pods are held.';
     const advice = 'Remove `on-failure: hold` if clients keep their connections to the Service open.';

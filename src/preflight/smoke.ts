@@ -47,13 +47,13 @@ const WEB_PORT_NAME = /^(?:https?|web)(?:-|$)/;
  * container port.
  */
 export const findDefaultHttpPort = (
-  { namespace, service, deployment, template, succeeds }: Target,
+  { namespace, service, deployment, template, revisions }: Target,
   cache: ObjectCache,
 ): PortAndScheme | null => {
   const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, namespace, deployment));
   // A released pod template was already validated by the API server, so the cast is safe.
   const podTemplate =
-    ((template ?? succeeds?.released) as PodTemplate | undefined) ??
+    ((template ?? revisions?.released) as PodTemplate | undefined) ??
     (stable && asBuiltInKind('Deployment', stable).spec?.template);
   const serviceObject = service === null ? null : getCachedObject(cache, createObjectRef(SERVICE, namespace, service));
   const ports = (serviceObject && asBuiltInKind('Service', serviceObject).spec?.ports) ?? [];

@@ -8,7 +8,7 @@ import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 
 export const withStickyCookie = (
   target: UnroutedTarget,
-  spec: Pick<Spec, 'sticky' | 'timeoutMs' | 'surroundings'>,
+  spec: Pick<Spec, 'sticky' | 'timeoutMs' | 'clusterOptions'>,
   router: TrafficRouter,
   routers: readonly TrafficRouter[],
   report: ReportFinding,
@@ -23,7 +23,7 @@ export const withStickyCookie = (
     report('sticky-unsupported', { where: 'sticky', message, advice });
     return target;
   }
-  if (spec.surroundings.promoteAt === 'last-step') {
+  if (spec.clusterOptions.promoteAt === 'last-step') {
     const message =
       'With `promote-at: last-step`, stable is updated while it has traffic. Its clients reach both versions until the rolling update ends.';
     const advice = 'Remove `promote-at` to move all clients to the canary first.';

@@ -66,11 +66,11 @@ const buildPermission = (ref: ObjectRef, verbs: readonly string[], why: string):
 });
 
 /** Lists the RBAC permissions that become required if stable has an autoscaler. They are otherwise optional. */
-export const listAutoscalerPermissions = ({ autoscaler, companions }: Target): readonly Permission[] => {
+export const listAutoscalerPermissions = ({ autoscaler, copiedResources }: Target): readonly Permission[] => {
   const permissions: Permission[] = [];
   if (autoscaler !== null)
     permissions.push(buildPermission(autoscaler.ref, ['get', 'patch'], "pin stable's autoscaler during the rollout"));
-  for (const { ref } of companions) {
+  for (const { ref } of copiedResources) {
     if (!AUTOSCALER_KINDS.includes(ref.kind)) continue;
     permissions.push(
       buildPermission(ref, ['get', 'create', 'patch', 'delete'], "create and delete the canary's autoscaler"),
@@ -80,8 +80,8 @@ export const listAutoscalerPermissions = ({ autoscaler, companions }: Target): r
 };
 
 /** Lists the RBAC permissions to create and delete the canary's copies of policies and other resources. */
-const listCopiedResourcePermissions = ({ companions }: Target): readonly Permission[] =>
-  listCopyPermissions([...new Set(companions.flatMap(({ ref }) => findCopyableKind(ref) ?? []))]);
+const listCopiedResourcePermissions = ({ copiedResources }: Target): readonly Permission[] =>
+  listCopyPermissions([...new Set(copiedResources.flatMap(({ ref }) => findCopyableKind(ref) ?? []))]);
 
 /** The permissions for stable's autoscaler and for the canary's copies of policies. */
 export const listAutoscalerAndPolicyCopyPermissions = (target: Target): readonly Permission[] => [

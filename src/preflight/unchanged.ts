@@ -35,6 +35,6 @@ export const buildUnchangedOutcome = (
   subject,
   findings: withoutAllowedWarnings(
     [...collectFindings((report) => checkMutableImageTag(spec, report)), ...unreleasedFindings],
-    spec.surroundings.allow,
+    spec.clusterOptions.allow,
   ),
 });

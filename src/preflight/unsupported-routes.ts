@@ -60,7 +60,7 @@ export const findUnsupportedRouteKinds = async (
     const routeKindLists = kindLists.filter((kindList) => kindList.route === route);
     const objects = routeKindLists.flatMap(({ kind, names }) => names.map((name) => `${kind.kind} ${name}`));
     const [first] = routeKindLists;
-    if (first === undefined || (objects.length === 0 && route.isUsual === true)) continue;
+    if (first === undefined || (objects.length === 0 && route.runsBesideRouters === true)) continue;
     const verb = objects.length === 1 ? 'references' : 'reference';
     const evidence =
       objects.length === 0
@@ -88,7 +88,7 @@ export const checkUnsupportedMesh = async (
 ): Promise<Finding | null> => {
   const meshKinds: { route: UnsupportedRouter; kind: ResourceKind; affectedRoute: ObjectRef }[] = [];
   for (const route of refused) {
-    const affectedRoute = routes.find((ref) => route.takes.includes(`${ref.plural}.${getApiGroup(ref)}`));
+    const affectedRoute = routes.find((ref) => route.foreignKinds.includes(`${ref.plural}.${getApiGroup(ref)}`));
     if (affectedRoute !== undefined) meshKinds.push(...route.kinds.map((kind) => ({ route, kind, affectedRoute })));
   }
   if (meshKinds.length === 0) return null;
@@ -103,7 +103,7 @@ export const checkUnsupportedMesh = async (
   return createFinding('route-mesh-unsupported', {
     where: formatObjectRef(affectedRoute),
     message: `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.why}.`,
-    advice: `${toSentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
+    advice: `${toSentence(route.advice)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
   });
 };
 
@@ -124,7 +124,7 @@ export const checkRouteInUnsupportedGroup = async (
       return createFinding('route-group-unsupported', {
         where,
         message: `${where} belongs to API group ${getApiGroup(type)}, and ${route.why}.`,
-        advice: toSentence(route.wayOut),
+        advice: toSentence(route.advice),
       });
     }
   return null;

@@ -39,7 +39,7 @@ import { confirmSuspectQueries } from './suspect-queries.ts';
 
 export interface MetricsCheckInput {
   readonly spec: Spec;
-  readonly source: MetricsProvider | null;
+  readonly provider: MetricsProvider | null;
   readonly presets: readonly Preset[];
   readonly dataPlanes?: readonly DataPlane[] | undefined;
   readonly workload: Workload;
@@ -52,7 +52,7 @@ export interface MetricsCheckInput {
 
 export type MetricsCheckResult = Pick<
   PlanInputs,
-  'metrics' | 'calibrations' | 'scrapeIntervalMs' | 'counterIntervalMs' | 'paceMs' | 'ahead'
+  'metrics' | 'calibrations' | 'scrapeIntervalMs' | 'counterIntervalMs' | 'minPollIntervalMs' | 'directScrape'
 > & {
   readonly findings: readonly Finding[];
 };
@@ -71,7 +71,7 @@ const EMPTY_METRICS_RESULT: MetricsCheckResult = {
   calibrations: {},
   scrapeIntervalMs: null,
   counterIntervalMs: null,
-  paceMs: DEFAULT_METRICS_POLL_MS,
+  minPollIntervalMs: DEFAULT_METRICS_POLL_MS,
   findings: [],
 };
 
@@ -99,8 +99,8 @@ const validateMetricsOnce = async (
   target: Target,
   cache: ObjectCache,
 ): Promise<MetricsCheckResult> => {
-  const { source, spec, signal } = input;
-  if (source === null || spec.metrics.length === 0) return EMPTY_METRICS_RESULT;
+  const { provider, spec, signal } = input;
+  if (provider === null || spec.metrics.length === 0) return EMPTY_METRICS_RESULT;
   const bindToStable = (metrics: readonly MetricSpec[]): readonly BoundQuery[] =>
     buildStableQueries(input, target, cache, metrics);
   const resolution = await resolvePresets(
@@ -108,24 +108,24 @@ const validateMetricsOnce = async (
     adaptPresetsToRoutes(input, target, cache),
     target,
     async (metric) => {
-      const { findings } = await source.check(bindToStable([metric]), signal);
+      const { findings } = await provider.check(bindToStable([metric]), signal);
       const error = findings.find(({ severity }) => severity === 'error');
       return error === undefined ? ok(true) : problem(error);
     },
-    createSeriesLookupBySelector(source, bindToStable, input),
+    createSeriesLookupBySelector(provider, bindToStable, input),
   );
   if (hasErrors(resolution.findings)) return { ...EMPTY_METRICS_RESULT, findings: resolution.findings };
   const probes = listStableProbes(input, target, cache);
   const queries = bindToStable(resolution.metrics).map((query) =>
     query.probePaths === undefined ? query : { ...query, probePaths: probes.flatMap(({ path }) => path ?? []) },
   );
-  const providerCheck = await checkQueriesAgainstStable(input, source, resolution.metrics, bindToStable);
-  const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = providerCheck;
-  const { allow } = spec.surroundings;
+  const providerCheck = await checkQueriesAgainstStable(input, provider, resolution.metrics, bindToStable);
+  const { scrapeIntervalMs, counterIntervalMs = null, minPollIntervalMs } = providerCheck;
+  const { allow } = spec.clusterOptions;
   // Informational findings are reported only for the user's own metrics, because a preset's selectors are known to be
   // correct.
   const customMetricNames = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
-  const notices = spec.command === 'plan' ? (providerCheck.notices ?? []) : [];
+  const notices = spec.command === 'plan' ? (providerCheck.planNotes ?? []) : [];
   const downgradeIfDryRun = createErrorDowngraderForDryRunMetrics(spec, resolution.metrics);
   const isScaledToZero = input.workload.isAsleep?.(cache, target, 'stable') === true;
   const providerFindings = isScaledToZero
@@ -143,16 +143,16 @@ const validateMetricsOnce = async (
     metrics: resolution.metrics.map(withoutPreflightOnlyMetricFields),
     scrapeIntervalMs,
     counterIntervalMs,
-    paceMs,
+    minPollIntervalMs,
   };
   if (hasErrors(findings)) return { ...result, calibrations: {}, findings };
   const [stableSamples, ahead] = await Promise.all([
-    readStableSamples(input, source, queries),
-    source.readAhead?.(queries, signal),
+    readStableSamples(input, provider, queries),
+    provider.enableDirectScrape?.(queries, signal),
   ]);
   const classifyDirectScrapes = ({ name }: MetricSpec): 'not-counted' | 'maybe' | null => {
-    if (ahead?.uncounted.includes(name)) return 'not-counted';
-    return ahead?.metrics.includes(name) || spec.sources.scrape !== null ? 'maybe' : null;
+    if (ahead?.metricsIgnoringScrapes.includes(name)) return 'not-counted';
+    return ahead?.metrics.includes(name) || spec.providers.scrape !== null ? 'maybe' : null;
   };
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
@@ -185,7 +185,7 @@ const validateMetricsOnce = async (
     ...result,
     ...calibration,
     metrics: result.metrics.map((metric) => calibration.metrics.find(({ name }) => name === metric.name) ?? metric),
-    ahead: ahead ? { metrics: ahead.metrics, how: ahead.how } : undefined,
+    directScrape: ahead ? { metrics: ahead.metrics, explanation: ahead.explanation } : undefined,
     findings,
   };
 };
@@ -242,7 +242,7 @@ const buildStableQueries = (
   metrics: readonly MetricSpec[],
 ): readonly BoundQuery[] => {
   const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
-  const options = { windowMs: Math.max(60_000, shortestIntervalMs), arms: ['stable'] } as const;
+  const options = { windowMs: Math.max(60_000, shortestIntervalMs), versions: ['stable'] } as const;
   return bindMetricQueries(metrics, workload, cache, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured'
@@ -268,11 +268,11 @@ const downgradeMissingMetricError = (metricFinding: Finding): Finding => {
  * metrics never affect the verdict, and the user may be experimenting.
  */
 const createErrorDowngraderForDryRunMetrics = (
-  { judgement }: Spec,
+  { analysis }: Spec,
   metrics: readonly MetricSpec[],
 ): ((metricFinding: Finding) => Finding) => {
   const dryRunLocations = metrics
-    .filter(({ dryRun }) => dryRun || judgement.mode === 'dry-run')
+    .filter(({ dryRun }) => dryRun || analysis.mode === 'dry-run')
     .map(formatMetricLocation);
   const isMisleadingSelector = ({ allow }: Finding): boolean =>
     Object.values(METRIC_ALLOWANCES).some((allowance) => allowance === allow);
@@ -310,7 +310,7 @@ const checkSelectorsAgainstHistory = (
 };
 
 const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: StableSamples, report: ReportFinding): void => {
-  if (metric.dryRun || spec.judgement.mode === 'dry-run' || metric.onNoData === 'ignore') return;
+  if (metric.dryRun || spec.analysis.mode === 'dry-run' || metric.onNoData === 'ignore') return;
   checkTrafficIsSufficient(formatMetricLocation(metric), findMetricSample(history, metric), spec, report);
 };
 

@@ -118,7 +118,7 @@ const formatApplyBeforeReleaseAdvice = ({ file }: Manifest, { line }: ManifestOb
  */
 export const withManifestLocationAdvice = (admissionFinding: Finding, manifest: Manifest | null): Finding => {
   const lowerCaseMessage = admissionFinding.message.toLowerCase();
-  const manifestObject = manifest?.others.find(({ kind, name }) =>
+  const manifestObject = manifest?.otherObjects.find(({ kind, name }) =>
     [` "${name}" not found`, ` with name ${name} was found`].some((suffix) =>
       lowerCaseMessage.includes(kind.toLowerCase() + suffix),
     ),
@@ -133,10 +133,10 @@ const formatMissingReferenceAdvice = (
   { manifest }: TemplateSource,
   names: readonly string[],
 ): string => {
-  const manifestObject = manifest?.others.find((other) => other.kind === kind && other.name === name);
+  const manifestObject = manifest?.otherObjects.find((other) => other.kind === kind && other.name === name);
   if (manifest !== null && manifestObject !== undefined)
     return formatApplyBeforeReleaseAdvice(manifest, manifestObject);
-  const manifestNames = manifest?.others.filter((other) => other.kind === kind).map((other) => other.name) ?? [];
+  const manifestNames = manifest?.otherObjects.filter((other) => other.kind === kind).map((other) => other.name) ?? [];
   const similarName =
     findSimilarName(name, names) ??
     [...manifestNames, ...names].find(

@@ -20,7 +20,7 @@ import { checkSelectorSwitchInputs, withServiceSelectors } from './selector.ts';
  * rollout target. Fails if a read fails or a route does not exist.
  */
 export const readRoutesAndWorkload = async (
-  { cluster, workload, refused, signal }: PreflightContext,
+  { cluster, workload, unsupportedRouters, signal }: PreflightContext,
   routedTarget: Target,
   { router, routes }: RouteSelection,
   discoveryCache: ObjectCache,
@@ -36,7 +36,14 @@ export const readRoutesAndWorkload = async (
   const cache = mergeCaches(discoveryCache, readResult.cache);
   const target = withServiceSelectors(withPreviewAddress(routedTarget, router, cache), cache);
   const routeExists = (ref: ObjectRef): boolean => getCachedObject(cache, ref) !== null;
-  const missingRouteFindings = await checkMissingRoutes(cluster, routes, routeExists, signal, router.kinds, refused);
+  const missingRouteFindings = await checkMissingRoutes(
+    cluster,
+    routes,
+    routeExists,
+    signal,
+    router.kinds,
+    unsupportedRouters,
+  );
   return missingRouteFindings.length > 0 ? problem(missingRouteFindings) : ok({ target, cache });
 };
 

@@ -64,13 +64,13 @@ export const resolveWeightGranularity = async (
   const listTooFineWeights = ({ granularity }: GranularityLimit): readonly BasisPoints[] =>
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
   const initialLimit = router.findGranularityLimit?.(cache, target) ?? null;
-  if (initialLimit === null) return router.abilities;
-  const coarseCapabilities = { ...router.abilities, granularity: initialLimit.granularity };
+  if (initialLimit === null) return router.capabilities;
+  const coarseCapabilities = { ...router.capabilities, granularity: initialLimit.granularity };
   if (listTooFineWeights(initialLimit).length === 0) return coarseCapabilities;
   const hints = await readWeightGranularityObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
   const confirmedLimit = router.findGranularityLimit?.(mergeCaches(cache, hints), target) ?? null;
-  if (confirmedLimit === null) return router.abilities;
-  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.surroundings.allow);
+  if (confirmedLimit === null) return router.capabilities;
+  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.clusterOptions.allow);
   reportTooFineWeights(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed, report);
-  return isFineWeightAllowed ? router.abilities : coarseCapabilities;
+  return isFineWeightAllowed ? router.capabilities : coarseCapabilities;
 };

@@ -14,7 +14,7 @@ import { findClosestName, formatNameList } from '../base/util/name-suggestions.t
 import type { PreflightResult } from './preflight.ts';
 
 interface WorkflowCheckInput {
-  readonly spec: Pick<Spec, 'command' | 'workflows' | 'surroundings'>;
+  readonly spec: Pick<Spec, 'command' | 'workflows' | 'clusterOptions'>;
   /** The GitHub workflows client. Unset if there is no token. */
   readonly workflows?: Workflows;
 }
@@ -35,7 +35,7 @@ export const withWorkflowChecks = async (
     preflight,
     validateWorkflowsInChecksInput(input),
   ]);
-  const findings = withoutAllowedWarnings(workflowFindings, input.spec.surroundings.allow);
+  const findings = withoutAllowedWarnings(workflowFindings, input.spec.clusterOptions.allow);
   if (result.kind === 'rejected') return { ...result, findings: [...result.findings, ...findings] };
   if (result.kind !== 'ready') return result;
   const allFindings = [...result.findings, ...findings];

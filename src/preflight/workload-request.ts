@@ -25,8 +25,8 @@ export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: Worklo
   namespace,
   deployment: spec.deployment,
   canaryDeployment: spec.canaryDeployment,
-  copy: spec.surroundings.copy,
-  left: [],
+  copiedKinds: spec.clusterOptions.copy,
+  uncopiedObjects: [],
   service: spec.service,
   version: getRequestedVersion(spec),
   ...(spec.retargetedServices && { retargetedServices: spec.retargetedServices }),
@@ -34,7 +34,7 @@ export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: Worklo
   ...(spec.skipsAnalysis && { skipsAnalysis: true }),
   ...(spec.preview === undefined ? {} : { preview: spec.preview }),
   ...(usesServicePlaceholder(spec) ? { metricsByService: true } : {}),
-  unit: spec.route?.kind === 'replicas' ? 'pods' : 'requests',
+  splitUnit: spec.route?.kind === 'replicas' ? 'pods' : 'requests',
   annotations: {
     ...(run.url === null ? {} : { 'canary-rollout.github.io/run': run.url }),
     ...(run.commit === null ? {} : { 'canary-rollout.github.io/commit': run.commit }),
@@ -76,8 +76,8 @@ export const resolvePodTemplateByDryRun = async (
   if (hasErrors(findings)) return { request, creation, findings };
   const response = await cluster.send(write, { dryRun: true, signal });
   if (response.kind !== 'ok') {
-    const { file, places } = version.manifest;
-    const apiFinding = toApiErrorFinding(response, `${file}:${places.template.line}`, cluster.server);
+    const { file, positions } = version.manifest;
+    const apiFinding = toApiErrorFinding(response, `${file}:${positions.template.line}`, cluster.server);
     const rejection = { ...apiFinding, message: `${formatObjectRef(write.ref)}: ${apiFinding.message}` };
     return { request, creation, findings: [...findings, rejection] };
   }

@@ -19,19 +19,19 @@ const MAX_REFUSAL_LENGTH = 300;
  * Lists the commands that the rollout received, such as `pause` or `abort`. Each line has the time, the sender, and the
  * reason if the command was refused.
  */
-export const buildCommandAuditSection = ({ asked: commands, startedAt }: Rollout): ReportSection | null => {
-  const lines = commands.map((command) => formatCommandAuditLine(command, startedAt));
+export const buildCommandAuditSection = ({ control: { commands }, record }: Rollout): ReportSection | null => {
+  const lines = commands.map((command) => formatCommandAuditLine(command, record.startedAt));
   const omittedCount = commands.length - LEADING_COMMANDS_SHOWN - TRAILING_COMMANDS_SHOWN;
   if (omittedCount > 0) lines.splice(LEADING_COMMANDS_SHOWN, omittedCount, `- … ${omittedCount} omitted …`);
   return buildReportSection(inlineText`Commands (${commands.length})`, [lines.join('\n')]);
 };
 
-const formatCommandAuditLine = ({ at, name, by, refused }: RecordedCommand, startedAt: Ms): string => {
+const formatCommandAuditLine = ({ at, name, sender, rejection }: RecordedCommand, startedAt: Ms): string => {
   const result: InlineText =
-    refused === null
+    rejection === null
       ? inlineText`done`
-      : inlineText`refused: ${messageToInlineText(truncateWithEllipsis(refused, MAX_REFUSAL_LENGTH))}`;
-  return `- ${inlineTextToMarkdown(inlineText`${formatUtcTimeToSecond(at, startedAt)}: ${inlineCode(name)} by ${formatCommandActor(by)}: ${result}`)}`;
+      : inlineText`refused: ${messageToInlineText(truncateWithEllipsis(rejection, MAX_REFUSAL_LENGTH))}`;
+  return `- ${inlineTextToMarkdown(inlineText`${formatUtcTimeToSecond(at, startedAt)}: ${inlineCode(name)} by ${formatCommandActor(sender)}: ${result}`)}`;
 };
 
 /**

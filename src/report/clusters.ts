@@ -34,7 +34,7 @@ export type ClusterReleaseStatus = keyof typeof RELEASE_STATUS_DISPLAY;
 export const RELEASE_STATUSES_WORST_FIRST = Object.keys(RELEASE_STATUS_DISPLAY) as readonly ClusterReleaseStatus[];
 
 export const toReportSubject = (rollout: Rollout): ReportSubject => ({
-  kind: rollout.finishedAt === null ? 'running' : 'finished',
+  kind: rollout.record.finishedAt === null ? 'running' : 'finished',
   rollout,
 });
 
@@ -44,11 +44,12 @@ export const toReportSubject = (rollout: Rollout): ReportSubject => ({
  */
 export const getClusterReleaseStatus = (subject: ReportSubject): ClusterReleaseStatus | null => {
   if (subject.kind === 'running') {
-    const { phase, undoes, waits } = subject.rollout;
+    const { phase, promotion, control } = subject.rollout;
     // A cluster that was cancelled because another one failed is shown as aborted, so that it does not look like the
     // cause.
-    if (phase === 'rolling-back' || undoes) return wasRolloutAborted(subject.rollout) ? 'aborted' : 'rolling-back';
-    return waits.length > 0 ? 'waiting' : 'running';
+    if (phase === 'rolling-back' || promotion.isUndoing)
+      return wasRolloutAborted(subject.rollout) ? 'aborted' : 'rolling-back';
+    return control.waits.length > 0 ? 'waiting' : 'running';
   }
   const status = getOutcomeStatus(subject);
   if (status === 'planned' || status === 'accepted') return null;
@@ -61,7 +62,7 @@ export interface ReleaseStatusRow {
   readonly name: string;
   /** The wave number, starting at 1. Null if the row belongs to no wave of the `clusters` input. */
   readonly wave: number | null;
-  readonly standing: ClusterReleaseStatus;
+  readonly releaseStatus: ClusterReleaseStatus;
   /** The status description. It is untrusted text and must be escaped. */
   readonly text: string;
   readonly runUrl: string | null;
@@ -75,7 +76,7 @@ export interface ClustersReport {
 }
 
 export const findWorstReleaseStatus = (rows: readonly ReleaseStatusRow[]): ClusterReleaseStatus =>
-  RELEASE_STATUSES_WORST_FIRST.find((status) => rows.some((row) => row.standing === status)) ?? 'not-started';
+  RELEASE_STATUSES_WORST_FIRST.find((status) => rows.some((row) => row.releaseStatus === status)) ?? 'not-started';
 
 const MAX_LISTED_NAMES = 3;
 
@@ -87,7 +88,7 @@ export const buildClustersHeadline = ({ deployment, rows }: ClustersReport): Inl
   const worst = findWorstReleaseStatus(rows);
   const { sign, words } = RELEASE_STATUS_DISPLAY[worst];
   const listNamesWithStatus = (status: ClusterReleaseStatus): readonly string[] =>
-    rows.filter((row) => row.standing === status).map(({ name }) => name);
+    rows.filter((row) => row.releaseStatus === status).map(({ name }) => name);
   if (worst === 'done' && rows.length > 1)
     return inlineText`${sign} ${deployment}: done in all ${rows.length} clusters`;
   const clusterNames = formatTruncatedNameList(listNamesWithStatus(worst));
@@ -105,7 +106,7 @@ const renderReleaseStatusTable = (
   hasFullDetails: (row: ReleaseStatusRow) => boolean,
 ): string => {
   const columns: TableColumn<ReleaseStatusRow>[] = [
-    { title: '', cell: (row) => inlineText`${RELEASE_STATUS_DISPLAY[row.standing].sign}` },
+    { title: '', cell: (row) => inlineText`${RELEASE_STATUS_DISPLAY[row.releaseStatus].sign}` },
     {
       title: 'Wave',
       isShown: rows.some(({ wave }) => wave !== null && wave > 1),
@@ -115,7 +116,7 @@ const renderReleaseStatusTable = (
     {
       title: 'Status',
       cell: (row) =>
-        inlineText`${hasFullDetails(row) ? truncateWithEllipsis(row.text, 140) : RELEASE_STATUS_DISPLAY[row.standing].words}`,
+        inlineText`${hasFullDetails(row) ? truncateWithEllipsis(row.text, 140) : RELEASE_STATUS_DISPLAY[row.releaseStatus].words}`,
     },
     {
       title: 'Report',
@@ -125,8 +126,8 @@ const renderReleaseStatusTable = (
   return renderMarkdownTable(columns, rows);
 };
 
-const isFailedReleaseRow = ({ standing }: ReleaseStatusRow): boolean =>
-  ['failure', 'error'].includes(RELEASE_STATUS_DISPLAY[standing].state);
+const isFailedReleaseRow = ({ releaseStatus }: ReleaseStatusRow): boolean =>
+  ['failure', 'error'].includes(RELEASE_STATUS_DISPLAY[releaseStatus].state);
 
 const MIXED_OUTCOME_ADVICE =
   'Clusters that are done keep the new version. Use `command: rollback` to revert them. The report of each run has its metrics and next steps.';
@@ -138,7 +139,7 @@ interface SharedCommentContent {
   readonly column: string;
   readonly rows: readonly ReleaseStatusRow[];
   /** The advice that is shown if the release succeeded in some clusters or services and failed in others. */
-  readonly mixed: string;
+  readonly mixedResultAdvice: string;
 }
 
 /**
@@ -152,17 +153,17 @@ export const renderSharedStatusComment = ({
   commit,
   column,
   rows,
-  mixed,
+  mixedResultAdvice,
 }: SharedCommentContent): string => {
-  const isMixed = rows.some(isFailedReleaseRow) && rows.some(({ standing }) => standing === 'done');
+  const isMixed = rows.some(isFailedReleaseRow) && rows.some(({ releaseStatus }) => releaseStatus === 'done');
   const renderWithDetails = (hasFullDetails: (row: ReleaseStatusRow) => boolean): string => {
     const blocks = [
       `### ${inlineTextToMarkdown(headline)}`,
       inlineTextToMarkdown(inlineText`${inlineCode(subject)} · commit ${inlineCode(commit.slice(0, 7))}`),
       renderReleaseStatusTable(column, rows, hasFullDetails),
     ];
-    if (isMixed) blocks.push(mixed);
-    if (rows.some(({ standing }) => standing === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
+    if (isMixed) blocks.push(mixedResultAdvice);
+    if (rows.some(({ releaseStatus }) => releaseStatus === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
     return `${blocks.join('\n\n')}\n`;
   };
   const fittingText = [() => true, isFailedReleaseRow]
@@ -177,5 +178,5 @@ export const renderClustersComment = (report: ClustersReport): string =>
     headline: buildClustersHeadline(report),
     subject: `${report.namespace}/${report.deployment}`,
     column: 'Cluster',
-    mixed: MIXED_OUTCOME_ADVICE,
+    mixedResultAdvice: MIXED_OUTCOME_ADVICE,
   });

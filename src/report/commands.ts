@@ -40,8 +40,8 @@ export const buildKubectlCommand = (target: Target, ...words: readonly string[])
  * Describes the final cleanup for a message. A canary Deployment that the rollout created is removed, and one that the
  * user provided is restored. `jobs` selects the singular or plural verb.
  */
-export const describeCanaryCleanup = ({ pair }: Target, jobs: 'one' | 'several'): string => {
-  const [verb, object] = pair === null ? ['remove', 'the canary'] : ['restore', 'the canary Deployment'];
+export const describeCanaryCleanup = ({ existingCanary }: Target, jobs: 'one' | 'several'): string => {
+  const [verb, object] = existingCanary === null ? ['remove', 'the canary'] : ['restore', 'the canary Deployment'];
   return `${verb}${jobs === 'one' ? 's' : ''} ${object}`;
 };
 
@@ -56,12 +56,12 @@ export const describeWaysToSendCommand = ({ plan }: Rollout, command: CommandNam
  * rollout's job has ended, the command is tested against the state that a new job would resume from.
  */
 export const wouldAcceptCommand = (rollout: Rollout, name: CommandName): boolean =>
-  findCommandRejection(reopenSavedRollout(rollout, null, rollout.savedAt), {
+  findCommandRejection(reopenSavedRollout(rollout, null, rollout.effects.savedAt), {
     name,
     rolloutId: null,
-    by: null,
+    sender: null,
     id: null,
-    raw: name,
+    annotationValue: name,
   }) === null;
 
 /**
@@ -70,9 +70,9 @@ export const wouldAcceptCommand = (rollout: Rollout, name: CommandName): boolean
  */
 export const renderControlCommandsHint = (rollout: Rollout): string | null => {
   const isOpen = rollout.phase === 'preparing' || rollout.phase === 'progressing' || rollout.phase === 'promoting';
-  if (!isOpen || rollout.committedAt !== null) return null;
+  if (!isOpen || rollout.promotion.committedAt !== null) return null;
   const { target } = rollout.plan;
-  const isWaiting = rollout.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
+  const isWaiting = rollout.control.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
   const otherCommands = isWaiting ? (['resume', 'promote'] as const) : (['pause', 'promote'] as const);
   const kubectl = buildKubectlAnnotateCommand(target, 'abort');
   const parts = [
@@ -92,10 +92,10 @@ const COMMAND_PURPOSES = { pause: 'to pause', resume: 'to continue', promote: 't
 export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'left') return [];
   const { target, metrics } = rollout.plan;
-  const providerInput = metrics.some(({ store }) => store !== undefined) ? 'store' : 'prometheus';
+  const providerInput = metrics.some(({ provider }) => provider !== undefined) ? 'store' : 'prometheus';
   const settings = metrics.length === 0 ? inlineText`cluster` : inlineText`cluster and ${inlineCode(providerInput)}`;
   const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: ${target.namespace}`)}, and the ${settings} settings of the release`;
-  const choices = rollout.committedAt === null ? PAUSED_COMMANDS : AWAITING_DEPLOY_COMMANDS;
+  const choices = rollout.promotion.committedAt === null ? PAUSED_COMMANDS : AWAITING_DEPLOY_COMMANDS;
   const lines = choices.map(
     ([command, purpose]) =>
       `- ${inlineTextToMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command)}`)}`,
@@ -105,7 +105,7 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
   const commands = choices
     .map(([command]) => (wouldAcceptCommand(rollout, command) ? buildKubectlAnnotateCommand(target, command) : null))
     .filter((line) => line !== null);
-  const via = target.application?.via;
+  const via = target.wholeRelease?.via;
   const filesNote =
     via === 'helm' || via === 'apply'
       ? `. To continue or promote, it also needs the release's \`${via}\` input and files`

@@ -9,7 +9,6 @@ import type { ReasonCode } from '../base/model/reason.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import type { Ms } from '../base/util/units.ts';
 import { hasHaltedAfterCleanup } from '../core/rollout/machine/phases/verify-stable.ts';
-import { buildHelmOrApplyChangesSection } from './application.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { buildChartSection } from './chart/section.ts';
 import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';
@@ -58,6 +57,7 @@ import { buildSearchScopeSection } from './searched.ts';
 import { renderDryRunResults, renderRolloutNameAndVersionsLine, renderRolloutStatusParagraphs } from './sections.ts';
 import { findReportedRollout, type ReportSubject } from './subject.ts';
 import { renderStepTable } from './table.ts';
+import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { buildCheckWorkflowsSection, describeRunningChecks } from './workflows.ts';
 
 export interface ReportOptions {
@@ -65,13 +65,13 @@ export interface ReportOptions {
   readonly journal: readonly JournalEntry[];
   readonly pods: readonly PodNote[];
   /** True if pod log lines may be shown in this report. */
-  readonly podLines: boolean;
+  readonly showsPodLogs: boolean;
   /** The cluster name that this run was given, if any. An existing rollout uses its own saved name instead. */
   readonly cluster?: string | null;
   /** The base URL of the action's files, for links to the manual. Unset if it is unknown. */
   readonly actionUrl?: string | null;
   /** The reports about the same Deployment in other clusters. */
-  readonly others?: readonly OtherClusterReport[];
+  readonly otherClusters?: readonly OtherClusterReport[];
 }
 
 /**
@@ -98,7 +98,7 @@ const buildDocumentWithCharts = (subject: ReportSubject, options: ReportOptions)
   actionUrl: options.actionUrl ?? null,
   headline: renderHeadlineMarkdown(subject, options.now, options.cluster),
   sections: [
-    buildOtherClusterSection(options.others ?? []),
+    buildOtherClusterSection(options.otherClusters ?? []),
     buildSearchScopeSection(subject),
     ...withFullReason(buildReportSections(subject, options), subject, options.now),
   ].filter((part) => part !== null),
@@ -119,16 +119,16 @@ const withFullReason = (
 
 const buildReportSections = (subject: ReportSubject, options: ReportOptions): readonly (ReportSection | null)[] => {
   const rollout = findReportedRollout(subject);
-  const diagnostics = 'signs' in subject ? subject.signs : undefined;
-  if (rollout?.plan.engine !== undefined)
+  const diagnostics = 'diagnostics' in subject ? subject.diagnostics : undefined;
+  if (rollout?.plan.controller !== undefined)
     return [
-      ...buildExternalControllerReportSections(rollout, rollout.plan.engine, options.now),
+      ...buildExternalControllerReportSections(rollout, rollout.plan.controller, options.now),
       buildReportSection(null, [rollout.phase === 'rolled-back' ? ROLLBACK_DOCS_HINT : null]),
-      ...buildPodDiagnosticsSections(rollout, diagnostics, options.podLines),
-      buildWarningsSection(rollout.warnings),
+      ...buildPodDiagnosticsSections(rollout, diagnostics, options.showsPodLogs),
+      buildWarningsSection(rollout.record.warnings),
       buildChartSection(rollout, options.now),
       buildCommandAuditSection(rollout),
-      buildPodLogsSection(options.pods, options.podLines),
+      buildPodLogsSection(options.pods, options.showsPodLogs),
       buildPreflightNotesSection(rollout),
       buildExternalControllerAnalysisSection(rollout),
       buildEventLogSection(options.journal),
@@ -151,8 +151,8 @@ const renderWhatToDoNextAdvice = (reason: ReasonCode): string | null => {
 
 /** Builds the report for a first release, which has no canary. Only pods that never became ready are listed. */
 const buildFirstReleaseSections = (
-  { findings, role, subject, status, reason, application }: ReportSubject & { readonly kind: 'first-release' },
-  { pods, podLines }: ReportOptions,
+  { findings, role, subject, status, reason, wholeRelease }: ReportSubject & { readonly kind: 'first-release' },
+  { pods, showsPodLogs }: ReportOptions,
 ): readonly (ReportSection | null)[] => [
   buildReportSection(null, [
     inlineTextToMarkdown(
@@ -163,9 +163,9 @@ const buildFirstReleaseSections = (
     status === 'planned' || status === 'promoted' ? null : renderWhatToDoNextAdvice(reason.code),
     status === 'rolled-back' ? ROLLBACK_DOCS_HINT : null,
   ]),
-  buildHelmOrApplyChangesSection(application),
+  buildHelmOrApplyChangesSection(wholeRelease),
   ...buildFindingSections(findings),
-  buildPodLogsSection(pods, podLines, 'Pod'),
+  buildPodLogsSection(pods, showsPodLogs, 'Pod'),
   role === null ? null : buildReportSection(inlineText`RBAC permissions`, [toMarkdownCodeBlock(role, 'yaml')]),
 ];
 
@@ -178,7 +178,7 @@ const buildRolloutSections = (
   buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, options.now)]),
   buildReportSection(null, renderRolloutStatusParagraphs(rollout, options.now)),
   buildResponseBreakdownSection(rollout),
-  ...buildPodDiagnosticsSections(rollout, diagnostics, options.podLines),
+  ...buildPodDiagnosticsSections(rollout, diagnostics, options.showsPodLogs),
   buildReportSection(null, [renderPreviewInstructions(rollout)]),
   buildReportSection(null, describeRunningChecks(rollout)),
   buildReportSection(null, [
@@ -190,16 +190,18 @@ const buildRolloutSections = (
   buildReportSection(null, renderDryRunResults(rollout)),
   // A rollout that ended before its first step has no step table.
   buildReportSection(null, [
-    rollout.steps.length === 0 && rollout.finishedAt !== null ? null : renderStepTable(rollout, options.now),
+    rollout.record.steps.length === 0 && rollout.record.finishedAt !== null
+      ? null
+      : renderStepTable(rollout, options.now),
     renderControlCommandsHint(rollout),
   ]),
   buildConfigChangesSection(rollout),
-  buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.application),
-  buildWarningsSection(rollout.warnings),
+  buildHelmOrApplyChangesSection(getLeadMember(rollout).plan.target.wholeRelease),
+  buildWarningsSection(rollout.record.warnings),
   buildChartSection(rollout, options.now),
   ...buildOtherMemberSections(rollout, options.now),
   buildCommandAuditSection(rollout),
-  buildPodLogsSection(options.pods, options.podLines),
+  buildPodLogsSection(options.pods, options.showsPodLogs),
   buildCheckWorkflowsSection(rollout),
   buildPreflightNotesSection(rollout),
   buildAnalysisDetailsSection(rollout),

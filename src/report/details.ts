@@ -69,7 +69,7 @@ export const buildWarningsSection = (warnings: readonly string[]): ReportSection
 };
 
 /** Lists the pre-flight findings that are only informational. */
-export const buildPreflightNotesSection = ({ findings = [] }: Rollout): ReportSection | null =>
+export const buildPreflightNotesSection = ({ record: { findings = [] } }: Rollout): ReportSection | null =>
   buildReportSection(
     inlineText`Notes`,
     findings
@@ -79,10 +79,10 @@ export const buildPreflightNotesSection = ({ findings = [] }: Rollout): ReportSe
 
 /** Shows the router, the times of every step, and each metric's query, thresholds and results per step. */
 export const buildAnalysisDetailsSection = (rollout: Rollout): ReportSection | null => {
-  const directScrapeNote = rollout.steps.length === 0 ? null : describeDirectScraping(rollout.plan);
+  const directScrapeNote = rollout.record.steps.length === 0 ? null : describeDirectScraping(rollout.plan);
   return buildReportSection(inlineText`Analysis details`, [
     inlineTextToMarkdown(describeRouterSetup(rollout)),
-    rollout.steps.length === 0 ? null : renderStepTimesTable(rollout),
+    rollout.record.steps.length === 0 ? null : renderStepTimesTable(rollout),
     directScrapeNote === null ? null : inlineTextToMarkdown(directScrapeNote),
     ...renderMetricDetails(rollout),
     inlineTextToMarkdown(describeAffectedResources(rollout)),
@@ -90,12 +90,12 @@ export const buildAnalysisDetailsSection = (rollout: Rollout): ReportSection | n
 };
 
 export const renderMetricDetails = (rollout: Rollout): readonly (string | null)[] => {
-  const { metrics, judgement, target } = rollout.plan;
-  if (rollout.steps.length === 0) return [];
+  const { metrics, analysis, target } = rollout.plan;
+  if (rollout.record.steps.length === 0) return [];
   return [
     metrics.some(isPromqlMetric) ? formatGraphTimeRangeHint(rollout) : null,
     ...metrics.flatMap((spec) => [
-      inlineTextToMarkdown(describeMetricSettings(spec, judgement)),
+      inlineTextToMarkdown(describeMetricSettings(spec, analysis)),
       ...renderQueryCodeBlocks(spec, target),
       renderMetricResultsByStep(rollout, spec),
     ]),
@@ -103,23 +103,23 @@ export const renderMetricDetails = (rollout: Rollout): readonly (string | null)[
 };
 
 /** The report gives a time range to graph, because an instant query finds nothing once the canary is deleted. */
-const formatGraphTimeRangeHint = ({ startedAt, finishedAt }: Rollout): string =>
+const formatGraphTimeRangeHint = ({ record: { startedAt, finishedAt } }: Rollout): string =>
   `To see the metrics, graph these queries in Prometheus from ${formatUtcTimeToMinute(startedAt, 0)}${finishedAt === null ? '' : ` to ${formatUtcTimeToMinute(finishedAt + 60_000, startedAt)}`}.`;
 
 const describeRouterSetup = (rollout: Rollout): InlineText => {
-  const { target, abilities } = rollout.plan;
+  const { target, capabilities } = rollout.plan;
   const isSwitch = target.selectors !== undefined;
   const routes = joinInlineText(
     (isSwitch ? target.routes.map(formatObjectRef) : listRouteDisplayNames(target)).map(inlineCode),
     ', ',
   );
-  const split = abilities.unit === 'requests' ? 'splits requests' : 'splits by replica count';
+  const split = capabilities.splitUnit === 'requests' ? 'splits requests' : 'splits by replica count';
   const unit = isSwitch ? 'switches new connections' : split;
-  return inlineText`Router ${inlineCode(target.router)} (${unit}) on ${routes}. Without traffic, a weight counts as applied once it is ${VERIFICATION_LEVEL_TEXTS[abilities.rung]}.`;
+  return inlineText`Router ${inlineCode(target.router)} (${unit}) on ${routes}. Without traffic, a weight counts as applied once it is ${VERIFICATION_LEVEL_TEXTS[capabilities.verificationLevel]}.`;
 };
 
 const renderStepTimesTable = (rollout: Rollout): string => {
-  const rows = rollout.steps.map((step) => [
+  const rows = rollout.record.steps.map((step) => [
     formatWeight(step.weight),
     formatClockTime(step.startedAt),
     step.verifiedAt === null ? '' : formatClockTime(step.verifiedAt),
@@ -133,12 +133,12 @@ const renderStepTimesTable = (rollout: Rollout): string => {
   });
 };
 
-const describeMetricSettings = (spec: MetricSpec, judgement: PlannedAnalysis): InlineText => {
+const describeMetricSettings = (spec: MetricSpec, analysis: PlannedAnalysis): InlineText => {
   const dryRunNote =
-    spec.dryRun || judgement.mode === 'dry-run' ? inlineText` Dry run: it cannot trigger a rollback.` : inlineText``;
+    spec.dryRun || analysis.mode === 'dry-run' ? inlineText` Dry run: it cannot trigger a rollback.` : inlineText``;
   const noData = inlineText`. Missing data: ${inlineCode(`on-no-data: ${spec.onNoData}`)}.`;
   if (spec.kind !== 'measured')
-    return inlineText`${describeSequentialTestSettings(spec, judgement)}${noData}${dryRunNote}`;
+    return inlineText`${describeSequentialTestSettings(spec, analysis)}${noData}${dryRunNote}`;
   const formatValue = (value: number): string => formatNumber(value, spec.unit ?? '');
   const limits: string[] = [];
   if (spec.min !== null) limits.push(`at least ${formatValue(spec.min)}`);
@@ -149,23 +149,23 @@ const describeMetricSettings = (spec: MetricSpec, judgement: PlannedAnalysis): I
     spec.failedChecks === null
       ? `${spec.failureLimit} failed measurements tolerated`
       : `rolled back at failed check ${spec.failedChecks}`;
-  return inlineText`${inlineCode(spec.name)}: ${limits.join(', ')}, measured every ${formatDuration(spec.everyMs)}, ${toleranceText}${noData}${dryRunNote}`;
+  return inlineText`${inlineCode(spec.name)}: ${limits.join(', ')}, measured every ${formatDuration(spec.intervalMs)}, ${toleranceText}${noData}${dryRunNote}`;
 };
 
 /**
  * Describes the settings of a metric's statistical test, and the history of stable from which they were derived. They
  * were fixed before the canary's first request.
  */
-const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAnalysis): InlineText => {
-  const { phi, tolerance, bounds, history, learns } = getMetricCalibration(judgement, spec.name);
+const describeSequentialTestSettings = (spec: EvidenceSpec, analysis: PlannedAnalysis): InlineText => {
+  const { dispersion, tolerance, latencyBounds, history, learnsDispersion } = getMetricCalibration(analysis, spec.name);
   if (spec.kind === 'latency' && spec.form !== undefined)
-    return inlineText`${inlineCode(spec.name)}: the canary's mean latency is compared with stable's. Rollback threshold ${judgement.rollbackOdds}`;
+    return inlineText`${inlineCode(spec.name)}: the canary's mean latency is compared with stable's. Rollback threshold ${analysis.rollbackOdds}`;
   const comparisonText =
     spec.kind === 'counted'
       ? "the canary's error rate is compared with stable's"
-      : `the canary's share of requests slower than ${bounds.map((bound) => formatNumber(bound, spec.unit ?? '')).join(', ')} is compared with stable's`;
+      : `the canary's share of requests slower than ${latencyBounds.map((bound) => formatNumber(bound, spec.unit ?? '')).join(', ')} is compared with stable's`;
 
-  const limits = [`Rollback threshold ${judgement.rollbackOdds}`, `tolerance ${Number(tolerance.toFixed(2))}x`];
+  const limits = [`Rollback threshold ${analysis.rollbackOdds}`, `tolerance ${Number(tolerance.toFixed(2))}x`];
   if (spec.ceiling !== null) limits.push(`ceiling ${formatRatio(spec.ceiling)}`);
   if (spec.floor !== null) limits.push(`floor ${formatRatio(spec.floor)}`);
 
@@ -173,10 +173,11 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAn
   if (history === null) sentences.push('Stable had no history');
   else
     sentences.push(
-      `In the ${formatDuration(history.ms)} before the rollout, stable served ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`,
+      `In the ${formatDuration(history.durationMs)} before the rollout, stable served ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`,
     );
-  if (phi >= 1.05) sentences.push(`Its failures come in bursts, so each counts as 1/${Number(phi.toPrecision(2))}`);
-  if (learns === true) sentences.push('The burst size is estimated during the rollout');
+  if (dispersion >= 1.05)
+    sentences.push(`Its failures come in bursts, so each counts as 1/${Number(dispersion.toPrecision(2))}`);
+  if (learnsDispersion === true) sentences.push('The burst size is estimated during the rollout');
   return inlineText`${inlineCode(spec.name)}: ${joinInlineText(
     sentences.map((sentence) => inlineText`${sentence}`),
     '. ',
@@ -184,7 +185,7 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAn
 };
 
 const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string | null => {
-  const lines = rollout.steps.flatMap((step) => {
+  const lines = rollout.record.steps.flatMap((step) => {
     const stepMetric = step.metrics.find(({ name }) => name === spec.name);
     if (stepMetric === undefined) return [];
     return [`- ${formatWeight(step.weight)}: ${inlineTextToMarkdown(messageToInlineText(stepMetric.explanation))}`];
@@ -200,7 +201,7 @@ const describeAffectedResources = (rollout: Rollout): InlineText => {
   const createdResources: string[] = [];
   if (canary === 'created') createdResources.push(canaryDeployment);
   if (target.canaryService !== null) createdResources.push(`Service ${target.namespace}/${target.canaryService}`);
-  for (const ref of [...(target.made ?? []), ...listPreviewObjectRefs(target)])
+  for (const ref of [...(target.routerObjects ?? []), ...listPreviewObjectRefs(target)])
     createdResources.push(formatObjectRef(ref));
 
   const modifiedResources: string[] = [];

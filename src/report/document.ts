@@ -22,16 +22,16 @@ export interface ReportSection {
 
 export interface SizeLimit {
   readonly maximum: number;
-  readonly size: (text: string) => number;
+  readonly measure: (text: string) => number;
 }
 
 /**
  * GitHub rejects a comment of more than 65,536 characters with status 422. The limit here is lower, to leave room for
  * the hidden HTML comment that identifies the report.
  */
-export const COMMENT_SIZE_LIMIT: SizeLimit = { maximum: 64_000, size: (text) => text.length };
+export const COMMENT_SIZE_LIMIT: SizeLimit = { maximum: 64_000, measure: (text) => text.length };
 /** GitHub does not show a step summary that is larger than 1 MiB. */
-export const SUMMARY_SIZE_LIMIT: SizeLimit = { maximum: 900_000, size: (text) => Buffer.byteLength(text, 'utf8') };
+export const SUMMARY_SIZE_LIMIT: SizeLimit = { maximum: 900_000, measure: (text) => Buffer.byteLength(text, 'utf8') };
 
 export const buildReportSection = (
   title: InlineText | null,
@@ -60,14 +60,14 @@ export const renderReportDocument = (
   const keptBlocks = new Map<ReportSection, string>();
   const omittedTitles: string[] = [];
   const maxSize = limit.maximum - OMISSION_NOTICE_SIZE;
-  let usedSize = limit.size(headline);
+  let usedSize = limit.measure(headline);
   const chartsLast = document.sections.toSorted((a, b) => Number(a.isChart ?? false) - Number(b.isChart ?? false));
   for (const reportSection of chartsLast) {
     const block = withDocsLinks(
       details === 'folded' ? renderCollapsedSection(reportSection) : renderExpandedSection(reportSection),
       document.actionUrl,
     );
-    const size = limit.size(block) + 2;
+    const size = limit.measure(block) + 2;
     if (usedSize + size > maxSize) {
       const untitledName = reportSection.isChart ? 'the charts' : 'the table';
       omittedTitles.push(reportSection.title === null ? untitledName : inlineTextToMarkdown(reportSection.title));

@@ -29,32 +29,36 @@ type MetricWithoutHistory = Exclude<MetricForecast, MetricPowerAnalysis>;
 const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory => metric.kind === 'known';
 
 export const hasBacktestFailed = (forecast: Forecast | null): boolean =>
-  forecast?.placebo?.kind === 'replayed' &&
-  hasTooManyFalsePositives(forecast.placebo.rolledBack, forecast.placebo.releases);
+  forecast?.backtest?.kind === 'replayed' &&
+  hasTooManyFalsePositives(forecast.backtest.rolledBack, forecast.backtest.releases);
 
 /** Lists the metrics that can roll back a failing canary. Latency metrics cannot, because errors may be fast. */
-const listErrorRateForecasts = ({ metrics, judgement }: Plan, forecast: Forecast | null): readonly MetricForecast[] => {
-  if (forecast === null || judgement.mode === 'dry-run') return [];
+const listErrorRateForecasts = ({ metrics, analysis }: Plan, forecast: Forecast | null): readonly MetricForecast[] => {
+  if (forecast === null || analysis.mode === 'dry-run') return [];
   const names = metrics.filter(({ kind }) => kind === 'counted').map(({ name }) => name);
   return forecast.metrics.filter(({ name, dryRun }) => !dryRun && names.includes(name));
 };
 
 const findLowestFailureCost = (metrics: readonly MetricWithHistory[]): TotalFailureCost | undefined =>
-  metrics.flatMap(({ cost }) => cost ?? []).toSorted((a, b) => a.ms - b.ms)[0];
+  metrics
+    .flatMap(({ totalFailureCost }) => totalFailureCost ?? [])
+    .toSorted((a, b) => a.detectionMs - b.detectionMs)[0];
 
 /** Returns a clause for the headline if no single step would detect a canary that fails every request. */
 export const findForecastBlindSpot = (plan: Plan, forecast: Forecast | null): string | null => {
   const metrics = listErrorRateForecasts(plan, forecast);
-  const isForecastMissing = metrics.some((metric) => metric.kind === 'unknown' && metric.why.kind !== 'idle');
+  const isForecastMissing = metrics.some(
+    (metric) => metric.kind === 'unknown' && metric.unavailableReason.kind !== 'idle',
+  );
   // The forecast does not include the requests of `load`, which detect a total failure without any users.
   if (metrics.length === 0 || isForecastMissing || plan.load !== undefined) return null;
   const metricsWithHistory = metrics.filter(hasMetricHistory);
   const cost = findLowestFailureCost(metricsWithHistory);
   if (cost === undefined) return 'its error rate analysis cannot detect a total failure';
   const detections = metricsWithHistory.flatMap(({ steps }) => steps).flatMap(({ sights }) => sights);
-  return detections.some(({ ms }) => ms !== null)
+  return detections.some(({ medianMs }) => medianMs !== null)
     ? null
-    : `it needs ${formatDuration(cost.ms)} to detect a total failure`;
+    : `it needs ${formatDuration(cost.detectionMs)} to detect a total failure`;
 };
 
 const doesForecastNeedAttention = (plan: Plan, forecast: Forecast): boolean =>
@@ -67,27 +71,30 @@ export const summariseForecast = (plan: Plan, forecast: Forecast | null): Inline
   const cost = findLowestFailureCost(metrics);
   if (cost === undefined) return null;
   const factors = metrics
-    .flatMap(({ whole }) => whole)
-    .flatMap(({ worse, isSure, ms }) => (isSure && ms !== null && worse !== 'all' ? [worse] : []));
+    .flatMap(({ detections }) => detections)
+    .flatMap(({ regressionFactor, isReliable, medianMs }) =>
+      isReliable && medianMs !== null && regressionFactor !== 'all' ? [regressionFactor] : [],
+    );
   const smallest = factors.length === 0 ? '' : `, and ${Math.min(...factors)}x stable's error rate by the last step`;
-  return inlineText`Can detect: 100% errors in about ${formatDuration(cost.ms)} (${formatCount(cost.requests)} requests)${smallest}`;
+  return inlineText`Can detect: 100% errors in about ${formatDuration(cost.detectionMs)} (${formatCount(cost.requests)} requests)${smallest}`;
 };
 
 /**
  * Builds the plan's forecast from stable's history. It covers false positives, the regressions that each step detects,
- * the cost of a canary that fails every request, and suggested changes. It is collapsed unless the headline warns of it.
+ * the cost of a canary that fails every request, and suggested changes. It is collapsed unless the headline warns of
+ * it.
  */
 export const buildForecastSections = (plan: Plan, forecast: Forecast | null): readonly (ReportSection | null)[] => {
   if (forecast === null) return [];
   const metricsWithHistory = forecast.metrics.filter(hasMetricHistory);
   const hasHistory = metricsWithHistory.length > 0;
-  const historyLength = formatHistoryLength(Math.max(0, ...metricsWithHistory.map(({ ms }) => ms)));
+  const historyLength = formatHistoryLength(Math.max(0, ...metricsWithHistory.map(({ durationMs }) => durationMs)));
   const title = hasHistory
     ? inlineText`Forecast from the last ${historyLength} of stable`
     : inlineText`No history to forecast from`;
 
   const lines: InlineText[] = [];
-  if (forecast.placebo !== null) lines.push(...describeBacktestResult(forecast.placebo, metricsWithHistory));
+  if (forecast.backtest !== null) lines.push(...describeBacktestResult(forecast.backtest, metricsWithHistory));
   for (const metric of forecast.metrics.slice(0, MAX_LISTED_METRICS))
     lines.push(describeMetricForecast(metric, forecast));
   const omittedCount = forecast.metrics.length - MAX_LISTED_METRICS;
@@ -112,7 +119,7 @@ const describeBacktestResult = (
         ? inlineText`No backtest: it compares stable's pods with each other, but stable has one pod or its series have no ${inlineCode('pod')} label.`
         : inlineText`No backtest: the history has no period as long as the rollout with traffic on two pods.`,
     ];
-  const { releases, rolledBack, held, pods, windowMs } = backtest;
+  const { releases, rolledBack, heldCount, pods, windowMs } = backtest;
   const method = `each of ${pods} pods in turn as the canary, for ${formatDuration(windowMs)} at a time`;
   const isTooMany = hasTooManyFalsePositives(rolledBack, releases);
   const result = inlineText`${rolledBack} of ${formatCount(releases)} A/A runs would have been rolled back`;
@@ -126,7 +133,7 @@ const describeBacktestResult = (
   );
   const failedMetricsNote =
     metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInlineText(metricTexts, ', ')}.`;
-  const heldText = held === 0 ? '' : `, and ${held} more held temporarily`;
+  const heldText = heldCount === 0 ? '' : `, and ${heldCount} more held temporarily`;
   const summary = inlineText`Backtest: ${resultText}${heldText} (${method}).${failedMetricsNote}${smallSampleNote}`;
   if (!isTooMany) return [summary];
   return [inlineText`⚠️ ${summary}`, describeHowToReduceFalsePositives(backtest.remedies, metricsWithHistory)];
@@ -152,35 +159,35 @@ const formatSettingToReduceFalsePositives = (
   if (remedy.kind === 'strict') return inlineText`${inlineCode('odds: strict')}`;
   if (remedy.kind === 'floor')
     return inlineText`${inlineCode(`floor: ${formatRoundedPercent(remedy.floor)}`)} for ${inlineCode(remedy.metric)}`;
-  const currentPhi = metricsWithHistory.find(({ name }) => name === remedy.metric)?.phi ?? 1;
-  return inlineText`a burst size of ${formatTwoSignificantDigits(remedy.phi)} instead of ${formatTwoSignificantDigits(currentPhi)} for ${inlineCode(remedy.metric)}`;
+  const currentPhi = metricsWithHistory.find(({ name }) => name === remedy.metric)?.dispersion ?? 1;
+  return inlineText`a burst size of ${formatTwoSignificantDigits(remedy.dispersion)} instead of ${formatTwoSignificantDigits(currentPhi)} for ${inlineCode(remedy.metric)}`;
 };
 
 // --- Forecast for each metric -----------------------------------------------------
 
-const describeMetricForecast = (metric: MetricForecast, { askedMs }: Forecast): InlineText => {
+const describeMetricForecast = (metric: MetricForecast, { historyMs }: Forecast): InlineText => {
   const name = metric.dryRun
     ? inlineText`${inlineCode(metric.name)} (dry run)`
     : inlineText`${inlineCode(metric.name)}`;
-  if (!hasMetricHistory(metric)) return inlineText`${name}: ${explainMissingForecast(metric, askedMs)}`;
+  if (!hasMetricHistory(metric)) return inlineText`${name}: ${explainMissingForecast(metric, historyMs)}`;
   return inlineText`${name}: ${formatRequestRate(metric.requestsPerSecond)} requests/s, ${describeHistoricalFailureRate(metric)}${describeFailureBurstsAndTolerance(metric)} ${describeTotalFailureCost(metric)}`;
 };
 
-const describeFailureBurstsAndTolerance = ({ phi, tolerance, rates }: MetricWithHistory): InlineText => {
-  if (rates.every(({ failures }) => failures === 0)) return inlineText``;
-  const [noun, verb] = rates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow requests', 'be slow'];
+const describeFailureBurstsAndTolerance = ({ dispersion, tolerance, failureRates }: MetricWithHistory): InlineText => {
+  if (failureRates.every(({ failures }) => failures === 0)) return inlineText``;
+  const [noun, verb] = failureRates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow requests', 'be slow'];
   const overdispersion =
-    phi < 1.05
+    dispersion < 1.05
       ? inlineText`${noun} are independent`
-      : inlineText`${noun} come in bursts of about ${formatTwoSignificantDigits(phi)}, so each counts as 1/${formatTwoSignificantDigits(phi)}`;
+      : inlineText`${noun} come in bursts of about ${formatTwoSignificantDigits(dispersion)}, so each counts as 1/${formatTwoSignificantDigits(dispersion)}`;
   return inlineText` ${overdispersion}. The canary may ${verb} up to ${formatNumber(tolerance, '')}x as often as stable.`;
 };
 
-const explainMissingForecast = ({ why }: MetricWithoutHistory, askedMs: Ms): InlineText => {
+const explainMissingForecast = ({ unavailableReason }: MetricWithoutHistory, askedMs: Ms): InlineText => {
   const historyLength = formatDuration(askedMs);
-  switch (why.kind) {
+  switch (unavailableReason.kind) {
     case 'error':
-      return inlineText`its history could not be read: ${why.message}.`;
+      return inlineText`its history could not be read: ${unavailableReason.message}.`;
     case 'idle':
       return inlineText`it had no requests in the last ${historyLength}.`;
     case 'bounds':
@@ -190,29 +197,31 @@ const explainMissingForecast = ({ why }: MetricWithoutHistory, askedMs: Ms): Inl
   }
 };
 
-const describeHistoricalFailureRate = ({ rates, unit, requests, ms }: MetricWithHistory): InlineText => {
-  const [mainRate] = rates;
+const describeHistoricalFailureRate = ({ failureRates, unit, requests, durationMs }: MetricWithHistory): InlineText => {
+  const [mainRate] = failureRates;
   const isCounted = mainRate?.bound === null;
-  if (rates.every(({ failures }) => failures === 0))
-    return inlineText`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${formatHistoryLength(ms)}.`;
+  if (failureRates.every(({ failures }) => failures === 0))
+    return inlineText`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${formatHistoryLength(durationMs)}.`;
   if (isCounted) return inlineText`of which ${formatRatio(mainRate.failureRatio)} fail.`;
-  const slowRates = rates.map(
+  const slowRates = failureRates.map(
     ({ bound, failureRatio }) =>
       inlineText`${formatRatio(failureRatio)} slower than ${formatMetricValue(bound ?? 0, unit)}`,
   );
   return inlineText`${joinInlineText(slowRates, ', ')}.`;
 };
 
-const describeTotalFailureCost = ({ cost, rates }: MetricWithHistory): InlineText => {
-  const failureText = rates[0]?.bound === null ? 'fails every request' : 'is too slow in every request';
-  if (cost === null) return inlineText`Not even a release that ${failureText} would be detected.`;
+const describeTotalFailureCost = ({ totalFailureCost, failureRates }: MetricWithHistory): InlineText => {
+  const failureText = failureRates[0]?.bound === null ? 'fails every request' : 'is too slow in every request';
+  if (totalFailureCost === null) return inlineText`Not even a release that ${failureText} would be detected.`;
   const worstCaseText =
-    formatCount(cost.mostRequests) === formatCount(cost.requests) ? '' : `, at most ${formatCount(cost.mostRequests)}`;
-  return inlineText`A release that ${failureText} would be stopped after about ${formatFailureCost(cost)}${worstCaseText}.`;
+    formatCount(totalFailureCost.maxRequests) === formatCount(totalFailureCost.requests)
+      ? ''
+      : `, at most ${formatCount(totalFailureCost.maxRequests)}`;
+  return inlineText`A release that ${failureText} would be stopped after about ${formatFailureCost(totalFailureCost)}${worstCaseText}.`;
 };
 
-const formatFailureCost = ({ requests, ms }: TotalFailureCost): string =>
-  `${formatCount(requests)} requests in ${formatDuration(ms)}`;
+const formatFailureCost = ({ requests, detectionMs }: TotalFailureCost): string =>
+  `${formatCount(requests)} requests in ${formatDuration(detectionMs)}`;
 const formatReductionInFailedRequests = (currentCost: TotalFailureCost, improvedCost: TotalFailureCost): string =>
   `from ${formatFailureCost(currentCost)} to ${formatFailureCost(improvedCost)}`;
 
@@ -224,15 +233,15 @@ const renderDetectionTableWithLegend = (metricsWithHistory: readonly MetricWithH
   const titles = columns.map(({ name }) =>
     inlineTextToMarkdown(inlineText`${inlineCode(truncateWithEllipsis(name, MAX_METRIC_NAME_LENGTH))} can detect`),
   );
-  const rows = steps.map(({ weight, ms }, index) => [
+  const rows = steps.map(({ weight, durationMs }, index) => [
     String(index + 1),
     formatWeight(weight),
-    formatDuration(ms),
+    formatDuration(durationMs),
     ...columns.map((metric) => formatDetectionLimits(metric, metric.steps[index]?.sights ?? [])),
   ]);
-  const totalDuration = formatDuration(steps.reduce((sum, { ms }) => sum + ms, 0));
+  const totalDuration = formatDuration(steps.reduce((sum, { durationMs }) => sum + durationMs, 0));
   if (steps.length > 1)
-    rows.push(['all', '', totalDuration, ...columns.map((metric) => formatDetectionLimits(metric, metric.whole))]);
+    rows.push(['all', '', totalDuration, ...columns.map((metric) => formatDetectionLimits(metric, metric.detections))]);
   const table = markdownTable([['Step', 'Weight', 'Duration', ...titles], ...rows], {
     align: ['r', 'r', 'r', ...columns.map(() => 'l')],
     alignDelimiters: false,
@@ -249,39 +258,43 @@ const renderDetectionTableWithLegend = (metricsWithHistory: readonly MetricWithH
 type DetectionLimits = Readonly<Record<'reliable' | 'possible' | 'missed', Detection | undefined>>;
 
 const findDetectionLimits = (detections: readonly Detection[]): DetectionLimits => {
-  const reliable = detections.find(({ isSure, ms }) => isSure && ms !== null);
+  const reliable = detections.find(({ isReliable, medianMs }) => isReliable && medianMs !== null);
   const smaller = detections.slice(0, reliable === undefined ? detections.length : detections.indexOf(reliable));
   return {
     reliable,
-    possible: smaller.find(({ ms }) => ms !== null),
-    missed: smaller.findLast(({ ms }) => ms === null),
+    possible: smaller.find(({ medianMs }) => medianMs !== null),
+    missed: smaller.findLast(({ medianMs }) => medianMs === null),
   };
 };
 
 /** Returns a text such as `5x in 30s, 3x maybe, 2x missed`. */
-const formatDetectionLimits = ({ rates }: MetricWithHistory, detections: readonly Detection[]): string => {
+const formatDetectionLimits = ({ failureRates }: MetricWithHistory, detections: readonly Detection[]): string => {
   const { reliable, possible, missed } = findDetectionLimits(detections);
-  const totalText = rates[0]?.bound === null ? '100% errors' : '100% slow';
-  const formatSize = ({ worse }: Detection): string => (worse === 'all' ? totalText : `${worse}x`);
+  const totalText = failureRates[0]?.bound === null ? '100% errors' : '100% slow';
+  const formatSize = ({ regressionFactor }: Detection): string =>
+    regressionFactor === 'all' ? totalText : `${regressionFactor}x`;
   const clauses: string[] = [];
-  if (reliable !== undefined) clauses.push(`${formatSize(reliable)} in ${formatDuration(reliable.ms ?? 0)}`);
+  if (reliable !== undefined) clauses.push(`${formatSize(reliable)} in ${formatDuration(reliable.medianMs ?? 0)}`);
   if (possible !== undefined) clauses.push(`${formatSize(possible)} maybe`);
-  if (missed !== undefined) clauses.push(missed.worse === 'all' ? 'nothing' : `${formatSize(missed)} missed`);
+  if (missed !== undefined)
+    clauses.push(missed.regressionFactor === 'all' ? 'nothing' : `${formatSize(missed)} missed`);
   return clauses.join(', ');
 };
 
 /** Explains only the notation that the table uses, with examples from its cells. */
 const explainDetectionNotation = (columns: readonly MetricWithHistory[]): readonly string[] => {
   const cells = columns
-    .flatMap(({ steps, whole }) => [...steps.map(({ sights }) => sights), whole])
+    .flatMap(({ steps, detections }) => [...steps.map(({ sights }) => sights), detections])
     .map(findDetectionLimits);
-  const factor = cells.flatMap((cell) => Object.values(cell)).find((limit) => typeof limit?.worse === 'number')?.worse;
-  const ms = cells.find(({ reliable }) => reliable !== undefined)?.reliable?.ms;
+  const factor = cells
+    .flatMap((cell) => Object.values(cell))
+    .find((limit) => typeof limit?.regressionFactor === 'number')?.regressionFactor;
+  const medianMs = cells.find(({ reliable }) => reliable !== undefined)?.reliable?.medianMs;
   const notes: string[] = [];
   if (factor !== undefined) notes.push(`"${factor}x": ${factor} times stable's rate, from the start of that step.`);
-  if (ms != null)
+  if (medianMs != null)
     notes.push(
-      `"in ${formatDuration(ms)}": the median time to a rollback; 9 of 10 such releases are stopped within the row's duration.`,
+      `"in ${formatDuration(medianMs)}": the median time to a rollback; 9 of 10 such releases are stopped within the row's duration.`,
     );
   if (cells.some(({ possible }) => possible !== undefined)) notes.push('"maybe": at least half are stopped.');
   return notes;
@@ -292,17 +305,17 @@ const explainDetectionNotation = (columns: readonly MetricWithHistory[]): readon
 const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText => {
   switch (advice.kind) {
     case 'first-weight':
-      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.better)}.`;
+      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.improved)}.`;
     case 'interval': {
       const currentText =
         advice.now === null ? inlineText`only a total failure is` : inlineText`only ${advice.now}x is`;
-      const totalMs = plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs * advice.times, 0);
-      return inlineText`${formatLongerIntervalSetting(plan, advice)} (${formatDuration(totalMs)} in total) would reliably detect a ${advice.better}x regression. Now ${currentText} detected.`;
+      const totalMs = plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs * advice.factor, 0);
+      return inlineText`${formatLongerIntervalSetting(plan, advice)} (${formatDuration(totalMs)} in total) would reliably detect a ${advice.improved}x regression. Now ${currentText} detected.`;
     }
     case 'little-traffic':
       return inlineText`There is too little traffic to reliably detect a ${advice.worse}x regression with steps of any practical length. This plan protects against a total failure.`;
     case 'sooner':
-      return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.better)}.`;
+      return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.improved)}.`;
   }
 };
 
@@ -312,11 +325,11 @@ const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText 
  */
 const formatLongerIntervalSetting = (
   { steps }: Plan,
-  { times, firstMs }: ForecastAdvice & { readonly kind: 'interval' },
+  { factor, firstMs }: ForecastAdvice & { readonly kind: 'interval' },
 ): InlineText =>
   steps.every(({ intervalMs }) => intervalMs === steps[0]?.intervalMs)
     ? inlineText`${inlineCode(`interval: ${formatDurationAsInput(firstMs)}`)}`
-    : inlineText`Intervals ${formatTwoSignificantDigits(times)} times as long`;
+    : inlineText`Intervals ${formatTwoSignificantDigits(factor)} times as long`;
 
 // --- Number formats ---------------------------------------------------------------
 

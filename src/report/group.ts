@@ -62,14 +62,14 @@ const describeEndedMember = (member: Rollout, verb: string, members: readonly Ro
 };
 
 const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {
-  const { phase, undoes, waits } = member;
+  const { phase, promotion, control } = member;
   const weight = `canary at ${formatWeight(getLastKnownCanaryWeight(member) ?? 0)}`;
   if (phase === 'promoted') return inlineText`🟢 promoted${formatNotAnalysedSuffix(member)}`;
   if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back', members);
   if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`, members);
-  if (phase === 'rolling-back' || undoes) return describeEndedMember(member, 'rolling back', members);
-  if (member.paused !== null) return inlineText`🟠 ${weight}, paused`;
-  const wait = findMostUrgentWait(waits);
+  if (phase === 'rolling-back' || promotion.isUndoing) return describeEndedMember(member, 'rolling back', members);
+  if (member.control.paused !== null) return inlineText`🟠 ${weight}, paused`;
+  const wait = findMostUrgentWait(control.waits);
   if (wait === null) return inlineText`🟡 ${weight}`;
   return inlineText`🟠 ${weight}, ${'why' in wait ? messageToInlineText(wait.why) : 'waiting for approval'}`;
 };
@@ -103,7 +103,7 @@ export const buildOtherMemberSections = ({ plan, members = [] }: Rollout, now: M
       buildReportSection(inlineText`Steps of ${member.plan.target.deployment}`, [
         renderPreviewInstructions(member),
         ...renderDryRunResults(member),
-        member.steps.length === 0 ? null : renderStepTable(member, now),
+        member.record.steps.length === 0 ? null : renderStepTable(member, now),
       ]),
       buildChartSection(member, now, inlineText`Charts of ${member.plan.target.deployment}`),
     ]);

@@ -11,7 +11,6 @@ import { ALL_TRAFFIC, type Json } from '../base/util/units.ts';
 import { isStableDeployedByUser } from '../core/rollout/machine/phases/in-place.ts';
 import { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from '../core/rollout/machine/phases/verify-stable.ts';
 import { isStableUnableToTakeTraffic } from '../core/rollout/machine/transitions.ts';
-import { INCOMPLETE_RELEASE_ADVICE } from './application.ts';
 import {
   buildKubectlAnnotateCommand,
   buildKubectlCommand,
@@ -35,6 +34,7 @@ import {
   getLastKnownCanaryWeight,
   isStableStillOnOldVersion,
 } from './subject.ts';
+import { INCOMPLETE_RELEASE_ADVICE } from './whole-release.ts';
 
 type PinnedField = PinnedAutoscaler['fields'][number];
 
@@ -54,7 +54,7 @@ const describePinnedAutoscaler = ({ plan: { target } }: Rollout): InlineText | n
   const { kind, name } = autoscaler.ref;
   const fields = autoscaler.fields.map(
     (field) =>
-      inlineText`${inlineCode(getAutoscalerFieldName(field))} at ${formatAutoscalerValue(field.held)} (before: ${formatAutoscalerValue(field.was)})`,
+      inlineText`${inlineCode(getAutoscalerFieldName(field))} at ${formatAutoscalerValue(field.pinnedValue)} (before: ${formatAutoscalerValue(field.originalValue)})`,
   );
   return inlineText`${kind} ${inlineCode(name)} stays pinned until the rollout ends: ${joinInlineText(fields, ', ')}.`;
 };
@@ -68,7 +68,9 @@ export const renderAutoscalerNoteForPausedRollout = (rollout: Rollout): string |
 const isAnnotationField = ({ path }: PinnedField): boolean => path.startsWith('/metadata/annotations/');
 
 const formatAnnotationRestoreArgument = (field: PinnedField): string =>
-  typeof field.was === 'string' ? `${getAutoscalerFieldName(field)}=${field.was}` : `${getAutoscalerFieldName(field)}-`;
+  typeof field.originalValue === 'string'
+    ? `${getAutoscalerFieldName(field)}=${field.originalValue}`
+    : `${getAutoscalerFieldName(field)}-`;
 
 /**
  * Builds the commands that restore the autoscaler's original values, or none if there is no autoscaler. A command that
@@ -83,8 +85,9 @@ const buildAutoscalerRestoreCommands = (target: Target): readonly (string | null
   const specFields = fields.filter((field) => !isAnnotationField(field));
   if (specFields.length > 0) {
     const isSafe =
-      isShellSafeResourceName(ref.name) && specFields.every(({ was }) => was === null || typeof was === 'number');
-    const spec = Object.fromEntries(specFields.map((field) => [getAutoscalerFieldName(field), field.was]));
+      isShellSafeResourceName(ref.name) &&
+      specFields.every(({ originalValue }) => originalValue === null || typeof originalValue === 'number');
+    const spec = Object.fromEntries(specFields.map((field) => [getAutoscalerFieldName(field), field.originalValue]));
     const command = isSafe ? buildKubectlCommand(target, 'patch', object) : null;
     commands.push(command === null ? null : `${command} --type merge -p '${JSON.stringify({ spec })}'`);
   }
@@ -97,12 +100,12 @@ const buildAutoscalerRestoreCommands = (target: Target): readonly (string | null
 };
 
 /** Lists the objects that the router created, as arguments for `kubectl delete`. */
-const listRouterCreatedResources = ({ made = [] }: Target): readonly string[] =>
-  made.map((ref) => `${ref.plural}.${getApiGroup(ref)}/${ref.name}`);
+const listRouterCreatedResources = ({ routerObjects = [] }: Target): readonly string[] =>
+  routerObjects.map((ref) => `${ref.plural}.${getApiGroup(ref)}/${ref.name}`);
 
 /** Lists the resources that were copied for the canary, as arguments for `kubectl delete`. */
-const listResourcesCopiedForCanary = ({ companions }: Target): readonly string[] =>
-  companions.map(({ ref }) => `${ref.plural}${getApiGroup(ref) === '' ? '' : `.${getApiGroup(ref)}`}/${ref.name}`);
+const listResourcesCopiedForCanary = ({ copiedResources }: Target): readonly string[] =>
+  copiedResources.map(({ ref }) => `${ref.plural}${getApiGroup(ref) === '' ? '' : `.${getApiGroup(ref)}`}/${ref.name}`);
 
 const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is open. Find out what changed stable. Unless that was a hotfix, release again.`;
 
@@ -120,10 +123,12 @@ export const renderHaltedRolloutAdvice = (rollout: Rollout): readonly string[] =
       `**What to do.** ${inlineTextToMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${inlineCode('command: status')} shows its progress.`)}`,
     ];
   }
-  if (rollout.plan.target.succeeds !== undefined)
-    return renderHaltedRevisionAdvice(rollout, rollout.plan.target.succeeds);
+  if (rollout.plan.target.revisions !== undefined)
+    return renderHaltedRevisionAdvice(rollout, rollout.plan.target.revisions);
   const advice =
-    rollout.committedAt === null ? listAdviceBeforeStableUpdate(rollout) : listAdviceAfterStableUpdate(rollout);
+    rollout.promotion.committedAt === null
+      ? listAdviceBeforeStableUpdate(rollout)
+      : listAdviceAfterStableUpdate(rollout);
   const lines = [describePinnedAutoscaler(rollout), ...advice]
     .flatMap((line) => (line === null ? [] : [`- ${inlineTextToMarkdown(line)}`]))
     .join('\n');
@@ -136,16 +141,16 @@ export const renderHaltedRolloutAdvice = (rollout: Rollout): readonly string[] =
 /** Describes which version serves traffic after a halt, and which resources must not be deleted. */
 export const describeHaltedState = (rollout: Rollout): InlineText | null => {
   if (wasStableChangedAfterPromotion(rollout)) return CHANGED_STABLE_ADVICE;
-  const { succeeds } = rollout.plan.target;
-  return succeeds === undefined
+  const { revisions } = rollout.plan.target;
+  return revisions === undefined
     ? describeWhichDeploymentServes(rollout)
-    : (describeHaltedRevisionState(rollout, succeeds)[0] ?? null);
+    : (describeHaltedRevisionState(rollout, revisions)[0] ?? null);
 };
 
 const describeWhichDeploymentServes = (rollout: Rollout): InlineText => {
   const outage = explainStableOutage(rollout);
   if (outage !== null) return inlineText`${outage} Do not delete the canary's Deployment, Service or route backend.`;
-  if (rollout.committedAt === null)
+  if (rollout.promotion.committedAt === null)
     return isStableUnableToTakeTraffic(rollout, rollout.observation)
       ? inlineText`Stable has no pods, so the canary keeps its traffic. Restore stable first.`
       : inlineText`Stable still runs the old version and is safe to use.`;
@@ -176,7 +181,7 @@ const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] =>
   const { from, to } = formatOldAndNewVersion(rollout.plan);
   const promote = inlineText`a job with ${inlineCode('command: promote')} and ${inlineCode(`deployment: ${rollout.plan.target.deployment}`)} (with the cluster and metrics inputs of the release)`;
   const finish = inlineText`checks that stable runs the analysed version, shifts traffic back to it in analysed steps and ${describeCanaryCleanup(rollout.plan.target, 'one')}`;
-  if (rollout.undoes)
+  if (rollout.promotion.isUndoing)
     return [
       inlineText`Undo: make stable ready with the old version or a fix, then run a job with ${inlineCode('command: abort')} again.`,
     ];
@@ -239,7 +244,7 @@ const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
     wouldAcceptCommand(rollout, command)
       ? formatShellCommandGroup('Takes effect at the next sweep or run', [buildKubectlAnnotateCommand(target, command)])
       : null;
-  const isCommitted = rollout.committedAt !== null;
+  const isCommitted = rollout.promotion.committedAt !== null;
   const revertStableGroup = isCommitted && isStableDeployedByUser(rollout) ? formatRevertStableCommands(rollout) : null;
   // These commands would undo only one of several Deployments, and delete the state of all.
   const manualUndo =
@@ -268,8 +273,8 @@ const formatShellCommandGroup = (title: string, commands: readonly (string | nul
   commands.length === 0 || commands.includes(null) ? null : [`# ${title}`, ...commands].join('\n');
 
 const buildInspectCommands = (target: Target): readonly (string | null)[] => {
-  const { deployment, canaryDeployment, made = [] } = target;
-  const routes = [...target.routes, ...made];
+  const { deployment, canaryDeployment, routerObjects = [] } = target;
+  const routes = [...target.routes, ...routerObjects];
   const isSafe =
     [deployment, canaryDeployment, ...routes.map(({ name }) => name)].every(isShellSafeResourceName) &&
     routes.every(({ plural }) => /^[a-z]+$/.test(plural));
@@ -343,8 +348,8 @@ const buildReturnTrafficToStableCommands = (target: Target): readonly (string | 
 const buildCleanupCommands = (target: Target): readonly (string | null)[] => {
   const commands: (string | null)[] = [];
   const resourcesToDelete: string[] = [];
-  if (target.pair === null) resourcesToDelete.push(`deployment/${target.canaryDeployment}`);
-  else commands.push(...buildCanaryRestoreCommands(target, target.pair));
+  if (target.existingCanary === null) resourcesToDelete.push(`deployment/${target.canaryDeployment}`);
+  else commands.push(...buildCanaryRestoreCommands(target, target.existingCanary));
   if (target.canaryService !== null) resourcesToDelete.push(`service/${target.canaryService}`);
   resourcesToDelete.push(...listResourcesCopiedForCanary(target));
   if (resourcesToDelete.length > 0) commands.push(buildKubectlCommand(target, 'delete', ...resourcesToDelete));
@@ -425,7 +430,7 @@ const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: Revisi
     wouldAcceptCommand(rollout, command)
       ? inlineText`a job with ${inlineCode(`command: ${command}`)} and ${inlineCode(`deployment: ${target.deployment}`)}`
       : inlineText`a job with ${inlineCode('command: sweep')}`;
-  if (rollout.committedAt === null)
+  if (rollout.promotion.committedAt === null)
     return [
       inlineText`${inlineCode(stable)} is safe to use, and traffic is pinned to it by name. The ${title} may still have the new version, so do not route traffic to the latest revision.`,
       inlineText`After fixing the cause, run ${describeJob('abort')}, or rerun the workflow. Both deploy the old version again, and restore the original traffic block once it is ready.`,
@@ -449,7 +454,10 @@ const renderHaltedRevisionAdvice = (rollout: Rollout, strategy: RevisionStrategy
       : null,
   );
   const annotateCommands = (['promote', 'abort'] as const)
-    .filter((command) => (command === 'abort' || rollout.committedAt !== null) && wouldAcceptCommand(rollout, command))
+    .filter(
+      (command) =>
+        (command === 'abort' || rollout.promotion.committedAt !== null) && wouldAcceptCommand(rollout, command),
+    )
     .map((command) => buildKubectlAnnotateCommand(target, command));
   // At most one of `promote` and `abort` is accepted here, so the code block is safe to paste as a whole.
   const commands = [...inspectLines.map((line) => (line === null ? null : `${line} -o yaml`)), ...annotateCommands];

@@ -52,15 +52,15 @@ const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: M
  * ends, so the rest of the step is extrapolated at the same rate.
  */
 const estimateUnansweredRequests = (
-  { reason, plan, steps, hadAllTraffic, rechecks = [] }: Rollout,
+  { reason, plan, record, promotion, analysis: { rechecks = [] } }: Rollout,
   { traffic }: MetricState,
 ): number | null => {
   if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
   // Only the steps have an expected number of requests.
-  if (hadAllTraffic === true) return null;
+  if (promotion.hadAllTraffic === true) return null;
   const missingByStep = traffic.steps.map((stepTraffic) => {
     const { answered, due } = countServedAndExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
-    const { verifiedAt = null, endedAt = null } = steps[stepTraffic.step] ?? {};
+    const { verifiedAt = null, endedAt = null } = record.steps[stepTraffic.step] ?? {};
     // A step that ended in a recheck had no traffic from the start of that recheck.
     const withdrawnAt = rechecks.find(({ restoredAt }) => restoredAt === null)?.since ?? Number.POSITIVE_INFINITY;
     const ms = verifiedAt === null || endedAt === null ? stepTraffic.ms : Math.min(endedAt, withdrawnAt) - verifiedAt;
@@ -70,9 +70,9 @@ const estimateUnansweredRequests = (
 };
 
 /** Returns when the canary's traffic ended for good, or 0 if it has not. */
-const getCanaryTrafficEnd = ({ traffic, phase, weightChanges }: Rollout): Ms =>
-  traffic.wayBackDoneAt ??
-  (phase === 'promoted' ? (weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
+const getCanaryTrafficEnd = ({ traffic, phase, record }: Rollout): Ms =>
+  traffic.rollbackDoneAt ??
+  (phase === 'promoted' ? (record.weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
 
 const mayHaveSubtractedUsers = ({ hasSubtractedUsers, assumedScrapes = 0, total }: MetricState): boolean =>
   hasSubtractedUsers === true || assumedScrapes > NEGLIGIBLE_SHARE * total.canary.requests;
@@ -91,8 +91,8 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   rollout.reason?.code === 'lock-lost' ||
   (rollout.reason?.code === 'metric-no-data' && metric.total.canary.requests === 0) ||
   // Under Flagger or Argo Rollouts, each job counts from its own start.
-  (rollout.plan.engine !== undefined && rollout.unwatched.length > 0) ||
-  (rollout.pods?.canary.restarts ?? 0) > 0 ||
+  (rollout.plan.controller !== undefined && rollout.analysis.unanalysedPeriods.length > 0) ||
+  (rollout.analysis.pods?.canary.restarts ?? 0) > 0 ||
   (metric.scrapedUntil !== undefined && metric.scrapedUntil < getCanaryTrafficEnd(rollout)) ||
   // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
   // hang uncounted.
@@ -103,9 +103,9 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
  * canary got traffic but no metric counts requests.
  */
 export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | null => {
-  if (rollout.traffic.firstAt === null)
+  if (rollout.traffic.firstTrafficAt === null)
     return { requests: 0, failures: 0, isLowerBound: false, mayLackFailures: false, unanswered: null };
-  const harms = rollout.metrics
+  const harms = rollout.analysis.metrics
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
     .map((metric): CanaryHarm => {
       const unanswered = estimateUnansweredRequests(rollout, metric);
@@ -149,7 +149,7 @@ const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
   plan.metrics.some((spec) => spec.kind === 'counted' && (spec.signals?.probes.length ?? 0) > 0);
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
-  if (rollout.traffic.firstAt === null) return null;
+  if (rollout.traffic.firstTrafficAt === null) return null;
   const harm = countCanaryRequestsAndFailures(rollout);
   if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];

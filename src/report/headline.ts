@@ -1,6 +1,6 @@
 import { hasConfigPosition } from '../base/findings/position.ts';
-import { isCountingMatchedUserTraffic } from '../base/model/cohort.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { isCountingMatchedUserTraffic } from '../base/model/matched-users.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
@@ -56,7 +56,7 @@ import {
  * no job saw it end, because both are then unknown.
  */
 const describeFinalWeightAndDuration = (rollout: Rollout, now: Ms): string => {
-  if (rollout.followed?.wasWatched !== true) return '';
+  if (rollout.controllerState?.wasWatched !== true) return '';
   const step = getLatestStepRecord(rollout);
   return `${step === null ? '' : ` at ${formatWeight(step.weight)}`} after ${formatDuration(getRolloutElapsedMs(rollout, now))}`;
 };
@@ -66,23 +66,23 @@ const describeFinalWeightAndDuration = (rollout: Rollout, now: Ms): string => {
  * workflow's own metrics failed.
  */
 const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause: InlineText): InlineText => {
-  const { plan, reason, step, followed } = rollout;
+  const { plan, reason, step, controllerState } = rollout;
   const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
   const { to } = formatOldAndNewVersion(plan);
-  const title = plan.engine?.title ?? '';
+  const title = plan.controller?.title ?? '';
   // The name alone does not show that a metric from the workflow failed. A check of Flagger or Argo Rollouts may have
   // the same name.
   const isWorkflowMetric =
-    reason !== followed?.standing.reason &&
+    reason !== controllerState?.status.reason &&
     reason?.code === 'metric-failed' &&
     plan.metrics.some((metric) => metric.name === reason.metric);
   const cause =
     isWorkflowMetric || reason === null ? workflowMetricCause : inlineText`: ${toHeadlineClause(reason.text, now)}`;
-  const stepText = followed?.standing.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
+  const stepText = controllerState?.status.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
   const statusText = inlineText`${messageToInlineText(describeExternalControllerStatus(rollout))}${stepText}`;
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${name}: ${to} promoted by ${title}${followed?.wasWatched === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
+      return inlineText`🟢 ${name}: ${to} promoted by ${title}${controllerState?.wasWatched === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
     case 'rolled-back':
       if (reason?.code === 'superseded')
         return inlineText`⏹️ ${name}: ${to} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
@@ -96,7 +96,7 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
     case 'left':
       return inlineText`🟠 ${name}: ${to} is in progress, and no job follows it: ${statusText}`;
     default:
-      return inlineText`${rollout.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${to}: ${statusText}`;
+      return inlineText`${rollout.control.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${to}: ${statusText}`;
   }
 };
 
@@ -118,7 +118,7 @@ const formatUnanalysedMembersSuffix = ({ plan, members, phase }: Rollout): strin
  * use if there is no rollout yet.
  */
 export const buildReportHeadline = (subject: ReportSubject, now: Ms, cluster: string | null = null): InlineText => {
-  if ('rollout' in subject && subject.rollout.plan.engine !== undefined)
+  if ('rollout' in subject && subject.rollout.plan.controller !== undefined)
     return buildExternalControllerHeadline(subject.rollout, now, formatReasonSuffix(subject.rollout, now));
   switch (subject.kind) {
     case 'running':
@@ -160,13 +160,13 @@ const formatStepPosition = (rollout: Rollout): string =>
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { to }] = [formatRollbackTargetVersion(rollout), formatOldAndNewVersion(rollout.plan)];
-  if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.finishedAt === null)
-    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.rechecks?.at(-1)?.reason.metric ?? 'metrics')}`;
+  if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)
+    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.reason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
     case 'preparing':
       return buildStartingHeadline(rollout, now);
     case 'promoting':
-      if (rollout.undoes) {
+      if (rollout.promotion.isUndoing) {
         return inlineText`🔴 ${deployment}: rolling back to ${from}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
       }
       return inlineText`🟡 ${deployment}: promoting ${to}: ${describePromotionStage(rollout)}`;
@@ -192,14 +192,14 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const { to } = formatOldAndNewVersion(rollout.plan);
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText`🟠 ${deployment}: ${outage} · ${formatStepPosition(rollout)}`;
-  const wait = findMostUrgentWait(rollout.waits);
+  const wait = findMostUrgentWait(rollout.control.waits);
   const weight = rollout.traffic.verified?.canary ?? 0;
   if (wait !== null) return inlineText`🟠 ${deployment}: ${describeHoldReason(rollout, wait, weight, now)}`;
-  if (rollout.checks)
+  if (rollout.control.isSampleOnly)
     return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${to}, paused; checking its metrics once`;
   if (isCountingMatchedUserTraffic(rollout))
     return inlineText`🟡 ${deployment}: only the cohort is on ${to} · ${formatStepPosition(rollout)}`;
-  const desiredWeight = rollout.traffic.wanted.canary;
+  const desiredWeight = rollout.traffic.desired.canary;
   if (desiredWeight !== weight) {
     return inlineText`🟡 ${deployment}: shifting ${to} from ${formatWeight(weight)} to ${formatWeight(desiredWeight)} of traffic · ${formatStepPosition(rollout)}`;
   }
@@ -211,8 +211,8 @@ const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pe
 /** Describes the canary's health for the headline. It is never called healthy before there is data to support that. */
 const describeCanaryHealth = (rollout: Rollout): string => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
-  if (rollout.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
-  if (rollout.plan.metrics.length === 0 && !rollout.plan.judgement.logs) return 'its pods are ready';
+  if (rollout.checks.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
+  if (rollout.plan.metrics.length === 0 && !rollout.plan.analysis.logs) return 'its pods are ready';
   return metrics.every(isMetricUnanalysed) ? 'waiting for metrics' : 'healthy so far';
 };
 
@@ -232,7 +232,7 @@ const describeHoldReason = (rollout: Rollout, wait: Wait, weight: BasisPoints, n
 /** Returns true if the current step has metrics, and all of them have enough data and pass. */
 const areAllMetricsPassing = (rollout: Rollout): boolean => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
-  const isAnalysed = rollout.waits.every(({ kind }) => kind === 'approval' || kind === 'paused');
+  const isAnalysed = rollout.control.waits.every(({ kind }) => kind === 'approval' || kind === 'paused');
   return isAnalysed && metrics.length > 0 && metrics.every(({ verdict }) => verdict === 'pass');
 };
 
@@ -254,7 +254,7 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
     return inlineText`${shareText}halting; the canary keeps the traffic that it can serve`;
   if (hasStageFlag(stage, 'isTrafficReturn')) return inlineText`${shareText}shifting traffic to the updated stable`;
   if (hasStageFlag(stage, 'isFullLoad')) return inlineText`${shareText}analysing it at full load`;
-  if (rollout.committedAt === null) return inlineText`${shareText}preparing to update stable`;
+  if (rollout.promotion.committedAt === null) return inlineText`${shareText}preparing to update stable`;
   return inlineText`${shareText}cleaning up`;
 };
 
@@ -274,7 +274,7 @@ const formatReasonSuffix = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, 
 const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText` · ${outage}`;
-  if (rollout.traffic.firstAt === null) return inlineText` · it never had traffic`;
+  if (rollout.traffic.firstTrafficAt === null) return inlineText` · it never had traffic`;
   if (isTrafficConfirmedOnStable(rollout)) return inlineText` · all traffic is on ${from} again`;
   return inlineText` · shifting traffic back to ${from}`;
 };
@@ -304,25 +304,25 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
     case 'left':
       return buildPausedHeadline(rollout, now);
     default:
-      return inlineText`⛔ ${deployment}: halted${rollout.committedAt === null ? '' : ' while promoting'}: ${describeTrafficSplit(rollout)}${formatReasonSuffix(rollout, now)}`;
+      return inlineText`⛔ ${deployment}: halted${rollout.promotion.committedAt === null ? '' : ' while promoting'}: ${describeTrafficSplit(rollout)}${formatReasonSuffix(rollout, now)}`;
   }
 };
 
 /** Describes how far the rollout had come when it was rolled back, such as `at 20% after 3m`. */
 const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string): InlineText => {
-  const hadAllTraffic = rollout.committedAt !== null || rollout.hadAllTraffic === true;
+  const hadAllTraffic = rollout.promotion.committedAt !== null || rollout.promotion.hadAllTraffic === true;
   const weight = hadAllTraffic ? ALL_TRAFFIC : (getLatestStepRecord(rollout)?.weight ?? null);
-  if (weight === null || rollout.traffic.firstAt === null)
+  if (weight === null || rollout.traffic.firstTrafficAt === null)
     return inlineText`after ${durationText}, before it had traffic`;
   const share = isCountingMatchedUserTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
   return inlineText`${share} after ${durationText}`;
 };
 
 /** Flags a release that was promoted without any analysed step, which `on-no-data: ignore` allows. */
-export const formatNotAnalysedSuffix = ({ steps, skipsSteps, load }: Rollout): string => {
-  if (load?.answeredAt != null) return '';
-  const stepMetrics = steps.flatMap(({ metrics }) => metrics);
-  return stepMetrics.length > 0 && stepMetrics.every(isMetricUnanalysed) && !skipsSteps
+export const formatNotAnalysedSuffix = ({ record, control, checks }: Rollout): string => {
+  if (checks.load?.answeredAt != null) return '';
+  const stepMetrics = record.steps.flatMap(({ metrics }) => metrics);
+  return stepMetrics.length > 0 && stepMetrics.every(isMetricUnanalysed) && !control.skipsSteps
     ? ' · not analysed: too little data'
     : '';
 };
@@ -340,10 +340,13 @@ const formatSkippedStepsSuffix = (rollout: Rollout): string => {
 const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { to } = formatOldAndNewVersion(rollout.plan);
-  const { paused, finishedAt } = rollout;
+  const {
+    control: { paused },
+    record: { finishedAt },
+  } = rollout;
   const until = paused === null ? '' : ` until ${formatUtcTimeToMinute(getPauseDeadline(rollout, paused.since), now)}`;
   const resume = inlineText`waiting for ${inlineCode('resume')}${until}`;
-  if (rollout.committedAt !== null) {
+  if (rollout.promotion.committedAt !== null) {
     const waitText = isStableOnNewVersion(rollout)
       ? resume
       : inlineText`waiting for your deploy step to update stable${until}`;
@@ -378,7 +381,11 @@ const describeTrafficSplit = (rollout: Rollout): InlineText => {
  * version.
  */
 const describeStableVersion = (rollout: Rollout): InlineText => {
-  if (rollout.committedAt === null || !isStableUpdatedUnderTraffic(rollout.plan) || isStableStillOnOldVersion(rollout))
+  if (
+    rollout.promotion.committedAt === null ||
+    !isStableUpdatedUnderTraffic(rollout.plan) ||
+    isStableStillOnOldVersion(rollout)
+  )
     return formatOldAndNewVersion(rollout.plan).from;
   return isStableOnNewVersion(rollout) ? inlineText`the updated stable` : inlineText`the partly updated stable`;
 };
@@ -386,15 +393,15 @@ const describeStableVersion = (rollout: Rollout): InlineText => {
 const FIRST_RELEASE_ICONS = { 'rolled-back': '🔴', aborted: '⏹️', halted: '⛔' } as const;
 
 const buildFirstReleaseHeadline = (
-  { status, subject, reason, application }: FirstRelease,
+  { status, subject, reason, wholeRelease }: FirstRelease,
   now: Ms,
   cluster: string | null,
 ): InlineText => {
   const deployment = formatDeploymentInCluster(subject.deployment, cluster);
-  if (application !== undefined && application.isFirst !== true) {
+  if (wholeRelease !== undefined && wholeRelease.isFirst !== true) {
     if (status === 'planned')
       return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary`;
-    const isDeleted = application.changes.some(
+    const isDeleted = wholeRelease.changes.some(
       ({ ref, action }) => action === 'delete' && ref.kind === 'Deployment' && ref.name === subject.deployment,
     );
     if (status === 'promoted' && isDeleted)

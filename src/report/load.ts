@@ -51,7 +51,7 @@ export const describeLoadFailure = (metric: string): InlineText | null => {
  * Describes the responses to generated requests over the whole rollout, with one line each for errors, latency and body
  * size.
  */
-export const describeLoadResults = ({ load }: Rollout): readonly InlineText[] =>
+export const describeLoadResults = ({ checks: { load } }: Rollout): readonly InlineText[] =>
   LOAD_SIGNALS.flatMap((signal) => {
     const totals = load === undefined ? null : sumLoadCounts(load, signal);
     if (totals === null || totals.canary.requests === 0) return [];
@@ -66,9 +66,9 @@ export type ResultLoad = { readonly request: string } & Readonly<
   Record<LoadSignal, Readonly<Record<VersionRole, RequestCounts>>>
 >;
 
-export const buildLoadResultOutput = ({ plan, load }: Rollout): readonly ResultLoad[] =>
+export const buildLoadResultOutput = ({ plan, checks }: Rollout): readonly ResultLoad[] =>
   (plan.load?.requests ?? []).flatMap((request, index) => {
-    const state = load?.requests[index];
+    const state = checks.load?.requests[index];
     if (state === undefined) return [];
     const getSignalCounts = (signal: LoadSignal) => ({
       canary: state[signal].subject,

@@ -6,14 +6,14 @@ import type { Rollout } from '../base/model/rollout.ts';
 import { formatLogErrorRates } from '../core/analysis/logs/compare-logs.ts';
 import { boldText, type InlineText, inlineCode, inlineText, messageToInlineText } from './inline.ts';
 
-export const describePlannedLogsCheck = ({ judgement: { logs } }: Plan): InlineText | null => {
+export const describePlannedLogsCheck = ({ analysis: { logs } }: Plan): InlineText | null => {
   if (logs === undefined) return null;
   return inlineText`Errors in the canary's log are compared with stable's${logs.dryRun ? ', and only reported' : ''} (${inlineCode(`preset: ${LOGS_PRESET}`)}).`;
 };
 
 /** Gives both versions' error rates over the whole rollout, or the reason why no step was analysed. */
-export const describeLogsResult = ({ logs, steps }: Rollout): readonly InlineText[] => {
-  const results = steps.flatMap(({ metrics }) => metrics).filter(({ name }) => name === LOGS_METRIC_NAME);
+export const describeLogsResult = ({ analysis: { logs }, record }: Rollout): readonly InlineText[] => {
+  const results = record.steps.flatMap(({ metrics }) => metrics).filter(({ name }) => name === LOGS_METRIC_NAME);
   const lastResult = results.findLast(({ canary }) => canary !== null) ?? results.at(-1);
   if (lastResult === undefined) return [];
   const name = boldText(inlineText`${LOGS_METRIC_NAME}`);

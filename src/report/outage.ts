@@ -11,7 +11,7 @@ import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
 export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
   const requirement = findUnmetNeedForReadyStablePod(rollout);
   if (requirement === null) return null;
-  const verb = requirement.unless === undefined ? 'get' : 'may get';
+  const verb = requirement.workaround === undefined ? 'get' : 'may get';
   return inlineText`all users ${verb} ${String(requirement.status)}, because stable has no ready pod`;
 };
 
@@ -30,7 +30,7 @@ export const explainStableOutage = (rollout: Rollout): InlineText | null => {
  * if the router can reach the canary without a ready stable pod.
  */
 export const adviseKeepingStablePodReady = ({ plan }: Rollout): InlineText => {
-  const requirement = plan.abilities.needsReadyStable;
+  const requirement = plan.capabilities.needsReadyStable;
   if (requirement == null) return inlineText``;
   return inlineText` Keep one stable pod ready, because ${messageToInlineText(describeRouterNeedForReadyStablePod(requirement))}.`;
 };

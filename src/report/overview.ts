@@ -85,7 +85,7 @@ export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): reado
       steps: rollout === null ? null : rollout.plan.steps.length,
       fromImages: (rollout?.plan.fromImages ?? []).map(({ image }) => image),
       toImages: (rollout?.plan.target.images ?? []).map(({ image }) => image),
-      waits: (rollout?.waits ?? []).map(({ kind }) => kind),
+      waits: (rollout?.control.waits ?? []).map(({ kind }) => kind),
       until: formatIsoTimestamp(deadline),
       lock,
       runUrl,
@@ -97,9 +97,10 @@ export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): reado
 
 /** Returns when a pause or a wait for approval expires, or null if the rollout is not waiting for a person. */
 const findWaitDeadline = (rollout: Rollout): Ms | null => {
-  if (rollout.plan.engine !== undefined) return null;
-  const wait = findMostUrgentWait(rollout.waits);
-  if (rollout.phase === 'left' && rollout.paused !== null) return getPauseDeadline(rollout, rollout.paused.since);
+  if (rollout.plan.controller !== undefined) return null;
+  const wait = findMostUrgentWait(rollout.control.waits);
+  if (rollout.phase === 'left' && rollout.control.paused !== null)
+    return getPauseDeadline(rollout, rollout.control.paused.since);
   if (rollout.phase !== 'progressing') return null;
   if (wait?.kind === 'paused') return getPauseDeadline(rollout, wait.since);
   return wait?.kind === 'approval' ? getApprovalDeadline(rollout, wait.since) : null;
@@ -196,7 +197,7 @@ export const buildRolloutOverviewSections = (
 export const listSweptRolloutWarnings = (entries: readonly RolloutEntry[]): readonly string[] => [
   ...new Set(
     entries.flatMap(({ rollout, isTakenOver }) =>
-      isTakenOver && rollout?.phase === 'rolled-back' ? rollout.warnings : [],
+      isTakenOver && rollout?.phase === 'rolled-back' ? rollout.record.warnings : [],
     ),
   ),
 ];
@@ -231,20 +232,20 @@ const getRolloutStatusIcon = (entry: RolloutEntry): string => {
     case 'rolling-back':
       return '🔴';
     case 'promoting':
-      return rollout.undoes ? '🔴' : '🟡';
+      return rollout.promotion.isUndoing ? '🔴' : '🟡';
     case 'halted':
       return '⛔';
     case 'left':
       return '🟠';
     default:
-      return rollout.waits.length > 0 ? '🟠' : '🟡';
+      return rollout.control.waits.length > 0 ? '🟠' : '🟡';
   }
 };
 
 export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText => {
   const { rollout } = entry;
   if (rollout === null) return inlineText`its state cannot be read`;
-  if (rollout.plan.engine !== undefined)
+  if (rollout.plan.controller !== undefined)
     return inlineText`${messageToInlineText(describeExternalControllerStatus(rollout))}${formatReasonSuffix(rollout)}`;
   switch (rollout.phase) {
     case 'preparing':
@@ -252,7 +253,7 @@ export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText =
     case 'progressing':
       return describeProgressingStatus(rollout, now);
     case 'promoting':
-      if (rollout.undoes) return inlineText`rolling back to the old version${formatReasonSuffix(rollout)}`;
+      if (rollout.promotion.isUndoing) return inlineText`rolling back to the old version${formatReasonSuffix(rollout)}`;
       return inlineText`promoting${rollout.stage.name === 'await-stable' ? ', waiting for stable to run the analysed image' : ''}`;
     case 'rolling-back':
       return inlineText`rolling back${formatReasonSuffix(rollout)}`;
@@ -263,19 +264,19 @@ export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText =
     case 'halted':
       return inlineText`halted${formatReasonSuffix(rollout)}`;
     case 'left':
-      return rollout.committedAt === null
+      return rollout.promotion.committedAt === null
         ? inlineText`paused${formatPauseSuffix(rollout, now)}`
         : inlineText`${formatAllTrafficPhrase(rollout)} on the canary, waiting for your deploy step to update stable${formatDeadlineSuffix(rollout, now)}`;
   }
 };
 
 const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
-  const wait = findMostUrgentWait(rollout.waits);
+  const wait = findMostUrgentWait(rollout.control.waits);
   switch (wait?.kind) {
     case 'paused':
       return inlineText`paused ${formatPausedBy(wait.by)}${formatDeadlineSuffix(rollout, now)}`;
     case 'approval': {
-      const approversText = formatApproversSuffix(rollout.plan.conduct.approval.approvers);
+      const approversText = formatApproversSuffix(rollout.plan.policy.approval.approvers);
       return inlineText`waiting for approval${approversText}${formatDeadlineSuffix(rollout, now)}`;
     }
     case 'no-data':
@@ -297,9 +298,9 @@ const formatApproversSuffix = (approvers: readonly string[]): string => {
 };
 
 const formatPauseSuffix = (rollout: Rollout, now: Ms): InlineText =>
-  rollout.paused === null
+  rollout.control.paused === null
     ? formatReasonSuffix(rollout)
-    : inlineText` ${formatPausedBy(rollout.paused.by)}${formatDeadlineSuffix(rollout, now)}`;
+    : inlineText` ${formatPausedBy(rollout.control.paused.by)}${formatDeadlineSuffix(rollout, now)}`;
 
 const formatDeadlineSuffix = (rollout: Rollout, now: Ms): string => {
   const deadline = findWaitDeadline(rollout);
@@ -328,7 +329,7 @@ export const formatVersionChangeCell = (rollout: Rollout | null): InlineText => 
 
 const describeWhoRunsRollout = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): InlineText => {
   const run = runUrl === null ? null : (buildWorkflowRunLink(runUrl) ?? inlineText`${runUrl}`);
-  if (rollout?.plan.engine !== undefined) return inlineText`${rollout.plan.engine.title}`;
+  if (rollout?.plan.controller !== undefined) return inlineText`${rollout.plan.controller.title}`;
   const actor = rollout?.plan.run.actor ?? null;
   if (lock === 'held') return run ?? (actor === null ? inlineText`unknown` : inlineText`started by ${actor}`);
   const lastRunNote = run === null ? inlineText`` : inlineText` (last: ${run})`;
@@ -343,7 +344,7 @@ const describeWhoRunsRollout = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms
     case undefined:
       return inlineText`none${lastRunNote}`;
     default:
-      return inlineText`orphaned since ${formatUtcTimeToMinute(rollout?.savedAt ?? now, now)}${lastRunNote}`;
+      return inlineText`orphaned since ${formatUtcTimeToMinute(rollout?.effects.savedAt ?? now, now)}${lastRunNote}`;
   }
 };
 

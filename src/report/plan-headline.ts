@@ -10,9 +10,9 @@ import { mergeRepeatedFindings } from './rejected.ts';
 import { formatDeploymentInCluster, formatOldAndNewVersion } from './subject.ts';
 
 /** Returns a clause that says why a canary that fails every request might be promoted, or null if it would not be. */
-const findBlindSpot = ({ plan, foresight }: PlanDetails): string | null => {
-  if (plan.engine !== undefined) return null;
-  const { mode, logs } = plan.judgement;
+const findBlindSpot = ({ plan, forecast }: PlanDetails): string | null => {
+  if (plan.controller !== undefined) return null;
+  const { mode, logs } = plan.analysis;
   const hasChecks = (plan.smoke?.length ?? 0) + (plan.workflows?.length ?? 0) > 0;
   const undetected = hasChecks ? 'only its checks can detect a total failure' : 'it cannot detect a total failure';
   if (mode === 'dry-run') return 'its analysis is a dry run, which would not stop a total failure';
@@ -24,14 +24,14 @@ const findBlindSpot = ({ plan, foresight }: PlanDetails): string | null => {
   }
   const hasOnlyLogs = plan.metrics.length === 0 && plan.load === undefined && !hasChecks;
   if (hasOnlyLogs && plan.target.service !== null) return 'it detects failed requests only if the app logs them';
-  return findForecastBlindSpot(plan, foresight);
+  return findForecastBlindSpot(plan, forecast);
 };
 
 /** Returns the plan's most important warning as a clause for the headline, or null if there is none. */
 const findMainPlanWarning = (details: PlanDetails): string | null => {
   const blindSpot = findBlindSpot(details);
   if (blindSpot !== null) return `but ${blindSpot}`;
-  if (hasBacktestFailed(details.foresight)) return 'but the backtest shows too many false positives';
+  if (hasBacktestFailed(details.forecast)) return 'but the backtest shows too many false positives';
   const findings = details.findings.filter(({ severity }) => severity === 'warning');
   const count = mergeRepeatedFindings(findings).length;
   if (count === 0) return null;
@@ -53,7 +53,7 @@ const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
  * that a metric might cause is ignored if all metrics are in dry-run mode.
  */
 const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | null => {
-  const decidingMetrics = plan.judgement.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
+  const decidingMetrics = plan.analysis.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
   const risks = findings
     .flatMap((finding) => getRollbackRisk(finding) ?? [])
     .filter(

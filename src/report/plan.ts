@@ -18,7 +18,6 @@ import {
 } from '../core/analysis/counting/planned-buckets.ts';
 import { computeMinStepDuration } from '../core/analysis/thresholds/query-windows.ts';
 import { formatPlanAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';
-import { buildHelmOrApplyChangesSection } from './application.ts';
 import { describeConfigChanges } from './config-changes.ts';
 import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
@@ -34,17 +33,18 @@ import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-dia
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
-import { formatCohortOrMirrorSuffix, formatOldAndNewVersion, hasNewImage, listRouteDisplayNames } from './subject.ts';
+import { formatMatchOrMirrorSuffix, formatOldAndNewVersion, hasNewImage, listRouteDisplayNames } from './subject.ts';
+import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
 
 /** Shows each query as it will be sent, and each threshold as it will be applied. */
 const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
-  const { metrics, target, judgement } = plan;
+  const { metrics, target, analysis } = plan;
   const blocks: string[] = [];
   const remainingPlaceholders = new Set<string>();
   for (const metric of metrics) {
     const limits = metric.kind === 'measured' ? describeThresholdLimits(metric) : describeComparisonLimits(metric);
-    if (metric.dryRun || judgement.mode === 'dry-run') limits.push(inlineText`dry run`);
+    if (metric.dryRun || analysis.mode === 'dry-run') limits.push(inlineText`dry run`);
     const queries = formatMetricQueries(metric, target);
     blocks.push(
       inlineTextToMarkdown(inlineText`${inlineCode(metric.name)}: ${joinInlineText(limits, '; ')}.`),
@@ -59,7 +59,7 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
   if (remainingPlaceholders.has('window'))
     notes.push(inlineText`${inlineCode('{{window}}')} becomes the time since the weight was verified.`);
   blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
-  if (plan.engine === undefined)
+  if (plan.controller === undefined)
     for (const line of [describeDirectScraping(plan), describePlannedPodHealthCheck(plan)])
       if (line !== null) blocks.push(inlineTextToMarkdown(line));
   return buildReportSection(inlineText`Queries and thresholds`, blocks);
@@ -71,9 +71,9 @@ const formatExactPercent = (ratio: number): string => `${roundOffFloatError(100 
  * Describes a metric's thresholds. They are not rounded, so that the plan shows exactly the numbers that are compared.
  */
 const describeThresholdLimits = (metric: MeasuredSpec): InlineText[] => {
-  const { min, max, maxIncrease, maxDecrease, written } = metric;
+  const { min, max, maxIncrease, maxDecrease, writtenThresholds } = metric;
   const formatLimit = (key: 'min' | 'max', value: number): InlineText => {
-    const writtenText = written?.[key];
+    const writtenText = writtenThresholds?.[key];
     if (writtenText === undefined) return inlineText`${value}`;
     return inlineText`${value} (${inlineCode(`${key}: ${writtenText}`)})`;
   };
@@ -141,7 +141,7 @@ const formatProviderDelaySuffix = (plan: Plan, step: number): string => {
  * to it.
  */
 const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly InlineText[] => {
-  const provider = plan.metrics.find((metric) => metric.store !== undefined)?.store;
+  const provider = plan.metrics.find((metric) => metric.provider !== undefined)?.provider;
   if (provider === undefined) return [];
   const { name, bucketMs, delayMs, requests } = provider;
   const totalRequests =
@@ -165,7 +165,7 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
   const watchdogRoles = (members ?? [details]).flatMap(({ watchdogRole }) => watchdogRole ?? []);
   const facts = [
     renderBulletList(describeConfigChanges(details)),
-    buildHelmOrApplyChangesSection(plan.target.application)?.body,
+    buildHelmOrApplyChangesSection(plan.target.wholeRelease)?.body,
     members ? null : renderBulletList(summariseCanaryPlan(details)),
     renderBulletList([describeWhatIsNotChecked(details)]),
   ];
@@ -192,8 +192,8 @@ const describeWhatIsNotChecked = (details: PlanDetails): InlineText =>
 
 /** The plans of several Deployments are collapsed, so the forecast that the headline warns of is shown apart. */
 const buildRiskiestForecastSection = (details: PlanDetails): ReportSection | null => {
-  const { plan, foresight } = selectRiskiestPlan(details);
-  const visible = buildForecastSections(plan, foresight).find((section) => section?.title === null);
+  const { plan, forecast } = selectRiskiestPlan(details);
+  const visible = buildForecastSections(plan, forecast).find((section) => section?.title === null);
   const name = inlineTextToMarkdown(inlineText`${plan.target.deployment}`);
   return visible ? buildReportSection(null, [`${name}: ${visible.body}`]) : null;
 };
@@ -204,12 +204,12 @@ const buildMemberPlanSection = (member: PlanDetails): ReportSection | null =>
     ...buildCanaryPlanSections(member).map((section) => section?.body ?? null),
   ]);
 
-const summariseCanaryPlan = ({ plan, peak, foresight, durationMs }: PlanDetails): readonly InlineText[] =>
+const summariseCanaryPlan = ({ plan, peak, forecast, durationMs }: PlanDetails): readonly InlineText[] =>
   [
     summariseUniformSteps(plan),
     peak === null ? null : inlineText`Capacity: up to ${describePeakResources(peak)}`,
     summariseMetrics(plan),
-    summariseForecast(plan, foresight),
+    summariseForecast(plan, forecast),
     ...describeProviderDelayAndCost(plan, durationMs),
     ...describeRolloutPolicies(plan),
   ].filter((line) => line !== null);
@@ -224,7 +224,7 @@ const summariseUniformSteps = (plan: Plan): InlineText | null => {
   const isOrdinary = (step: PlannedStep, index: number): boolean =>
     step.intervalMs === intervalMs &&
     !step.approval &&
-    formatCohortOrMirrorSuffix(step) === '' &&
+    formatMatchOrMirrorSuffix(step) === '' &&
     computeMinHoldForProviderDelay(plan, index) === 0;
   if (intervalMs === 0 || steps.length > MAX_SUMMARISED_STEPS || !steps.every(isOrdinary)) return null;
   return inlineText`Steps: ${steps.map(formatPlannedWeight).join(' → ')}, for ${formatDuration(intervalMs)}${steps.length > 1 ? ' each' : ''}`;
@@ -243,7 +243,7 @@ const buildCanaryPlanSections = (details: PlanDetails): readonly (ReportSection 
   buildReportSection(summariseUniformSteps(details.plan) === null ? null : inlineText`Steps`, [
     renderPlannedStepsTable(details.plan),
   ]),
-  ...buildForecastSections(details.plan, details.foresight),
+  ...buildForecastSections(details.plan, details.forecast),
   buildQueriesAndThresholdsSection(details.plan),
   buildReportSection(inlineText`Planned changes`, [renderPlannedChangesTable(details)]),
 ];
@@ -286,7 +286,7 @@ const renderPlanNameAndVersionsLine = ({ target, run, fromImages, ...plan }: Pla
  * lost.
  */
 const describeRolloutPolicies = (plan: Plan): readonly InlineText[] => {
-  if (plan.engine !== undefined) return [describeWhatExternalControllerRuns(plan, plan.engine)];
+  if (plan.controller !== undefined) return [describeWhatExternalControllerRuns(plan, plan.controller)];
   const lines = [
     describePlannedJobEnd(plan),
     describePlannedApprovals(plan),
@@ -302,9 +302,9 @@ const describeRolloutPolicies = (plan: Plan): readonly InlineText[] => {
   return lines.filter((line) => line !== null);
 };
 
-const describePlannedSmokeTests = ({ smoke = [], abilities }: Plan): InlineText | null => {
+const describePlannedSmokeTests = ({ smoke = [], capabilities }: Plan): InlineText | null => {
   if (smoke.length === 0) return null;
-  const prefix = abilities.unit === 'requests' ? 'Before it gets traffic, and again at' : 'At';
+  const prefix = capabilities.splitUnit === 'requests' ? 'Before it gets traffic, and again at' : 'At';
   return inlineText`${prefix} each weight, the canary must pass ${joinInlineText(
     smoke.map(({ path }) => inlineCode(path)),
     ', ',
@@ -319,18 +319,18 @@ const describeInPlacePromotion = (plan: Plan): InlineText | null => {
 
 /** Describes where the `until` input ends the job. Returns null if the job runs the whole rollout. */
 const describePlannedJobEnd = (plan: Plan): InlineText | null => {
-  const { until, holdMs } = plan.conduct;
+  const { until, holdMs } = plan.policy;
   if (until === null) return null;
   const hold = inlineText`${inlineCode('resume')} continues the rollout. After ${formatDuration(holdMs)} without it (${inlineCode('hold')})`;
   if (until.kind === 'weight')
     return inlineText`The job ends as ${inlineCode('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`;
-  const share = plan.abilities.allTraffic
+  const share = plan.capabilities.supportsAllTraffic
     ? formatPlanAllTrafficPhrase(plan)
     : formatWeight(plan.steps.at(-1)?.weight ?? 0);
   return inlineText`The job ends as ${inlineCode('paused')} with ${share} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`;
 };
 
-const describePlannedApprovals = ({ steps, conduct: { approval } }: Plan): InlineText | null => {
+const describePlannedApprovals = ({ steps, policy: { approval } }: Plan): InlineText | null => {
   if (!steps.some((step) => step.approval)) return null;
   const names = joinInlineText(approval.approvers.slice(0, 20).map(inlineCode), ', ');
   const approversText = approval.approvers.length === 0 ? inlineText`anyone who can send commands` : names;
@@ -355,7 +355,7 @@ const renderPlannedStepsTable = (plan: Plan): string => {
       title: 'Canary pods',
       align: 'right',
       // The pod count is omitted if Knative, Flagger or Argo Rollouts decides how many pods canary and stable have.
-      isShown: getWorkloadKind(plan.target).updatesStable && plan.engine === undefined,
+      isShown: getWorkloadKind(plan.target).updatesStable && plan.controller === undefined,
       cell: (step) => inlineText`${step.canaryReplicas}`,
     },
     {
@@ -370,15 +370,16 @@ const renderPlannedStepsTable = (plan: Plan): string => {
 
 /** Shows both weights if the router cannot express the configured one, such as `5% (as 25%)`. */
 const formatPlannedWeight = (step: PlannedStep): string => {
-  if (step.asked !== step.weight) return `${formatWeight(step.asked)} (as ${formatWeight(step.weight)})`;
-  return `${formatWeight(step.weight)}${formatCohortOrMirrorSuffix(step)}`;
+  if (step.configuredWeight !== step.weight)
+    return `${formatWeight(step.configuredWeight)} (as ${formatWeight(step.weight)})`;
+  return `${formatWeight(step.weight)}${formatMatchOrMirrorSuffix(step)}`;
 };
 
 const renderPlannedChangesTable = (details: PlanDetails): string =>
   markdownTable(
     [
       ['Resource', 'Action', 'Fields'],
-      ...details.touches.map(({ object, action, fields }) => [
+      ...details.writtenObjects.map(({ object, action, fields }) => [
         inlineTextToMarkdown(inlineText`${inlineCode(object)}`),
         action,
         inlineTextToMarkdown(joinInlineText(fields.map(inlineCode), ', ')),

@@ -82,10 +82,10 @@ const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | u
     ),
   );
 
-const describePodHealthProblems = ({ pods, plan: { judgement }, reason }: Rollout): InlineText | null => {
+const describePodHealthProblems = ({ analysis: { pods }, plan: { analysis }, reason }: Rollout): InlineText | null => {
   if (pods === undefined || reason?.metric === PODS_METRIC_NAME) return null;
   const name = boldText(inlineText`${PODS_METRIC_NAME}`);
-  const verdict = judgement.pods === 'dry-run' ? findPodHealthRollbackReason(pods, judgement) : null;
+  const verdict = analysis.pods === 'dry-run' ? findPodHealthRollbackReason(pods, analysis) : null;
   if (verdict !== null)
     return inlineText`Dry run: ${name} would have triggered a rollback: ${messageToInlineText(verdict)}.`;
   const text = describePodFailures(pods);
@@ -103,13 +103,14 @@ const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): Inli
 };
 
 /** Describes whether the pods are scraped directly in addition to the metrics provider, and how. */
-export const describeDirectScraping = ({ ahead }: Plan): InlineText | null => {
-  if (ahead === undefined) return null;
-  if (ahead.metrics.length === 0) return inlineText`Pods are not scraped directly: ${messageToInlineText(ahead.how)}.`;
-  return inlineText`For ${joinInlineText(ahead.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${messageToInlineText(ahead.how)}. Set ${inlineCode('scrape: off')} to disable this.`;
+export const describeDirectScraping = ({ directScrape }: Plan): InlineText | null => {
+  if (directScrape === undefined) return null;
+  if (directScrape.metrics.length === 0)
+    return inlineText`Pods are not scraped directly: ${messageToInlineText(directScrape.explanation)}.`;
+  return inlineText`For ${joinInlineText(directScrape.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${messageToInlineText(directScrape.explanation)}. Set ${inlineCode('scrape: off')} to disable this.`;
 };
 
-export const describePlannedPodHealthCheck = ({ judgement: { pods } }: Plan): InlineText | null => {
+export const describePlannedPodHealthCheck = ({ analysis: { pods } }: Plan): InlineText | null => {
   if (pods === undefined) return null;
   return inlineText`Restarts and failing probes of the canary's pods are compared with stable's${pods === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;
 };

@@ -1,10 +1,10 @@
-import { describeHeaderPatternType, formatCurlHeaderOrCookieOption } from '../base/model/cohort-text.ts';
+import { describeHeaderPatternType, formatCurlHeaderOrCookieOption } from '../base/model/header-routing.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
-import type { Cohort } from '../base/model/traffic.ts';
+import type { HeaderRouting } from '../base/model/traffic.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown } from './inline.ts';
 
-const describeHeaderOrCookieMatch = ({ kind, name, value, pattern }: Cohort): InlineText => {
+const describeHeaderOrCookieMatch = ({ kind, name, value, pattern }: HeaderRouting): InlineText => {
   if (pattern !== undefined)
     return inlineText`the header ${inlineCode(name)} ${describeHeaderPatternType(pattern)} ${inlineCode(pattern.text)}`;
   return kind === 'header'
@@ -15,8 +15,8 @@ const describeHeaderOrCookieMatch = ({ kind, name, value, pattern }: Cohort): In
 const describePreviewAnalysis = (isExcluded: boolean): string =>
   isExcluded ? 'These requests are excluded from the analysis.' : 'These requests are analysed like user traffic.';
 
-const describeMatchedRequestsAnalysis = (cohort: Cohort): InlineText =>
-  inlineText`The cohort is every request with ${describeHeaderOrCookieMatch(cohort)} (${inlineCode('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
+const describeMatchedRequestsAnalysis = (headerRouting: HeaderRouting): InlineText =>
+  inlineText`The cohort is every request with ${describeHeaderOrCookieMatch(headerRouting)} (${inlineCode('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
 
 /**
  * Describes which requests get the new version before other users, by header or cookie. Returns null if neither
@@ -24,9 +24,9 @@ const describeMatchedRequestsAnalysis = (cohort: Cohort): InlineText =>
  */
 export const describePlannedPreview = ({ target: { preview } }: Plan): InlineText | null => {
   if (preview === undefined) return null;
-  return preview.match === true
-    ? describeMatchedRequestsAnalysis(preview.cohort)
-    : inlineText`Starting before the first step, requests with ${describeHeaderOrCookieMatch(preview.cohort)} get the new version (${inlineCode('preview')}). ${describePreviewAnalysis(preview.own !== null)}`;
+  return preview.isForUsers === true
+    ? describeMatchedRequestsAnalysis(preview.headerRouting)
+    : inlineText`Starting before the first step, requests with ${describeHeaderOrCookieMatch(preview.headerRouting)} get the new version (${inlineCode('preview')}). ${describePreviewAnalysis(preview.pod !== null)}`;
 };
 
 /**
@@ -34,7 +34,7 @@ export const describePlannedPreview = ({ target: { preview } }: Plan): InlineTex
  * without a running job.
  */
 const isPreviewAvailable = ({ phase, traffic }: Rollout): boolean =>
-  ['preparing', 'progressing', 'promoting', 'left'].includes(phase) && traffic.verified?.cohort != null;
+  ['preparing', 'progressing', 'promoting', 'left'].includes(phase) && traffic.verified?.headerRouting != null;
 
 /**
  * Explains how to try the new version with the `preview` header or cookie, or how the requests selected by `match` are
@@ -42,15 +42,15 @@ const isPreviewAvailable = ({ phase, traffic }: Rollout): boolean =>
  */
 export const renderPreviewInstructions = (rollout: Rollout): string | null => {
   const { preview } = rollout.plan.target;
-  if (preview?.match === true) return inlineTextToMarkdown(describeMatchedRequestsAnalysis(preview.cohort));
+  if (preview?.isForUsers === true) return inlineTextToMarkdown(describeMatchedRequestsAnalysis(preview.headerRouting));
   if (preview === undefined || !isPreviewAvailable(rollout)) return null;
   // The command uses `-L`, because many sites redirect from http to https.
-  const curlCommand = `curl -L ${formatCurlHeaderOrCookieOption(preview.cohort)} ${preview.address ?? 'HOST'}`;
+  const curlCommand = `curl -L ${formatCurlHeaderOrCookieOption(preview.headerRouting)} ${preview.address ?? 'HOST'}`;
   const hostNote =
     preview.address === undefined
       ? inlineText`, replacing ${inlineCode('HOST')} with your site's address`
       : inlineText``;
   return inlineTextToMarkdown(
-    inlineText`${boldText(inlineText`Try the new version`)}: ${inlineCode(curlCommand)}${hostNote}. Any request with ${describeHeaderOrCookieMatch(preview.cohort)} gets it.`,
+    inlineText`${boldText(inlineText`Try the new version`)}: ${inlineCode(curlCommand)}${hostNote}. Any request with ${describeHeaderOrCookieMatch(preview.headerRouting)} gets it.`,
   );
 };

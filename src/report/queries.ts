@@ -30,9 +30,9 @@ const MAX_TEMPLATE_HASH_LENGTH = 10;
  * are gone when the report is read. Stable's regex does not match the canary's pods.
  */
 const buildPodNameRegex = (target: Target, version: VersionRole): string => {
-  const name = version === 'canary' ? target.canaryDeployment : (target.succeeds?.stable ?? target.deployment);
+  const name = version === 'canary' ? target.canaryDeployment : (target.revisions?.stable ?? target.deployment);
   // A Knative revision's Deployment is named `NAME-deployment`.
-  const base = `${name}${target.succeeds === undefined ? '' : '-deployment'}-`;
+  const base = `${name}${target.revisions === undefined ? '' : '-deployment'}-`;
   const prefix = base.slice(0, MAX_GENERATED_NAME_PREFIX).replaceAll('.', '[.]');
   // A pod name that the API server truncated may have lost the dash after its template hash. The regex then matches any
   // ending without vowels. Hashes and random suffixes have none, so stable's pods match and `-canary-` pods do not.
@@ -41,8 +41,8 @@ const buildPodNameRegex = (target: Target, version: VersionRole): string => {
     : `${prefix}[^aeiou]+`;
 };
 
-export const isPromqlMetric = ({ store, endpoint }: MetricSpec): boolean =>
-  store === undefined && endpoint === undefined;
+export const isPromqlMetric = ({ provider, endpoint }: MetricSpec): boolean =>
+  provider === undefined && endpoint === undefined;
 
 /** Returns a metric's queries as they are configured, keyed by their config key. */
 export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): Readonly<Record<string, string>> => {

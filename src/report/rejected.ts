@@ -35,9 +35,9 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
   if (issues.length === 0) return [];
   const rows = issues.slice(0, MAX_CONFIG_ERRORS_SHOWN).map((issue) => {
     const path =
-      issue.at.path === '' || issue.at.path === issue.at.file
+      issue.position.path === '' || issue.position.path === issue.position.file
         ? inlineText``
-        : inlineText` in ${inlineCode(issue.at.path)}`;
+        : inlineText` in ${inlineCode(issue.position.path)}`;
     return [
       inlineTextToMarkdown(inlineText`${inlineCode(issue.where)}${path}`),
       inlineTextToMarkdown(messageToInlineText(withRuleId(issue.message, issue.rule))),

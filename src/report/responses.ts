@@ -128,7 +128,7 @@ const formatTruncatedRouteList = (routes: readonly InlineText[]): InlineText => 
  * Describes the HTTP routes on which the metric that caused a rollback is worse. Returns null if no metric failed, or
  * if it is a `query` metric with thresholds.
  */
-export const describeAffectedRoutes = ({ reason, plan, metrics }: Rollout): InlineText | null => {
+export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): InlineText | null => {
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
   if (reason?.code !== 'metric-failed' || spec === undefined || spec.kind === 'measured') return null;
   const { target } = plan;
@@ -138,7 +138,7 @@ export const describeAffectedRoutes = ({ reason, plan, metrics }: Rollout): Inli
       : joinInlineText(listRouteDisplayNames(target).map(inlineCode), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
     return inlineText`${allRoutesText}. Requests without a response cannot be broken down by path.`;
-  const counts = metrics.find(({ name }) => name === spec.name)?.counts;
+  const counts = analysis.metrics.find(({ name }) => name === spec.name)?.counts;
   if (counts === undefined || listHttpRoutesInRequestCounts(counts.canary).every((route) => route === ''))
     return inlineText`${allRoutesText}. This metric is not broken down by path.`;
   const countBadResponses = reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures;
@@ -266,7 +266,7 @@ const warnIfCanaryServedTooMany = (
     addRouteCounts(responses.map((step) => step.canary)),
     addRouteCounts(responses.map((step) => step.stable)),
   ];
-  const due = responses.reduce((sum, step) => sum + step.due, 0);
+  const due = responses.reduce((sum, step) => sum + step.expectedRequests, 0);
   const routeCounts = listHttpRoutesInRequestCounts(stable)
     .filter((route) => route !== '')
     .map((route) => ({
@@ -291,9 +291,9 @@ const warnIfCanaryServedTooMany = (
  * preset, and from the first latency metric.
  */
 export const buildResponseBreakdownSection = (rollout: Rollout): ReportSection | null => {
-  if (rollout.finishedAt === null) return null;
+  if (rollout.record.finishedAt === null) return null;
   const metricsWithCounts = rollout.plan.metrics.flatMap((spec) => {
-    const metric = rollout.metrics.find(({ name }) => name === spec.name);
+    const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     return metric?.counts === undefined ? [] : [{ spec, metric, counts: metric.counts }];
   });
   const errorMetric = metricsWithCounts.find(({ spec }) => spec.kind === 'counted' && spec.signals !== undefined);

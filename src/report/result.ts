@@ -170,13 +170,13 @@ const buildRolloutResult = (outcome: RunOutcome, cluster?: string): ResultJson['
   if (outcome.kind === 'first-release') return buildFirstReleaseResult(outcome, cluster);
   if (outcome.kind !== 'finished' && outcome.kind !== 'planned') return null;
   const plan = outcome.kind === 'finished' ? outcome.rollout.plan : outcome.details.plan;
-  const times = outcome.kind === 'finished' ? outcome.rollout : { startedAt: null, finishedAt: null };
+  const times = outcome.kind === 'finished' ? outcome.rollout.record : { startedAt: null, finishedAt: null };
   return {
     id: plan.target.rolloutId,
     namespace: plan.target.namespace,
     deployment: plan.target.deployment,
     ...(plan.run.cluster === undefined ? {} : { cluster: plan.run.cluster }),
-    ...(plan.engine === undefined ? {} : { engine: plan.engine.title }),
+    ...(plan.controller === undefined ? {} : { engine: plan.controller.title }),
     routes: listRouteDisplayNames(plan.target),
     fromImages: plan.fromImages.map(({ image }) => image),
     toImages: plan.target.images.map(({ image }) => image),
@@ -210,7 +210,7 @@ const buildStepResult = (rollout: Rollout, step: StepRecord): ResultStep => ({
 
 const listOutcomeFindings = (outcome: RunOutcome): readonly ResultFinding[] => {
   if (outcome.kind === 'finished')
-    return (outcome.rollout.findings ?? []).map((finding) => ({ severity: 'warning', ...finding }));
+    return (outcome.rollout.record.findings ?? []).map((finding) => ({ severity: 'warning', ...finding }));
   if (outcome.kind === 'accepted') return [];
   return outcome.kind === 'planned' ? outcome.details.findings : outcome.findings;
 };
@@ -221,7 +221,7 @@ const listOutcomeWarnings = (outcome: RunOutcome): readonly string[] => {
   if (outcome.kind !== 'finished') return findings.map(({ message }) => message);
   // A rollout saves its warnings as they are printed, including their rule ids. The `result` output lists them without
   // the ids.
-  return outcome.rollout.warnings.map((text) =>
+  return outcome.rollout.record.warnings.map((text) =>
     findings.reduce((stripped, { rule }) => stripped.replace(withRuleId('', rule), ''), text),
   );
 };
@@ -254,7 +254,7 @@ export const buildResultOutput = (
     reasonCode: code,
     reason: text,
     rollout: buildRolloutResult(outcome, cluster),
-    steps: rollout?.steps.map((step) => buildStepResult(rollout, step)) ?? [],
+    steps: rollout?.record.steps.map((step) => buildStepResult(rollout, step)) ?? [],
     harm: buildHarmOutput(rollout),
     warnings: listOutcomeWarnings(outcome),
     findings: [...earlyFindings, ...listOutcomeFindings(outcome)].map(({ rule, severity, where, message }) => ({
@@ -264,12 +264,12 @@ export const buildResultOutput = (
       message,
     })),
     ...(services && { services }),
-    ...(rollout?.load === undefined ? {} : { load: buildLoadResultOutput(rollout) }),
-    ...(rollout?.workflows === undefined ? {} : { workflows: buildCheckWorkflowsOutput(rollout) }),
+    ...(rollout?.checks.load === undefined ? {} : { load: buildLoadResultOutput(rollout) }),
+    ...(rollout?.checks.workflows === undefined ? {} : { workflows: buildCheckWorkflowsOutput(rollout) }),
     ...(outcome.kind === 'accepted' && REASONS_WITH_ROLLOUT_LIST.has(code)
       ? { rollouts: buildOpenRolloutsOutput(outcome.rollouts) }
       : {}),
-    ...(outcome.kind === 'planned' ? { foresight: buildForecastResult(outcome.details.foresight) } : {}),
+    ...(outcome.kind === 'planned' ? { foresight: buildForecastResult(outcome.details.forecast) } : {}),
   };
 };
 
@@ -311,7 +311,7 @@ export const buildActionOutputs = (
   },
 ): ActionOutputs => {
   const { code, text, metric } = getOutcomeReason(outcome);
-  const steps = outcome.kind === 'finished' ? outcome.rollout.steps : [];
+  const steps = outcome.kind === 'finished' ? outcome.rollout.record.steps : [];
   return {
     status: getOutcomeStatus(outcome),
     'reason-code': code,
@@ -353,27 +353,31 @@ interface ResultForecast {
 
 const buildForecastResult = (forecast: Forecast | null): ResultForecast | null => {
   if (forecast === null) return null;
-  const { placebo, metrics } = forecast;
+  const { backtest, metrics } = forecast;
   return {
     placebo:
-      placebo?.kind === 'replayed'
-        ? { releases: placebo.releases, rolledBack: placebo.rolledBack, held: placebo.held }
+      backtest?.kind === 'replayed'
+        ? { releases: backtest.releases, rolledBack: backtest.rolledBack, held: backtest.heldCount }
         : null,
     metrics: metrics.filter((metric) => metric.kind === 'known').map(buildMetricForecastResult),
   };
 };
 
 const buildMetricForecastResult = (metric: MetricForecast & MetricPowerAnalysis): ResultForecast['metrics'][number] => {
-  const { name, dryRun, phi, tolerance, requestsPerSecond, rates, whole, cost } = metric;
-  const detection = whole.find(({ isSure, ms }) => isSure && ms !== null);
+  const { name, dryRun, dispersion, tolerance, requestsPerSecond, failureRates, detections, totalFailureCost } = metric;
+  const detection = detections.find(({ isReliable, medianMs }) => isReliable && medianMs !== null);
   return {
     name,
     dryRun,
-    phi,
+    phi: dispersion,
     tolerance,
     requestsPerSecond,
-    failureRatio: rates[0]?.failureRatio ?? 0,
-    seen: detection === undefined ? null : { worse: detection.worse, seconds: (detection.ms ?? 0) / 1000 },
-    totalFailure: cost === null ? null : { requests: Math.round(cost.requests), seconds: cost.ms / 1000 },
+    failureRatio: failureRates[0]?.failureRatio ?? 0,
+    seen:
+      detection === undefined ? null : { worse: detection.regressionFactor, seconds: (detection.medianMs ?? 0) / 1000 },
+    totalFailure:
+      totalFailureCost === null
+        ? null
+        : { requests: Math.round(totalFailureCost.requests), seconds: totalFailureCost.detectionMs / 1000 },
   };
 };

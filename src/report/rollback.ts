@@ -44,28 +44,28 @@ const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
   if (outage !== null) return outage;
   const { traffic } = rollout;
   const from = formatRollbackTargetVersion(rollout);
-  if (traffic.firstAt === null) return inlineText`All traffic is on ${from}. The canary never had traffic.`;
-  if (rollout.undoes)
+  if (traffic.firstTrafficAt === null) return inlineText`All traffic is on ${from}. The canary never had traffic.`;
+  if (rollout.promotion.isUndoing)
     return isTrafficConfirmedOnStable(rollout)
       ? inlineText`All traffic is on ${from}, returned in verified steps.`
       : inlineText`Traffic is returning to ${from} in verified steps.`;
-  if (traffic.wayBackDoneAt === null)
-    return traffic.wayBackSentAt === null
+  if (traffic.rollbackDoneAt === null)
+    return traffic.rollbackSentAt === null
       ? null
-      : inlineText`The rollback to ${from} was sent at ${formatTime(traffic.wayBackSentAt)} and is not confirmed yet.`;
-  const recheck = rollout.rechecks?.at(-1);
+      : inlineText`The rollback to ${from} was sent at ${formatTime(traffic.rollbackSentAt)} and is not confirmed yet.`;
+  const recheck = rollout.analysis.rechecks?.at(-1);
   if (recheck?.outcome != null && recheck.restoredAt === null && isTrafficConfirmedOnStable(rollout))
     return inlineText`All traffic is on ${from} again, since the recheck at ${formatTime(recheck.since)}.`;
   // A step that passed had ended before the verdict.
   const step = getLatestStepRecord(rollout);
-  const start = step?.verdict === 'passed' ? traffic.wayBackSentAt : (step?.endedAt ?? traffic.wayBackSentAt);
+  const start = step?.verdict === 'passed' ? traffic.rollbackSentAt : (step?.endedAt ?? traffic.rollbackSentAt);
   const since = wasRolloutAborted(rollout) ? 'the abort' : 'the verdict';
   const durationText =
-    start === null ? '' : ` (${formatPreciseDuration(traffic.wayBackDoneAt - start)} after ${since})`;
-  const timeText = `${formatTime(traffic.wayBackDoneAt)}${durationText}`;
+    start === null ? '' : ` (${formatPreciseDuration(traffic.rollbackDoneAt - start)} after ${since})`;
+  const timeText = `${formatTime(traffic.rollbackDoneAt)}${durationText}`;
   if (!isTrafficConfirmedOnStable(rollout))
     return inlineText`The rollback to ${from} was accepted at ${timeText} and is not confirmed yet.`;
-  const level = traffic.rung === null ? '' : `, ${VERIFICATION_LEVEL_TEXTS[traffic.rung]}`;
+  const level = traffic.verificationLevel === null ? '' : `, ${VERIFICATION_LEVEL_TEXTS[traffic.verificationLevel]}`;
   if (rollout.plan.target.selectors !== undefined)
     return inlineText`New connections go to ${from} again, returned at ${timeText}${level}. Open connections reach the canary until its pods exit.`;
   return inlineText`All traffic is on ${from} again, returned at ${timeText}${level}.`;

@@ -14,6 +14,6 @@ export const describeSearchScope = ({ server, namespace, deployments }: SearchSc
 };
 
 export const buildSearchScopeSection = (subject: ReportSubject): ReportSection | null =>
-  'searched' in subject
-    ? buildReportSection(null, [inlineTextToMarkdown(describeSearchScope(subject.searched))])
+  'searchScope' in subject
+    ? buildReportSection(null, [inlineTextToMarkdown(describeSearchScope(subject.searchScope))])
     : null;

@@ -1,8 +1,8 @@
 // Builds the always-visible lines of a rollout report.
 
 import { isSameImage } from '../base/kube/objects/image-name.ts';
-import { isCountingMatchedUserTraffic } from '../base/model/cohort.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { isCountingMatchedUserTraffic } from '../base/model/matched-users.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
 import type { Rollout, UnanalysedPeriod, Wait } from '../base/model/rollout.ts';
 import { findRouterNeedForReadyStablePod } from '../base/model/serving.ts';
@@ -44,8 +44,8 @@ import {
 const describeRolloutWaits = (rollout: Rollout, now: Ms): readonly InlineText[] => {
   if (rollout.phase === 'left') return describePausedRollout(rollout, now);
   if (rollout.phase !== 'progressing') return [];
-  const mostUrgentWait = findMostUrgentWait(rollout.waits);
-  return rollout.waits.flatMap((wait) => describeWaitDetails(rollout, wait, wait === mostUrgentWait, now));
+  const mostUrgentWait = findMostUrgentWait(rollout.control.waits);
+  return rollout.control.waits.flatMap((wait) => describeWaitDetails(rollout, wait, wait === mostUrgentWait, now));
 };
 
 /**
@@ -56,7 +56,7 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
   switch (wait.kind) {
     case 'paused':
       return [
-        inlineText`Paused ${formatPausedBy(wait.by)} since ${formatUtcTimeToSecond(wait.since, now)}. ${describeAnalysisDuringWait(rollout)} To continue, use ${describeWaysToSendCommand(rollout, 'resume')}. Otherwise it is rolled back at ${formatUtcTimeToMinute(getPauseDeadline(rollout, wait.since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}).`,
+        inlineText`Paused ${formatPausedBy(wait.by)} since ${formatUtcTimeToSecond(wait.since, now)}. ${describeAnalysisDuringWait(rollout)} To continue, use ${describeWaysToSendCommand(rollout, 'resume')}. Otherwise it is rolled back at ${formatUtcTimeToMinute(getPauseDeadline(rollout, wait.since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}).`,
       ];
     case 'approval':
       return [describePendingApproval(rollout, wait.since, now)];
@@ -76,21 +76,21 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
  * traffic to analyse.
  */
 const describeAnalysisDuringWait = (rollout: Rollout): string => {
-  if (isCountingMatchedUserTraffic(rollout) && rollout.traffic.wanted.cohort !== null)
+  if (isCountingMatchedUserTraffic(rollout) && rollout.traffic.desired.headerRouting !== null)
     return 'The cohort stays on the new version, and a total failure still triggers a rollback.';
-  if (rollout.traffic.wanted.canary === 0) return 'No user gets the new version meanwhile.';
+  if (rollout.traffic.desired.canary === 0) return 'No user gets the new version meanwhile.';
   return 'The analysis continues at this weight, and can still trigger a rollback.';
 };
 
 const MAX_APPROVERS_SHOWN = 20;
 
 const describePendingApproval = (rollout: Rollout, since: Ms, now: Ms): InlineText => {
-  const { timeoutMs } = rollout.plan.conduct.approval;
-  return inlineText`The step at ${formatWeight(rollout.traffic.wanted.canary)} has been waiting for approval since ${formatUtcTimeToSecond(since, now)}. Approvers: ${describeApprovers(rollout)}. To approve, use ${describeWaysToSendCommand(rollout, 'resume')}. ${describeAnalysisDuringWait(rollout)} Without approval it is rolled back at ${formatUtcTimeToMinute(getApprovalDeadline(rollout, since), now)} (${inlineCode('approval-timeout')}: ${formatDuration(timeoutMs)}).`;
+  const { timeoutMs } = rollout.plan.policy.approval;
+  return inlineText`The step at ${formatWeight(rollout.traffic.desired.canary)} has been waiting for approval since ${formatUtcTimeToSecond(since, now)}. Approvers: ${describeApprovers(rollout)}. To approve, use ${describeWaysToSendCommand(rollout, 'resume')}. ${describeAnalysisDuringWait(rollout)} Without approval it is rolled back at ${formatUtcTimeToMinute(getApprovalDeadline(rollout, since), now)} (${inlineCode('approval-timeout')}: ${formatDuration(timeoutMs)}).`;
 };
 
 const describeApprovers = ({ plan }: Rollout): InlineText => {
-  const { approvers, selfApproval } = plan.conduct.approval;
+  const { approvers, selfApproval } = plan.policy.approval;
   const actor = plan.run.actor?.toLowerCase() ?? null;
   const isExcluded = (login: string): boolean => !selfApproval && login === actor;
   const exclusionNote =
@@ -109,18 +109,18 @@ const describeApprovers = ({ plan }: Rollout): InlineText => {
 };
 
 const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[] => {
-  const since = rollout.paused?.since ?? rollout.finishedAt ?? now;
+  const since = rollout.control.paused?.since ?? rollout.record.finishedAt ?? now;
   const endText =
     rollout.reason?.code === 'cancelled'
       ? inlineText`The run was cancelled and left the rollout in place (${inlineCode('on-cancel: keep')})`
       : inlineText`The job ended as planned`;
-  const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
-  const recheck = rollout.rechecks?.at(-1);
+  const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.record.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
+  const recheck = rollout.analysis.rechecks?.at(-1);
   if (recheck?.outcome === null) {
     const recheckNote = inlineText`The weight is 0 because a recheck has not finished: ${messageToInlineText(recheck.reason.text)}.`;
     return [notAnalysedNote, recheckNote, describePauseExpiry(rollout, since, now)];
   }
-  return rollout.committedAt === null
+  return rollout.promotion.committedAt === null
     ? [notAnalysedNote, describePauseExpiry(rollout, since, now)]
     : [describeRequiredDeployStep(rollout), notAnalysedNote, describeDeadlineForUserDeployStep(rollout, since, now)];
 };
@@ -130,7 +130,7 @@ const describePauseExpiry = (rollout: Rollout, since: Ms, now: Ms): InlineText =
   const approvalNote = isAwaitingApproval(rollout)
     ? inlineText` It also needs approval, which ${inlineCode('resume')} gives. Approvers: ${describeApprovers(rollout)}.`
     : inlineText``;
-  return inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, ${describeWhoReturnsTraffic(rollout)} returns all traffic to ${from}.${approvalNote}`;
+  return inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}). After that, ${describeWhoReturnsTraffic(rollout)} returns all traffic to ${from}.${approvalNote}`;
 };
 
 const describeWhoReturnsTraffic = ({ plan }: Rollout): string =>
@@ -148,25 +148,27 @@ const describeRequiredDeployStep = (rollout: Rollout): InlineText => {
   const analysedText = target.template === null ? images : inlineText`the whole pod template, with ${images}`;
   if (isStableOnNewVersion(rollout))
     return inlineText`Stable already runs the analysed image. ${inlineCode('resume')} finishes the rollout.`;
-  const meanwhile = rollout.plan.abilities.allTraffic
+  const meanwhile = rollout.plan.capabilities.supportsAllTraffic
     ? inlineText`Stable gets no traffic meanwhile. The canary serves all users, so keep its Deployment, its Service and its backend in the route.${adviseKeepingStablePodReady(rollout)} Then ${inlineCode('resume')} waits for stable, shifts traffic back to it in analysed steps`
     : inlineText`The canary's pods keep their share of the traffic during stable's rolling update. Then ${inlineCode('resume')} waits for stable`;
   return inlineText`${boldText(inlineText`Now update the Deployment ${target.deployment} with your own deploy step`)} (Helm, Kustomize, a GitOps commit) to exactly what was analysed: ${analysedText}. ${meanwhile} and ${describeCanaryCleanup(target, 'one')}.`;
 };
 
 const describeDeadlineForUserDeployStep = (rollout: Rollout, since: Ms, now: Ms): InlineText =>
-  inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.conduct.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findRouterNeedForReadyStablePod(rollout.plan) === null ? 'serving' : 'its weight'}.`;
+  inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findRouterNeedForReadyStablePod(rollout.plan) === null ? 'serving' : 'its weight'}.`;
 
 const MAX_GAPS_SHOWN = 5;
 
 /** Reports the gaps in the analysis, during which a bad canary would not have been noticed. */
-const describeAnalysisGaps = ({ unwatched }: Rollout): readonly InlineText[] => {
-  const gapTexts = unwatched.slice(0, MAX_GAPS_SHOWN).map(formatAnalysisGap);
+const describeAnalysisGaps = ({ analysis: { unanalysedPeriods } }: Rollout): readonly InlineText[] => {
+  const gapTexts = unanalysedPeriods.slice(0, MAX_GAPS_SHOWN).map(formatAnalysisGap);
   if (gapTexts.length === 0) return [];
-  const totalDuration = formatDuration(unwatched.reduce((sum, { from, to }) => sum + Math.max(0, to - from), 0));
+  const totalDuration = formatDuration(
+    unanalysedPeriods.reduce((sum, { from, to }) => sum + Math.max(0, to - from), 0),
+  );
   const overflowNote =
-    unwatched.length > MAX_GAPS_SHOWN
-      ? ` and ${unwatched.length - MAX_GAPS_SHOWN} more times, ${totalDuration} in total`
+    unanalysedPeriods.length > MAX_GAPS_SHOWN
+      ? ` and ${unanalysedPeriods.length - MAX_GAPS_SHOWN} more times, ${totalDuration} in total`
       : '';
   return [
     inlineText`${boldText(inlineText`Metrics were not analysed`)} from ${gapTexts.join(', from ')}${overflowNote}.`,
@@ -186,7 +188,7 @@ export const renderRolloutNameAndVersionsLine = (rollout: Rollout, now: Ms): str
     inlineText`${inlineCode(`${target.namespace}/${target.deployment}`)}`,
     inlineText`${from} → ${to}`,
   ];
-  if (target.template !== null && target.manifest === undefined)
+  if (target.template !== null && target.manifestHash === undefined)
     parts.push(inlineText`rollback to the previous version`);
   parts.push(inlineText`${formatRolloutTimeSpan(rollout, now)}`);
   if (run.url !== null) parts.push(inlineLink(`run ${run.id}`, run.url));
@@ -194,8 +196,12 @@ export const renderRolloutNameAndVersionsLine = (rollout: Rollout, now: Ms): str
 };
 
 const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
-  const { startedAt, finishedAt, leftMs } = rollout;
-  const betweenJobsNote = leftMs === 0 ? '' : `, ${formatDuration(leftMs)} of it between jobs`;
+  const {
+    record: { startedAt, finishedAt },
+    control: { pausedBetweenJobsMs },
+  } = rollout;
+  const betweenJobsNote =
+    pausedBetweenJobsMs === 0 ? '' : `, ${formatDuration(pausedBetweenJobsMs)} of it between jobs`;
   if (finishedAt !== null)
     return `${formatClockMinute(startedAt)} to ${formatUtcTimeToMinute(finishedAt, startedAt)}${betweenJobsNote}`;
   const remainingMs = estimateRemainingRolloutMs(rollout);
@@ -209,14 +215,14 @@ const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
  */
 const estimateRemainingRolloutMs = (rollout: Rollout): Ms | null => {
   // The remaining time cannot be estimated while the rollout is paused or waiting for approval.
-  const isWaitingForPerson = rollout.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
-  if (rollout.phase !== 'progressing' || rollout.checks || isWaitingForPerson) return null;
+  const isWaitingForPerson = rollout.control.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
+  if (rollout.phase !== 'progressing' || rollout.control.isSampleOnly || isWaitingForPerson) return null;
   const step = getLatestStepRecord(rollout);
   const laterStepsMs = rollout.plan.steps
-    .slice(rollout.steps.length)
+    .slice(rollout.record.steps.length)
     .reduce((sum, { intervalMs }) => sum + intervalMs, 0);
   const currentStepMs = step === null ? 0 : Math.max(0, step.intervalMs - step.heldMs);
-  return laterStepsMs + currentStepMs + 2 * rollout.plan.timings.returnMs;
+  return laterStepsMs + currentStepMs + 2 * rollout.plan.timings.finalHoldMs;
 };
 
 /**
@@ -247,16 +253,16 @@ const renderOutcomeSummary = (rollout: Rollout): string => {
     case 'halted':
       return renderBulletList([explainMetricFailure(rollout), ...describeMetricComparisons(rollout)]);
     default:
-      return rollout.undoes ? renderRollbackSummary(rollout) : '';
+      return rollout.promotion.isUndoing ? renderRollbackSummary(rollout) : '';
   }
 };
 
 /** Describes each metric that compares both versions, by its last verdict or by its counts over the whole rollout. */
 const describeMetricComparisons = (rollout: Rollout): readonly InlineText[] => {
   const getMetricKind = (name: string) => rollout.plan.metrics.find((spec) => spec.name === name)?.kind ?? 'measured';
-  return rollout.metrics.flatMap(({ name, total }): readonly InlineText[] => {
+  return rollout.analysis.metrics.flatMap(({ name, total }): readonly InlineText[] => {
     if (getMetricKind(name) === 'measured') return [];
-    const lastResult = rollout.steps.at(-1)?.metrics.find((metric) => metric.name === name);
+    const lastResult = rollout.record.steps.at(-1)?.metrics.find((metric) => metric.name === name);
     if (lastResult?.verdict === 'pass' && lastResult.odds !== null)
       return [inlineText`${boldText(inlineText`${name}`)}: ${messageToInlineText(lastResult.explanation)}.`];
     if (lastResult?.verdict === 'pending' && rollout.phase === 'promoted')
@@ -269,14 +275,14 @@ const describeMetricComparisons = (rollout: Rollout): readonly InlineText[] => {
 };
 
 /** Describes the rollbacks that dry-run metrics would have triggered. */
-export const describeDryRunRollbacks = ({ plan, metrics, logs }: Rollout): readonly InlineText[] =>
-  [...metrics, { name: LOGS_METRIC_NAME, wouldHave: logs?.wouldHave ?? null }].flatMap(
-    ({ name, wouldHave }): readonly InlineText[] => {
-      if (wouldHave === null) return [];
-      const weight = plan.steps[wouldHave.step]?.weight;
+export const describeDryRunRollbacks = ({ plan, analysis }: Rollout): readonly InlineText[] =>
+  [...analysis.metrics, { name: LOGS_METRIC_NAME, dryRunFailure: analysis.logs?.dryRunFailure ?? null }].flatMap(
+    ({ name, dryRunFailure }): readonly InlineText[] => {
+      if (dryRunFailure === null) return [];
+      const weight = plan.steps[dryRunFailure.step]?.weight;
       const at = weight === undefined ? '' : ` at ${formatWeight(weight)}`;
       return [
-        inlineText`Dry run: ${boldText(inlineText`${name}`)} would have triggered a rollback${at}, ${formatTime(wouldHave.at)}: ${messageToInlineText(wouldHave.explanation)}.`,
+        inlineText`Dry run: ${boldText(inlineText`${name}`)} would have triggered a rollback${at}, ${formatTime(dryRunFailure.at)}: ${messageToInlineText(dryRunFailure.explanation)}.`,
       ];
     },
   );
@@ -284,7 +290,7 @@ export const describeDryRunRollbacks = ({ plan, metrics, logs }: Rollout): reado
 export const renderDryRunResults = (rollout: Rollout): readonly string[] => {
   const { plan, phase } = rollout;
   const lines = describeDryRunRollbacks(rollout);
-  if (plan.judgement.mode === 'dry-run' && lines.length === 0 && phase === 'promoted')
+  if (plan.analysis.mode === 'dry-run' && lines.length === 0 && phase === 'promoted')
     return [inlineTextToMarkdown(inlineText`Dry run: no metric would have triggered a rollback.`)];
   return lines.map(inlineTextToMarkdown);
 };
@@ -300,11 +306,13 @@ const describePromotedImage = (rollout: Rollout): InlineText | null => {
  * stable's new ones after a promotion.
  */
 const isUserProvidedCanaryRestored = ({ phase, plan, observation }: Rollout): boolean => {
-  const { pair, images } = plan.target;
+  const { existingCanary, images } = plan.target;
   const canary = observation?.canary ?? null;
-  if (pair === null || canary === null) return false;
-  const expectedImages = phase === 'promoted' ? images : pair.images;
-  return canary.rolledOut && canary.replicas === pair.replicas && runsExpectedImages(canary.images, expectedImages);
+  if (existingCanary === null || canary === null) return false;
+  const expectedImages = phase === 'promoted' ? images : existingCanary.images;
+  return (
+    canary.rolledOut && canary.replicas === existingCanary.replicas && runsExpectedImages(canary.images, expectedImages)
+  );
 };
 
 const runsExpectedImages = (
@@ -326,8 +334,8 @@ const describeCompletedCleanup = (rollout: Rollout): InlineText | null => {
   if (observation.canary === null) parts.push(inlineText`canary resources deleted`);
   if (isUserProvidedCanaryRestored(rollout))
     parts.push(
-      inlineText`${inlineCode(target.canaryDeployment)} scaled back to ${formatCount(target.pair?.replicas ?? 0)} replicas`,
+      inlineText`${inlineCode(target.canaryDeployment)} scaled back to ${formatCount(target.existingCanary?.replicas ?? 0)} replicas`,
     );
-  if (observation.restored && target.routes.length > 0) parts.push(inlineText`route restored`);
+  if (observation.isRouteRestored && target.routes.length > 0) parts.push(inlineText`route restored`);
   return parts.length === 0 ? null : inlineText`Cleanup: ${joinInlineText(parts, ', ')}.`;
 };

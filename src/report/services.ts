@@ -19,8 +19,8 @@ export interface ServicesReport {
 export const buildServicesHeadline = ({ cluster, rows }: ServicesReport): InlineText => {
   const worst = findWorstReleaseStatus(rows);
   const { sign, words } = RELEASE_STATUS_DISPLAY[worst];
-  const listNamesWithStatus = (status: ReleaseStatusRow['standing']): readonly string[] =>
-    rows.filter((row) => row.standing === status).map(({ name }) => name);
+  const listNamesWithStatus = (status: ReleaseStatusRow['releaseStatus']): readonly string[] =>
+    rows.filter((row) => row.releaseStatus === status).map(({ name }) => name);
   const names = formatTruncatedNameList(listNamesWithStatus(worst));
   if (rows.length === 1) return inlineText`${sign} ${cluster}: ${names} ${words}`;
   if (worst === 'done') return inlineText`${sign} ${cluster}: all ${rows.length} services done`;
@@ -40,5 +40,5 @@ export const renderServicesComment = (report: ServicesReport): string =>
     headline: buildServicesHeadline(report),
     subject: report.namespaces.join(', '),
     column: 'Service',
-    mixed: MIXED_OUTCOME_ADVICE,
+    mixedResultAdvice: MIXED_OUTCOME_ADVICE,
   });

@@ -74,7 +74,7 @@ export const formatOldAndNewVersion = (plan: Plan): VersionLabels => {
   const [app] = target.images;
   if (configChanges === undefined || app === undefined || hasNewImage(plan)) return formatOldAndNewImage(plan);
   const version = inlineCode(formatShortImageVersion(app.image));
-  const isRollback = target.template !== null && target.manifest === undefined;
+  const isRollback = target.template !== null && target.manifestHash === undefined;
   return {
     from: inlineText`${version} (${isRollback ? 'newer' : 'old'} config)`,
     to: inlineText`${version} (${summariseConfigChanges(configChanges, isRollback)})`,
@@ -85,8 +85,8 @@ export const formatOldAndNewVersion = (plan: Plan): VersionLabels => {
 export const describeReleasedVersion = (plan: Plan): string => inlineTextToPlain(formatOldAndNewVersion(plan).to);
 
 /**
- * Formats the old and new image as inline code. Tags or digests are used if they differ, and otherwise the full names. A
- * suffix such as `+1` counts further changed containers.
+ * Formats the old and new image as inline code. Tags or digests are used if they differ, and otherwise the full names.
+ * A suffix such as `+1` counts further changed containers.
  */
 const formatOldAndNewImage = (plan: Plan): VersionLabels => {
   const changedImages = listChangedImages(plan.fromImages, plan.target.images);
@@ -116,7 +116,7 @@ const formatOldAndNewImage = (plan: Plan): VersionLabels => {
 export const formatRollbackTargetVersion = (rollout: Rollout): InlineText => {
   const stable = isStableStillOnOldVersion(rollout) ? null : rollout.observation?.stable;
   // While a promotion is being undone, stable has the new version until it is reverted.
-  const isHotfix = stable != null && !(rollout.undoes && stable.isReleased === true);
+  const isHotfix = stable != null && !(rollout.promotion.isUndoing && stable.isReleased === true);
   if (isHotfix) return formatOldAndNewImage({ ...rollout.plan, fromImages: stable.images }).from;
   return formatOldAndNewVersion(rollout.plan).from;
 };
@@ -153,17 +153,19 @@ export const VERIFICATION_LEVEL_TEXTS: Readonly<Record<VerificationLevel, string
   V4: 'confirmed drained',
 };
 
-export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => rollout.steps.at(-1) ?? null;
+export const getLatestStepRecord = (rollout: Rollout): StepRecord | null => rollout.record.steps.at(-1) ?? null;
 
 export type MetricColumn = Pick<MetricSpec, 'name' | 'kind'>;
 
-/** Lists the metrics that have a value in each step. A mean latency and a log error rate are shown like a query's value. */
+/**
+ * Lists the metrics that have a value in each step. A mean latency and a log error rate are shown like a query's value.
+ */
 export const listMetricColumns = ({ plan }: Rollout): readonly MetricColumn[] => {
   const columns = plan.metrics.map(
     (spec): MetricColumn =>
       spec.kind === 'latency' && spec.form !== undefined ? { name: spec.name, kind: 'measured' } : spec,
   );
-  if (plan.judgement.logs !== undefined) columns.push({ name: LOGS_METRIC_NAME, kind: 'measured' });
+  if (plan.analysis.logs !== undefined) columns.push({ name: LOGS_METRIC_NAME, kind: 'measured' });
   return columns;
 };
 
@@ -171,14 +173,15 @@ export const findStepMetric = (step: StepRecord | null, name: string | null): St
   step?.metrics.find((metric) => metric.name === name) ?? null;
 
 /** Returns how long the rollout took, or has taken so far. */
-export const getRolloutElapsedMs = (rollout: Rollout, now: Ms): Ms => (rollout.finishedAt ?? now) - rollout.startedAt;
+export const getRolloutElapsedMs = (rollout: Rollout, now: Ms): Ms =>
+  (rollout.record.finishedAt ?? now) - rollout.record.startedAt;
 
 /**
  * Returns the canary's desired weight if it was verified, and otherwise the weight last read from the route. Returns
  * null if it is unknown.
  */
 export const getLastKnownCanaryWeight = ({ traffic, observation }: Rollout): BasisPoints | null =>
-  traffic.verified !== null && traffic.verified.canary === traffic.wanted.canary
+  traffic.verified !== null && traffic.verified.canary === traffic.desired.canary
     ? traffic.verified.canary
     : (observation?.traffic?.canary ?? null);
 
@@ -189,7 +192,7 @@ export const getLastKnownCanaryWeight = ({ traffic, observation }: Rollout): Bas
 export const getNewVersionTrafficShare = (rollout: Rollout): BasisPoints | null => {
   if (rollout.phase === 'promoted') return ALL_TRAFFIC;
   if (rollout.phase === 'rolled-back') return 0;
-  return rollout.committedAt !== null && isStableOnNewVersion(rollout)
+  return rollout.promotion.committedAt !== null && isStableOnNewVersion(rollout)
     ? ALL_TRAFFIC
     : getLastKnownCanaryWeight(rollout);
 };
@@ -198,9 +201,9 @@ export const getNewVersionTrafficShare = (rollout: Rollout): BasisPoints | null 
  * True if the return of all traffic to stable was verified, and not just accepted as a write. A weight of 0 that was
  * verified before the first step does not count.
  */
-export const isTrafficConfirmedOnStable = ({ phase, stage, traffic, undoes }: Rollout): boolean =>
-  (undoes && phase === 'rolled-back') ||
-  (traffic.wayBackDoneAt !== null &&
+export const isTrafficConfirmedOnStable = ({ phase, stage, traffic, promotion }: Rollout): boolean =>
+  (promotion.isUndoing && phase === 'rolled-back') ||
+  (traffic.rollbackDoneAt !== null &&
     traffic.verified?.canary === 0 &&
     (phase === 'rolled-back' || !hasStageFlag(stage, 'rollsBackTraffic') || stage.verifiedAt !== null));
 
@@ -212,17 +215,17 @@ const ABORT_REASON_CODES: ReadonlySet<string> = new Set(['cancelled', 'aborted-b
 export const wasRolloutAborted = (rollout: Rollout): boolean => ABORT_REASON_CODES.has(rollout.reason?.code ?? '');
 
 /** Returns the time at which a pause expires, according to the `hold` input. */
-export const getPauseDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.holdMs;
-export const getApprovalDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.approval.timeoutMs;
+export const getPauseDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.policy.holdMs;
+export const getApprovalDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.policy.approval.timeoutMs;
 
 /** Returns a text such as `by octocat`, or `as planned` for a pause that comes from the `until` input. */
 export const formatPausedBy = (by: string): InlineText =>
   /^until\b/.test(by) ? inlineText`as planned (${inlineCode(by)})` : inlineText`by ${by}`;
 
 /** Counts the steps that the `promote` command skipped. */
-export const countSkippedSteps = ({ plan, skipsSteps, steps }: Rollout): number =>
+export const countSkippedSteps = ({ plan, control, record: { steps } }: Rollout): number =>
   steps.filter(({ verdict }) => verdict === 'skipped').length +
-  (skipsSteps ? Math.max(0, plan.steps.length - steps.length) : 0);
+  (control.skipsSteps ? Math.max(0, plan.steps.length - steps.length) : 0);
 
 const hasExpectedImages = (
   observedImages: readonly ContainerImage[],
@@ -260,7 +263,7 @@ export const isLatencyMetric = (specs: readonly MetricSpec[], name: string | nul
  * Describes the traffic that a step sends to the canary in addition to its weight: requests selected by `match`, or
  * mirrored requests.
  */
-export const formatCohortOrMirrorSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string => {
+export const formatMatchOrMirrorSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string => {
   if (match === true) return ', the cohort';
   return mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;
 };

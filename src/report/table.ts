@@ -19,7 +19,7 @@ import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
 import {
   findMostUrgentWait,
-  formatCohortOrMirrorSuffix,
+  formatMatchOrMirrorSuffix,
   isLatencyMetric,
   listMetricColumns,
   type MetricColumn,
@@ -41,7 +41,7 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
   const metrics = listMetricColumns(rollout)
     .filter((metric) => hasMetricValues(rollout, metric))
     .slice(0, MAX_METRIC_COLUMNS);
-  const rows = rollout.steps.map((record, index) =>
+  const rows = rollout.record.steps.map((record, index) =>
     buildStartedStepCells(rollout, record, rollout.plan.steps[index] ?? null, metrics, now),
   );
   const headers: readonly Pick<TableColumn<StepRow>, 'title' | 'align'>[] = [
@@ -66,21 +66,24 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
     notes.push(inlineText`❌ ${boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`)}: failed at full load.`);
   if (rollout.plan.steps.length > rows.length) notes.push(describeRemainingSteps(rollout));
   if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable within the step.`);
-  if (rollout.metrics.some(({ hasOtherBuckets }) => hasOtherBuckets))
+  if (rollout.analysis.metrics.some(({ hasOtherBuckets }) => hasOtherBuckets))
     notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);
   if (notes.length > 0) blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
   return blocks.join('\n\n');
 };
 
-const hasMetricValues = ({ steps }: Rollout, column: MetricColumn): boolean =>
-  steps.some(({ metrics }) =>
+const hasMetricValues = ({ record }: Rollout, column: MetricColumn): boolean =>
+  record.steps.some(({ metrics }) =>
     metrics.some(({ name, canary, stable }) => name === column.name && (canary ?? stable) !== null),
   );
 
-/** A latency column shows the share of slow requests, so its header has the bound. Non-breaking spaces keep it on a line. */
-const formatMetricHeader = ({ plan, metrics }: Rollout, { name }: MetricColumn): string => {
+/**
+ * A latency column shows the share of slow requests, so its header has the bound. Non-breaking spaces keep it on a
+ * line.
+ */
+const formatMetricHeader = ({ plan, analysis }: Rollout, { name }: MetricColumn): string => {
   const spec = plan.metrics.find((candidate) => candidate.name === name);
-  const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
+  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
   const shortName = truncateWithEllipsis(name, MAX_HEADER_NAME_LENGTH);
   const header =
     spec?.kind === 'latency' && bound !== null
@@ -90,8 +93,11 @@ const formatMetricHeader = ({ plan, metrics }: Rollout, { name }: MetricColumn):
 };
 
 /** Full load is not a step, so the table would otherwise show only steps that passed. */
-const hasFailedAtFullLoad = ({ hadAllTraffic, committedAt, reason, steps }: Rollout): boolean =>
-  hadAllTraffic === true && committedAt === null && reason?.metric != null && steps.at(-1)?.verdict !== 'failed';
+const hasFailedAtFullLoad = ({ promotion, reason, record }: Rollout): boolean =>
+  promotion.hadAllTraffic === true &&
+  promotion.committedAt === null &&
+  reason?.metric != null &&
+  record.steps.at(-1)?.verdict !== 'failed';
 
 /** True if a step had too little data to analyse, which is not evidence against the version. */
 const isStepUnanalysed = (rollout: Rollout, record: StepRecord): boolean =>
@@ -108,17 +114,17 @@ const describeUnanalysedStep = ({ weight, verdict }: StepRecord): string =>
 /** Uses a non-breaking space, so that a number and its time unit stay on one line. */
 const withNonBreakingUnits = (markdown: string): string => markdown.replace(/(?<=\d) (?=m?s\b)/g, '\u00a0');
 
-const describeRemainingSteps = ({ plan, steps, phase, skipsSteps }: Rollout): InlineText => {
+const describeRemainingSteps = ({ plan, record, phase, control: { skipsSteps } }: Rollout): InlineText => {
   const isAhead = !skipsSteps && ['preparing', 'progressing', 'left'].includes(phase);
   const weights = plan.steps
-    .slice(steps.length)
+    .slice(record.steps.length)
     .map(
       (step) => inlineText`${formatStepWeightCell(step, null)}${isAhead && step.approval ? ' (needs approval)' : ''}`,
     );
   let label = skipsSteps ? 'Skipped' : 'Not reached';
   if (isAhead) label = 'Next';
   // Flagger or Argo Rollouts may have gone further while no job followed the release.
-  else if (!skipsSteps && plan.engine !== undefined) label = 'Not seen';
+  else if (!skipsSteps && plan.controller !== undefined) label = 'Not seen';
   return inlineText`${label}: ${joinInlineText(weights, ', ')}.`;
 };
 
@@ -129,7 +135,7 @@ const buildStartedStepCells = (
   metrics: readonly MetricColumn[],
   now: Ms,
 ): StepRow => {
-  const duration = formatStepDuration(record, rollout.finishedAt ?? now);
+  const duration = formatStepDuration(record, rollout.record.finishedAt ?? now);
   const isRunning = record.verdict === 'running';
   const wait = isRunning ? findCurrentWaitKind(rollout) : null;
   return [
@@ -148,8 +154,8 @@ const buildStartedStepCells = (
  * Returns the most urgent kind of wait that holds the current step, or null. Returns `paused` if the job has ended and
  * left the rollout running in the cluster.
  */
-const findCurrentWaitKind = ({ phase, waits }: Rollout): Wait['kind'] | null =>
-  phase === 'left' ? 'paused' : (findMostUrgentWait(waits)?.kind ?? null);
+const findCurrentWaitKind = ({ phase, control }: Rollout): Wait['kind'] | null =>
+  phase === 'left' ? 'paused' : (findMostUrgentWait(control.waits)?.kind ?? null);
 
 const getStepVerdictIcon = (record: StepRecord, wait: Wait['kind'] | null): string => {
   switch (record.verdict) {
@@ -168,10 +174,10 @@ const getStepVerdictIcon = (record: StepRecord, wait: Wait['kind'] | null): stri
 
 const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecord | null): InlineText => {
   const weight = record?.weight ?? plannedStep?.weight ?? 0;
-  const requestedWeight = plannedStep?.asked ?? weight;
+  const requestedWeight = plannedStep?.configuredWeight ?? weight;
   const text =
     requestedWeight === weight
-      ? inlineText`${formatWeight(requestedWeight)}${formatCohortOrMirrorSuffix(plannedStep ?? {})}`
+      ? inlineText`${formatWeight(requestedWeight)}${formatMatchOrMirrorSuffix(plannedStep ?? {})}`
       : inlineText`${formatWeight(requestedWeight)} (as ${formatWeight(weight)})`;
   return record === null || record.verdict === 'passed' ? text : boldText(text);
 };
@@ -204,17 +210,17 @@ export const formatVersionMetricValue = (metric: StepMetric, version: 'canary' |
  * Names the person who approved a step, which is the sender of the `resume` command that was accepted during that step.
  */
 const formatApproverSuffix = (
-  { asked }: Rollout,
+  { control }: Rollout,
   { startedAt, endedAt }: StepRecord,
   plannedStep: PlannedStep | null,
 ): InlineText => {
   if (plannedStep?.approval !== true) return EMPTY_INLINE_TEXT;
-  const approval = asked.findLast(
-    ({ name, refused, at }) => name === 'resume' && refused === null && at >= startedAt && at <= (endedAt ?? at),
+  const approval = control.commands.findLast(
+    ({ name, rejection, at }) => name === 'resume' && rejection === null && at >= startedAt && at <= (endedAt ?? at),
   );
   return approval === undefined
     ? EMPTY_INLINE_TEXT
-    : inlineText`, approved by ${truncateWithEllipsis(formatCommandActor(approval.by), MAX_NAME_LENGTH)}`;
+    : inlineText`, approved by ${truncateWithEllipsis(formatCommandActor(approval.sender), MAX_NAME_LENGTH)}`;
 };
 
 const formatStepVerdictCell = (

@@ -17,12 +17,12 @@ import {
 import { formatIsoTimestamp } from './numbers.ts';
 
 /** Describes which check workflows and Jobs will be started, when, and how long each may take. */
-export const describePlannedCheckWorkflows = ({ workflows = [], abilities }: Plan): readonly InlineText[] =>
-  workflows.map(({ file, at, withinMs, ref }) => {
-    const timingText = abilities.unit === 'requests' ? 'before the canary gets traffic' : 'at the first weight';
+export const describePlannedCheckWorkflows = ({ workflows = [], capabilities }: Plan): readonly InlineText[] =>
+  workflows.map(({ file, at, timeoutMs, ref }) => {
+    const timingText = capabilities.splitUnit === 'requests' ? 'before the canary gets traffic' : 'at the first weight';
     const repeatText = at === 'start' ? '' : ', and again at each weight';
     const refText = isJobCheck({ file }) ? EMPTY_INLINE_TEXT : inlineText` on ${inlineCode(ref)}`;
-    return inlineText`The ${describeCheckKind({ file })} ${inlineCode(file)} is started${refText} ${timingText}${repeatText}. It must pass within ${formatDuration(withinMs)} (${inlineCode('checks')}).`;
+    return inlineText`The ${describeCheckKind({ file })} ${inlineCode(file)} is started${refText} ${timingText}${repeatText}. It must pass within ${formatDuration(timeoutMs)} (${inlineCode('checks')}).`;
   });
 
 const getCheckStepWeight = ({ plan }: Rollout, { step }: RequestedCheck): number => plan.steps[step]?.weight ?? 0;
@@ -48,7 +48,7 @@ const buildLinkToCheckWorkflowRun = ({ run }: RequestedCheck): InlineText =>
  * Lists the workflow and Job checks that are currently testing the canary. The report shows them because a check's run
  * may be waiting for a person's approval.
  */
-export const describeRunningChecks = ({ workflows = [], phase }: Rollout): readonly string[] =>
+export const describeRunningChecks = ({ checks: { workflows = [] }, phase }: Rollout): readonly string[] =>
   workflows
     .filter(({ endedAt }) => endedAt === null && ['preparing', 'progressing'].includes(phase))
     .map((check) => {
@@ -61,13 +61,15 @@ export const describeRunningChecks = ({ workflows = [], phase }: Rollout): reado
 
 /** Lists every check workflow or Job that was requested, with its result and run. */
 export const buildCheckWorkflowsSection = (rollout: Rollout): ReportSection | null => {
-  const { workflows = [] } = rollout;
+  const {
+    checks: { workflows = [] },
+  } = rollout;
   if (workflows.length === 0) return null;
   const rows = workflows.map((check) => [
     formatWeight(getCheckStepWeight(rollout, check)),
     inlineTextToMarkdown(inlineText`${inlineCode(check.file)}`),
     CHECK_STATE_LABELS[check.state],
-    check.endedAt === null ? '' : formatDuration(check.endedAt - check.askedAt),
+    check.endedAt === null ? '' : formatDuration(check.endedAt - check.requestedAt),
     inlineTextToMarkdown(
       isJobCheck(check)
         ? inlineText`${inlineCode(getCheckJobName(rollout, check))}`
@@ -96,12 +98,12 @@ export interface ResultWorkflow {
 }
 
 export const buildCheckWorkflowsOutput = (rollout: Rollout): readonly ResultWorkflow[] =>
-  (rollout.workflows ?? []).map((check) => ({
+  (rollout.checks.workflows ?? []).map((check) => ({
     workflow: check.file,
     ...(isJobCheck(check) && { job: getCheckJobName(rollout, check) }),
     weight: getCheckStepWeight(rollout, check) / 100,
     state: check.state,
     url: check.run?.url ?? null,
-    startedAt: formatIsoTimestamp(check.askedAt),
+    startedAt: formatIsoTimestamp(check.requestedAt),
     endedAt: formatIsoTimestamp(check.endedAt),
   }));

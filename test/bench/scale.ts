@@ -90,7 +90,7 @@ for (const size of options.sizes.split(',')) {
   const [pods = 0, routes = 0] = size.split('x').map(Number);
   for (let pod = 0; pod < pods; pod += 1) await writeSeries(prometheus.url, buildPodSeries(size, pod, routes));
   const matchers = `namespace="${size}", pod=~"${PODS}"`;
-  const common = { arm: 'stable', replicaLabels: [], pods: createListRef(POD, size), probePaths: [] } as const;
+  const common = { version: 'stable', replicaLabels: [], pods: createListRef(POD, size), probePaths: [] } as const;
   const queries: BoundQuery[] = [
     {
       ...common,
@@ -124,7 +124,7 @@ for (const size of options.sizes.split(',')) {
     });
     const phases = {
       'pre-flight': async () => {
-        const input = { spec: SPEC, source: provider, presets: PRESETS, workload: WORKLOAD, now: NOW, signal };
+        const input = { spec: SPEC, provider, presets: PRESETS, workload: WORKLOAD, now: NOW, signal };
         const target = { ...buildThreeStepPlan().target, namespace: size };
         const { findings } = await validateMetrics(input, target, { objects: new Map(), lists: new Map() });
         return findings.map(({ severity, rule }) => `${severity} ${rule}`);

@@ -61,7 +61,7 @@ export const parseVendorInputs = (inputs: Inputs, file: string | null = null): C
       unknownInputs: [],
       file: file === null ? null : { path: 'canary.yml', text: file },
     },
-    { routeKinds: [], wordsInstead: [], presets: [], stores: METRICS_VENDORS },
+    { routeKinds: [], unsupportedRoutes: [], presets: [], providers: METRICS_VENDORS },
   );
 
 export const buildVendorSpec = (inputs: Inputs): Spec => {
@@ -72,24 +72,24 @@ export const buildVendorSpec = (inputs: Inputs): Spec => {
 
 const bindVendorQueries = ({ metrics }: Spec, namespace: string): readonly BoundQuery[] =>
   metrics.flatMap((metric) =>
-    (['stable', 'canary'] as const).map((arm) => {
-      assert(metric.store !== undefined && (metric.kind === 'counted' || metric.kind === 'measured'));
-      const [name, pod] = arm === 'stable' ? ['checkout', STABLE_POD_NAME] : ['checkout-canary', CANARY_POD_NAME];
+    (['stable', 'canary'] as const).map((version) => {
+      assert(metric.provider !== undefined && (metric.kind === 'counted' || metric.kind === 'measured'));
+      const [name, pod] = version === 'stable' ? ['checkout', STABLE_POD_NAME] : ['checkout-canary', CANARY_POD_NAME];
       const values = {
         namespace,
         deployment: name,
         service: name,
         route: '',
-        arm,
+        arm: version,
         pods: `${pod.slice(0, -5)}[a-z0-9]{5}`,
         window: '',
       };
       return {
         ...metric,
         metric: metric.name,
-        arm,
+        version,
         pods: createListRef(POD, namespace),
-        store: { ...metric.store, values },
+        provider: { ...metric.provider, values },
       };
     }),
   );
@@ -160,19 +160,19 @@ export const createVendorUnderTest = ({
     return answer(call);
   };
   const provider = createMetricsProvider(
-    spec.sources,
+    spec.providers,
     createProviderOptions(countAndAnswer, namespace, () => now),
   );
-  assert(provider !== null && spec.sources.store !== undefined);
-  const { bucketMs, delayMs, settings } = spec.sources.store;
+  assert(provider !== null && spec.providers.provider !== undefined);
+  const { bucketMs, delayMs, settings } = spec.providers.provider;
   const advanceToBuckets = (buckets: number): number => {
     now = origin + (buckets + 1) * bucketMs + delayMs - 1;
     return now;
   };
   const { signal } = new AbortController();
-  const stableQueries = bindVendorQueries(spec, namespace).filter(({ arm }) => arm === 'stable');
+  const stableQueries = bindVendorQueries(spec, namespace).filter(({ version }) => version === 'stable');
   return {
-    ...{ origin, add, bucketMs, hasPods: Boolean(settings['pod']), planned: spec.metrics[0]?.store?.requests ?? 0 },
+    ...{ origin, add, bucketMs, hasPods: Boolean(settings['pod']), planned: spec.metrics[0]?.provider?.requests ?? 0 },
     latencyUnitMs: name === 'cloudwatch' ? 1000 : 1,
     requests: () => requests,
     counts: (buckets) => provider.sample(bindVendorQueries(spec, namespace), origin, advanceToBuckets(buckets), signal),

@@ -101,7 +101,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
       const [stable, canary] = await vendor.values(2);
       assert.deepEqual(stable, {
         metric: 'latency',
-        arm: 'stable',
+        version: 'stable',
         kind: 'value',
         value: 40 / vendor.latencyUnitMs,
         at: vendor.origin + 2 * vendor.bucketMs,

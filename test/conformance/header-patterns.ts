@@ -1,7 +1,7 @@
 // The header patterns of the conformance suite, and the form in which each router must write them.
-import type { Cohort } from '../../src/base/model/traffic.ts';
+import type { HeaderRouting } from '../../src/base/model/traffic.ts';
 
-export const PATTERN_COHORTS: readonly Cohort[] = [
+export const PATTERN_ROUTINGS: readonly HeaderRouting[] = [
   { kind: 'header', name: 'x-canary', value: 'qa.', pattern: { type: 'prefix', text: 'qa.' } },
   { kind: 'header', name: 'x-canary', value: 'qa 0', pattern: { type: 'regex', text: 'qa \\d{1,2}|["`]' } },
 ];

@@ -59,7 +59,7 @@ export const defineProviderCheckTests = (
     });
 
     test('returns a minimum interval between polls', async () => {
-      expect((await checkOf({ kind: 'value', value: 1 })).paceMs).toBeGreaterThan(0);
+      expect((await checkOf({ kind: 'value', value: 1 })).minPollIntervalMs).toBeGreaterThan(0);
     });
   });
 };

@@ -20,13 +20,15 @@ export const defineProviderSampleTests = (
     test("returns a query's value with its timestamp", async () => {
       const [sample] = await sampleOf({ kind: 'value', value: 0.25 });
 
-      expect(sample).toMatchObject({ metric: 'latency', arm: 'canary', kind: 'value', value: 0.25, at: POLL_TO });
+      expect(sample).toMatchObject({ metric: 'latency', version: 'canary', kind: 'value', value: 0.25, at: POLL_TO });
     });
 
     test.each(['empty', 'nan', 'several'] as const)(
       'returns no data, never 0, if the query result is %s',
       async (kind) => {
-        expect(await sampleOf({ kind })).toEqual([{ metric: 'latency', arm: 'canary', kind: 'no-data', why: kind }]);
+        expect(await sampleOf({ kind })).toEqual([
+          { metric: 'latency', version: 'canary', kind: 'no-data', why: kind },
+        ]);
       },
     );
 
@@ -114,7 +116,7 @@ export const defineSeriesSampleTests = (name: string, { signal, subject, sampleO
 
       const [sample] = await sampleOf({ kind: 'counter', points }, buildCountedQuery);
 
-      expect(sample).toMatchObject({ metric: 'errors', arm: 'stable', kind: 'counters', requests: [{ points }] });
+      expect(sample).toMatchObject({ metric: 'errors', version: 'stable', kind: 'counters', requests: [{ points }] });
     });
 
     test('returns requests and no failures if the failure counter has no series', async () => {

@@ -86,7 +86,7 @@ export const defineReplicaHistogramAndHistoryTests = (
     test("returns a histogram's buckets with their bounds, under one series id", async () => {
       const [sample] = await sampleOf({ kind: 'series', series: HISTOGRAM_SERIES }, buildLatencyQuery);
 
-      expect(sample).toMatchObject({ metric: 'slow', arm: 'stable', kind: 'buckets' });
+      expect(sample).toMatchObject({ metric: 'slow', version: 'stable', kind: 'buckets' });
       const buckets = sample?.kind === 'buckets' ? sample.buckets : [];
       expect([...buckets].sort((a, b) => a.bound - b.bound)).toMatchObject([
         { pod: 'a-1', bound: 0.1, points: [[POLL_FROM, 2]] },
@@ -129,10 +129,10 @@ export const defineReplicaHistogramAndHistoryTests = (
 
     test('returns history as raw points, for counters and histograms', async () => {
       expect(await historyOf({ kind: 'counter', points })).toMatchObject([
-        { metric: 'errors', arm: 'stable', kind: 'counters', requests: [{ points }] },
+        { metric: 'errors', version: 'stable', kind: 'counters', requests: [{ points }] },
       ]);
       expect(await historyOf({ kind: 'series', series: HISTOGRAM_SERIES }, buildLatencyQuery)).toMatchObject([
-        { metric: 'slow', arm: 'stable', kind: 'buckets' },
+        { metric: 'slow', version: 'stable', kind: 'buckets' },
       ]);
     });
 

@@ -46,7 +46,7 @@ export const buildMeasuredQuery = ({ measured, endpoint }: ProviderFixture): Bou
   ...(endpoint && { endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'latency',
-  arm: 'canary',
+  version: 'canary',
   kind: 'measured',
   query: measured,
 });
@@ -54,7 +54,7 @@ export const buildCountedQuery = ({ requests, failures, endpoint }: ProviderFixt
   ...(endpoint && { endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'errors',
-  arm: 'stable',
+  version: 'stable',
   kind: 'counted',
   requests,
   failures,
@@ -62,7 +62,7 @@ export const buildCountedQuery = ({ requests, failures, endpoint }: ProviderFixt
 export const buildLatencyQuery = ({ histogram }: ProviderFixture): BoundQuery => ({
   ...COMMON_QUERY_FIELDS,
   metric: 'slow',
-  arm: 'stable',
+  version: 'stable',
   kind: 'latency',
   histogram,
 });

@@ -43,7 +43,7 @@ export const definePrometheusServerConformanceTests = (open: () => Promise<LiveP
   const context = {} as PrometheusTestContext;
   const common = {
     metric: 'm',
-    arm: 'stable',
+    version: 'stable',
     replicaLabels: ['prometheus_replica'],
     pods: createListRef(POD, 'shop'),
   } as const;

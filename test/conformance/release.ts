@@ -52,7 +52,11 @@ export const simulateRouteRelease = (
   }
   snapshot = driver.back(snapshot, original);
   stages.push(captureStage('back at 0 %', 0, snapshot));
-  snapshot = removeFencingTokens(driver.restore(snapshot, original), [route], [guard.holder.key, guard.wayBack.key]);
+  snapshot = removeFencingTokens(
+    driver.restore(snapshot, original),
+    [route],
+    [guard.holder.key, guard.rollbackPatch.key],
+  );
   stages.push(captureStage('after', 0, snapshot));
   return { findings: router.check(driver.read(before), target), stages };
 };

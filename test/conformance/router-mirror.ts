@@ -13,7 +13,7 @@ import {
 } from './router-fixture.ts';
 import { applyRequestsOrThrow, type ClusterSnapshot, tryApplyRequest } from './world.ts';
 
-const buildMirrorTraffic = (canary: number, mirror: number): Traffic => ({ canary, cohort: null, mirror });
+const buildMirrorTraffic = (canary: number, mirror: number): Traffic => ({ canary, headerRouting: null, mirror });
 
 /** Defines the conformance tests for a router that can mirror requests to the canary. */
 export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
@@ -25,7 +25,7 @@ export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
   const userRefs: readonly ObjectRef[] = fixture.kept ?? written;
   const [firstWeight = 0] = weights;
   const errors = router.check(driver.read(world), target).filter(({ severity }) => severity === 'error');
-  if (!router.abilities.mirror) return;
+  if (!router.capabilities.supportsMirror) return;
   if (errors.length > 0) {
     test('rejects mirroring on an unsupported route with `mirror-route-unsupported`', () => {
       expect(errors.map(({ rule }) => rule)).toContain('mirror-route-unsupported');
@@ -72,7 +72,7 @@ export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
         expect(readTraffic(applyRequestsOrThrow(snapshot, requests, onWrite), original)).toEqual(
           buildMirrorTraffic(0, 0),
         );
-        const committed = removeFencingTokens(snapshot, userRefs, [guard.wayBack.key]);
+        const committed = removeFencingTokens(snapshot, userRefs, [guard.rollbackPatch.key]);
         for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
       }
     });

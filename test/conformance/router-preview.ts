@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
 import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/base/kube/objects/objects.ts';
 import type { Target } from '../../src/base/model/target.ts';
-import type { Cohort, Traffic } from '../../src/base/model/traffic.ts';
+import type { HeaderRouting, Traffic } from '../../src/base/model/traffic.ts';
 import type { Json } from '../../src/base/util/units.ts';
-import { buildExpectedPatternJson, PATTERN_COHORTS } from './header-patterns.ts';
+import { buildExpectedPatternJson, PATTERN_ROUTINGS } from './header-patterns.ts';
 import {
   createRouterDriver,
   createValidatingWriteHook,
@@ -20,27 +20,31 @@ import {
   withUpdatedObject,
 } from './world.ts';
 
-const COHORTS: readonly Cohort[] = [
+const ROUTINGS: readonly HeaderRouting[] = [
   { kind: 'header', name: 'x-canary', value: 'always' },
   { kind: 'cookie', name: 'canary', value: 'always' },
-  ...PATTERN_COHORTS,
+  ...PATTERN_ROUTINGS,
 ];
 
 const PREVIEW_POD = {
   deployment: 'preview-checkout',
   service: 'preview-checkout',
-  relabel: { app: 'preview-checkout' },
+  labelOverrides: { app: 'preview-checkout' },
 };
 
 /** Defines the tests for routing one kind of cohort (header or cookie) to the new version. */
-const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: 'preview' | 'match'): void => {
+const defineHeaderRoutingTests = (
+  fixture: RouterFixture,
+  headerRouting: HeaderRouting,
+  use: 'preview' | 'match',
+): void => {
   const { router, world, weights, written, kept, inserts } = fixture;
   const target: Target = {
     ...fixture.target,
     preview:
       use === 'match'
-        ? { cohort, own: null, match: true }
-        : { cohort, own: router.preview?.ownPod === true ? PREVIEW_POD : null },
+        ? { headerRouting, pod: null, isForUsers: true }
+        : { headerRouting, pod: router.preview?.supportsPreviewPod === true ? PREVIEW_POD : null },
   };
   const onWrite = createValidatingWriteHook(fixture);
   const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
@@ -51,7 +55,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
   const [firstWeight = 0, secondWeight = 0] = weights;
   const buildTraffic = (canary: number, isOpen = true): Traffic => ({
     canary,
-    cohort: isOpen ? cohort : null,
+    headerRouting: isOpen ? headerRouting : null,
     mirror: 0,
   });
   const planTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): readonly WriteRequest[] => {
@@ -66,7 +70,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
     return current.ok ? current.value : current.problem;
   };
 
-  describe(`${use} routing by ${cohort.pattern?.type ?? cohort.kind}`, () => {
+  describe(`${use} routing by ${headerRouting.pattern?.type ?? headerRouting.kind}`, () => {
     if (use === 'match')
       test('removes the `match` rule when it ends, so that the weights apply to the cohort again', () => {
         const { world: started, original } = driver.start(world);
@@ -90,7 +94,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
       }
     });
 
-    const { pattern } = cohort;
+    const { pattern } = headerRouting;
     if (pattern !== undefined)
       test("writes the pattern in the router's syntax, and keeps it out of the watchdog's patch", () => {
         const { world: started, original } = driver.start(world);
@@ -120,7 +124,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
           { ...fixture, target },
           { ...guard, holder: { ...guard.holder, value: 'token-2' } },
         ).claim(open);
-        const committed = removeFencingTokens(open, fencedRefs, [guard.wayBack.key]);
+        const committed = removeFencingTokens(open, fencedRefs, [guard.rollbackPatch.key]);
         for (const requests of [
           router.planRollback(driver.read(open), target, guard, original),
           // The deferred rollback is skipped at weight 0, because some routers add the canary backend only with the
@@ -242,16 +246,20 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
 export const defineRouterPreviewTests = (fixture: RouterFixture): void => {
   const { router, target, world } = fixture;
   if (router.preview === undefined) return;
-  const previewPod = router.preview.ownPod ? PREVIEW_POD : null;
+  const previewPod = router.preview.supportsPreviewPod ? PREVIEW_POD : null;
   const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
-  for (const cohort of COHORTS) {
-    if (cohort.pattern !== undefined && !router.abilities.headerPatterns?.includes(cohort.pattern.type)) continue;
-    const previewTarget = { ...target, preview: { cohort, own: previewPod } };
+  for (const headerRouting of ROUTINGS) {
+    if (
+      headerRouting.pattern !== undefined &&
+      !router.capabilities.headerPatterns?.includes(headerRouting.pattern.type)
+    )
+      continue;
+    const previewTarget = { ...target, preview: { headerRouting, pod: previewPod } };
     const cache = createRouterDriver({ ...fixture, target: previewTarget }, guard).read(world);
     if (router.check(cache, previewTarget).every(({ severity }) => severity !== 'error'))
-      for (const use of ['preview', 'match'] as const) defineCohortRoutingTests(fixture, cohort, use);
+      for (const use of ['preview', 'match'] as const) defineHeaderRoutingTests(fixture, headerRouting, use);
     else
-      test(`rejects a preview by ${cohort.pattern?.type ?? cohort.kind} on an unsupported route with \`preview-route-unsupported\``, () => {
+      test(`rejects a preview by ${headerRouting.pattern?.type ?? headerRouting.kind} on an unsupported route with \`preview-route-unsupported\``, () => {
         const errors = router.check(cache, previewTarget).filter(({ severity }) => severity === 'error');
         expect(errors.map(({ rule }) => rule)).toContain('preview-route-unsupported');
         expect(

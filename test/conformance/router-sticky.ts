@@ -98,7 +98,7 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
             const rolledBack = applyRequestsOrThrow(snapshot, requests, onWrite);
             expect(readTraffic(rolledBack, original)).toEqual(buildTrafficSplitFromWeight(0));
             expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
-            const committed = removeFencingTokens(snapshot, written, [guard.wayBack.key]);
+            const committed = removeFencingTokens(snapshot, written, [guard.rollbackPatch.key]);
             for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
           }
         }

@@ -50,7 +50,7 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
         return withUpdatedObject(updated, ref, { ...object, metadata: { ...object.metadata, labels } });
       }, snapshot),
       written,
-      [guard.holder.key, guard.wayBack.key],
+      [guard.holder.key, guard.rollbackPatch.key],
     );
 
   describe('objects that the router creates', () => {
@@ -70,7 +70,7 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
           const object = getSnapshotObject(after, request.ref);
           expect(object.metadata.labels?.[MANAGED_BY_LABEL]).toBe(MANAGED_BY_VALUE);
           expect(readFencingToken(object, guard.holder)).toBe(guard.holder.value);
-          expect(readFencingToken(object, guard.wayBack)).toBe(guard.wayBack.value);
+          expect(readFencingToken(object, guard.rollbackPatch)).toBe(guard.rollbackPatch.value);
           expect(fixture.splits(after).every(({ canary }) => canary === 0)).toBe(true);
         }
       }
@@ -90,13 +90,14 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
       const committed = removeFencingTokens(
         driver.set(started, firstWeight, original),
         [...kept, ...written],
-        [guard.wayBack.key],
+        [guard.rollbackPatch.key],
       );
 
       const recreated = driver.set(withDeletedObjects(committed, written), firstWeight, original);
 
       expect(driver.share(recreated, original)).toBe(firstWeight);
-      for (const ref of written) expect(readFencingToken(getSnapshotObject(recreated, ref), guard.wayBack)).toBeNull();
+      for (const ref of written)
+        expect(readFencingToken(getSnapshotObject(recreated, ref), guard.rollbackPatch)).toBeNull();
       for (const request of router.planDeferredRollback(driver.read(recreated), target, guard))
         expect(tryApplyRequest(recreated, request, onWrite)).toBeNull();
     });
@@ -134,7 +135,7 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
         router.planTraffic(
           driver.read(snapshot),
           target,
-          { canary: firstWeight, cohort: null, mirror: 0 },
+          { canary: firstWeight, headerRouting: null, mirror: 0 },
           guard,
           original,
         ).ok,
@@ -193,15 +194,15 @@ const defineRouteRejectionTests = (fixture: RouterFixture): void => {
       const { world: snapshot, original } = driver.start(world);
       const canPlan = (traffic: Parameters<TrafficRouter['planTraffic']>[2]) =>
         router.planTraffic(driver.read(snapshot), target, traffic, guard, original).ok;
-      const { header, cookie, mirror } = router.abilities;
+      const { supportsHeader, supportsCookie, supportsMirror } = router.capabilities;
 
       expect(
-        canPlan({ canary: firstWeight, cohort: { kind: 'header', name: 'x-canary', value: '1' }, mirror: 0 }),
-      ).toBe(header);
-      expect(canPlan({ canary: firstWeight, cohort: { kind: 'cookie', name: 'canary', value: '1' }, mirror: 0 })).toBe(
-        cookie,
-      );
-      expect(canPlan({ canary: firstWeight, cohort: null, mirror: 1000 })).toBe(mirror);
+        canPlan({ canary: firstWeight, headerRouting: { kind: 'header', name: 'x-canary', value: '1' }, mirror: 0 }),
+      ).toBe(supportsHeader);
+      expect(
+        canPlan({ canary: firstWeight, headerRouting: { kind: 'cookie', name: 'canary', value: '1' }, mirror: 0 }),
+      ).toBe(supportsCookie);
+      expect(canPlan({ canary: firstWeight, headerRouting: null, mirror: 1000 })).toBe(supportsMirror);
     });
 
     test('plans 100% canary traffic only if its capabilities include `allTraffic`', () => {
@@ -215,7 +216,7 @@ const defineRouteRejectionTests = (fixture: RouterFixture): void => {
         original,
       );
 
-      expect(result.ok).toBe(router.abilities.allTraffic);
+      expect(result.ok).toBe(router.capabilities.supportsAllTraffic);
     });
   });
 };
@@ -385,7 +386,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);
         const requests = router.planRollback(driver.read(snapshot), target, guard, original);
-        const committed = removeFencingTokens(snapshot, written, [guard.wayBack.key]);
+        const committed = removeFencingTokens(snapshot, written, [guard.rollbackPatch.key]);
 
         expect(requests.length).toBeGreaterThan(0);
         for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
@@ -404,7 +405,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         }
         for (const request of router.planRollback(driver.read(snapshot), target, guard, original)) {
           expect(listTestedPaths(request)).not.toContain('/metadata/generation');
-          expect(listTestedPaths(request).some((path) => path.endsWith(guard.wayBack.key))).toBe(true);
+          expect(listTestedPaths(request).some((path) => path.endsWith(guard.rollbackPatch.key))).toBe(true);
           expect(listTestedPaths(request).some((path) => path.endsWith(guard.holder.key))).toBe(false);
         }
       });
@@ -477,8 +478,8 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
     describe('deferred rollback for the watchdog', () => {
       // If weight 0 removes the canary backend, there is nothing to roll back before the first weight or after a
       // rollback.
-      const { zeroWeightEntry, unit } = router.abilities;
-      const keepsEntry = zeroWeightEntry || unit === 'pods' || target.selectors !== undefined;
+      const { allowsZeroWeight, splitUnit } = router.capabilities;
+      const keepsEntry = allowsZeroWeight || splitUnit === 'pods' || target.selectors !== undefined;
       const initialWeight = keepsEntry ? 0 : firstWeight;
 
       test('a deferred rollback patch returns all traffic from every weight, and is safe to repeat', () => {
@@ -510,7 +511,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
 
         for (const request of router.planDeferredRollback(driver.read(snapshot), target, guard)) {
           expect(
-            tryApplyRequest(removeFencingTokens(snapshot, written, [guard.wayBack.key]), request, onWrite),
+            tryApplyRequest(removeFencingTokens(snapshot, written, [guard.rollbackPatch.key]), request, onWrite),
           ).toBeNull();
           applyRequestsOrThrow(takenOver, [request], onWrite);
         }
@@ -611,10 +612,11 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         const { world: snapshot, original } = driver.start(world);
         const weighted = driver.set(snapshot, firstWeight, original);
 
-        if (router.abilities.rung !== 'V0') expect(verifyWeight(weighted, firstWeight, original).kind).toBe('pending');
+        if (router.capabilities.verificationLevel !== 'V0')
+          expect(verifyWeight(weighted, firstWeight, original).kind).toBe('pending');
         expect(verifyWeight(fixture.settle(weighted), firstWeight, original)).toEqual({
           kind: 'reached',
-          rung: router.abilities.rung,
+          level: router.capabilities.verificationLevel,
         });
       });
 
@@ -622,7 +624,10 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         const { world: snapshot, original } = driver.start(world);
         const rolledBack = fixture.settle(driver.back(driver.set(snapshot, firstWeight, original), original));
 
-        expect(verifyWeight(rolledBack, 0, original)).toEqual({ kind: 'reached', rung: router.abilities.rung });
+        expect(verifyWeight(rolledBack, 0, original)).toEqual({
+          kind: 'reached',
+          level: router.capabilities.verificationLevel,
+        });
       });
 
       if (refuse !== null)

@@ -8,8 +8,8 @@ export type CountsByStatusCode = Readonly<Record<VersionRole, Readonly<Record<st
 
 export interface ScrapeProviderFixture {
   readonly source: MetricsProvider;
-  readonly counted: (arm: VersionRole) => BoundQuery;
-  readonly latency: (arm: VersionRole) => BoundQuery;
+  readonly counted: (version: VersionRole) => BoundQuery;
+  readonly latency: (version: VersionRole) => BoundQuery;
   readonly measured: BoundQuery;
   /** A counter query for a metric that no pod exposes. */
   readonly unknown: BoundQuery;
@@ -46,7 +46,7 @@ export const defineScrapeProviderConformanceTests = (name: string, start: () => 
 
       const samples = await sampleBoth(subject);
 
-      expect(samples.map(({ arm, kind }) => [arm, kind])).toEqual([
+      expect(samples.map(({ version, kind }) => [version, kind])).toEqual([
         ['stable', 'counters'],
         ['canary', 'counters'],
       ]);
@@ -150,7 +150,7 @@ export const defineScrapeProviderConformanceTests = (name: string, start: () => 
       expect(samples).toMatchObject([
         { metric: subject.unknown.metric, kind: 'no-data', why: 'empty' },
         { metric: subject.measured.metric, kind: 'error', code: 'metric-invalid' },
-        { metric: subject.counted('canary').metric, arm: 'canary', kind: 'counters' },
+        { metric: subject.counted('canary').metric, version: 'canary', kind: 'counters' },
       ]);
     });
   });
@@ -162,7 +162,7 @@ export const defineScrapeProviderConformanceTests = (name: string, start: () => 
 
       const check = await subject.source.check([subject.counted('stable'), subject.latency('stable')], signal);
 
-      expect(check).toMatchObject({ findings: [], scrapeIntervalMs: 1_000, paceMs: 1_000 });
+      expect(check).toMatchObject({ findings: [], scrapeIntervalMs: 1_000, minPollIntervalMs: 1_000 });
     });
 
     test('reports no findings if the failure counter has no series', async () => {

@@ -145,12 +145,12 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
     })();
     await new Promise((resolve) => setTimeout(resolve, 500));
     const submitted = await adminStore.submitCommand(
-      { name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' },
+      { name: 'abort', rolloutId: 'r-1', sender: 'mona', id: 'job-1' },
       signal,
     );
     await listening;
 
-    const command = { name: 'abort', rolloutId: 'r-1', by: 'mona', id: 'job-1' };
+    const command = { name: 'abort', rolloutId: 'r-1', sender: 'mona', id: 'job-1' };
     expect(submitted).toMatchObject({ kind: 'ok', value: command });
     // With a watch, receiving a command takes two API requests: the watch, and the patch that marks the command as
     // received.
@@ -163,17 +163,17 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
     const store = createTestStateStore(context.admin, namespace, 'words');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
     await store.save(buildRolloutForDeployment(namespace, 'words'), signal);
-    const first = await store.submitCommand({ name: 'pause', rolloutId: null, by: 'mona', id: '1' }, signal);
-    await store.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
+    const first = await store.submitCommand({ name: 'pause', rolloutId: null, sender: 'mona', id: '1' }, signal);
+    await store.submitCommand({ name: 'abort', rolloutId: null, sender: null, id: null }, signal);
 
     if (first.kind === 'ok') await store.acknowledge(first.value, signal);
     const pending = await store.takePendingCommand(signal);
 
-    expect(pending).toMatchObject({ kind: 'ok', value: { name: 'abort', rolloutId: null, by: null } });
+    expect(pending).toMatchObject({ kind: 'ok', value: { name: 'abort', rolloutId: null, sender: null } });
     expect(
       (
         await createTestStateStore(context.admin, namespace, 'nobody').submitCommand(
-          { name: 'abort', rolloutId: null, by: null, id: null },
+          { name: 'abort', rolloutId: null, sender: null, id: null },
           signal,
         )
       ).kind,
@@ -194,7 +194,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
     if (pending.kind === 'ok' && pending.value !== null) await store.acknowledge(pending.value, signal);
     const after = await context.admin.read(ref, signal);
 
-    expect(pending).toMatchObject({ kind: 'ok', value: { name: 'pause', by: null } });
+    expect(pending).toMatchObject({ kind: 'ok', value: { name: 'pause', sender: null } });
     expect(Object.keys(after.kind === 'ok' ? (after.value.metadata.annotations ?? {}) : {})).not.toContain(
       COMMAND_ANNOTATION,
     );

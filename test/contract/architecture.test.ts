@@ -17,7 +17,7 @@ const LAYERS: readonly (readonly string[])[] = [
   ['base/util'],
   // These four folders refer to each other's types, and count as one.
   MODEL,
-  ['base/ports', 'core/analysis', 'base/kube/kubeconfig', 'base/kube/manifests'],
+  ['base/ports', 'base/stored', 'core/analysis', 'base/kube/kubeconfig', 'base/kube/manifests'],
   ['core/rollout/machine'],
   ['core/workloads', 'adapters/routers', 'adapters/watchdog', 'report'],
   ['preflight/rules', 'config'],

@@ -16,9 +16,9 @@ import {
 
 const catalogue = {
   routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
-  wordsInstead: [],
+  unsupportedRoutes: [],
   presets: PRESET_NAMES,
-  stores: METRICS_VENDORS,
+  providers: METRICS_VENDORS,
 };
 
 /** Sample values for the workflow expressions that the examples use. */

@@ -1,7 +1,7 @@
 // Keeps text from leaving the program without passing the secret masker. See `src/front-ends/bootstrap/exits.ts`.
 import { expect, expectTypeOf, test } from 'vitest';
 import { listRepositoryFiles, readRepositoryFile, stripCommentsAndLiterals } from '../../scripts/sources.ts';
-import type { ReleaseNote } from '../../src/base/model/external-note.ts';
+import type { ReleaseNote } from '../../src/base/model/controller-note.ts';
 import type { TEXT_FIELDS, VERBATIM_FIELDS } from '../../src/base/model/text-fields.ts';
 import { createSecretMasker } from '../../src/config/secrets/masker.ts';
 import type { JobResult } from '../../src/core/rollout/reconciler/run-to-end.ts';
@@ -117,18 +117,18 @@ type Fields = StringFields<JobResult | ReleaseNote>;
 
 /** These fields hold names, ids or the user's configuration, and never a message from another program. */
 type IdentifierField =
-  | ('actor' | 'aliases' | 'allow' | 'allowedBy' | 'apiVersion' | 'appProtocol' | 'approvers' | 'beside')
-  | ('by' | 'canaryHistogram' | 'changed' | 'changedBy' | 'cluster' | 'clusters' | 'commit' | 'container')
-  | ('copy' | 'countName' | 'deployment' | 'deployments' | 'digest' | 'done' | 'end' | 'ends')
-  | ('environment' | 'failure' | 'failures' | 'fields' | 'file' | 'group' | 'histogram' | 'how')
-  | ('id' | 'image' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'keyOwner' | 'kind')
-  | ('labels' | 'limit' | 'mark' | 'max' | 'metric' | 'metrics' | 'min' | 'name')
-  | ('namespace' | 'object' | 'open' | 'path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol')
-  | ('query' | 'raw' | 'release' | 'replicaLabels' | 'repository' | 'requests' | 'role' | 'rolloutId')
-  | ('route' | 'routeLabels' | 'routes' | 'rule' | 'runUrl' | 'server' | 'service' | 'services')
-  | ('source' | 'state' | 'statusLabel' | 'step' | 'targetPort' | 'template' | 'told' | 'trigger')
-  | ('uid' | 'undoes' | 'unit' | 'url' | 'value' | 'version' | 'watchdogRole' | 'where')
-  | ('earlierRecords' | 'workflow');
+  | ('actor' | 'aliases' | 'allow' | 'allowedBy' | 'annotationValue' | 'apiVersion' | 'appProtocol' | 'approvers')
+  | ('by' | 'bypassingObjects' | 'canaryHistogram' | 'changedBy' | 'cluster' | 'clusters' | 'commit')
+  | ('container' | 'copy' | 'countName' | 'currentWindow' | 'deployment' | 'deployments' | 'digest')
+  | ('earlierRecords' | 'environment' | 'failure' | 'failures' | 'fields' | 'file' | 'finishedTasks' | 'group')
+  | ('histogram' | 'id' | 'image' | 'imageIdAliases' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'keyOwner')
+  | ('kind' | 'labels' | 'lastTerminationReason' | 'limit' | 'max' | 'metric' | 'metrics' | 'min' | 'name')
+  | ('namespace' | 'object' | 'path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol' | 'query')
+  | ('readinessChangedAt' | 'release' | 'replicaLabels' | 'reportedFingerprint' | 'repository' | 'requests')
+  | ('restartFreeHash' | 'role' | 'rolloutId' | 'route' | 'routeLabels' | 'routes' | 'rule' | 'runId' | 'runUrl')
+  | ('sender' | 'server' | 'service' | 'services' | 'source' | 'startFailure' | 'state' | 'statusLabel' | 'step')
+  | ('targetPort' | 'template' | 'terminationReasons' | 'trigger' | 'uid' | 'undoneDigest' | 'unit' | 'url')
+  | ('value' | 'version' | 'watchdogRole' | 'where' | 'workflow');
 
 // The compiler checks this test. If it names a field, add that field to `TEXT_FIELDS` or to `IdentifierField`.
 test('every string in an outcome or a saved state is a text or an identifier, and no enum is masked', () => {

@@ -15,9 +15,9 @@ const ROUTE = createObjectRef(
 /** The fields that the router changes in a route with one rule. The last test checks their format. */
 const CHANGED_FIELDS = ['spec.rules[0].backendRefs[checkout-canary]', 'spec.rules[0].backendRefs[checkout].weight'];
 const OWNERS: readonly ManagingTool[] = [
-  { tool: 'argo-cd', name: 'checkout', namespace: null, set: null },
-  { tool: 'kustomization', name: 'apps', namespace: 'flux-system', set: null },
-  { tool: 'helm-release', name: 'checkout', namespace: 'shop', set: null },
+  { tool: 'argo-cd', name: 'checkout', namespace: null, applicationSet: null },
+  { tool: 'kustomization', name: 'apps', namespace: 'flux-system', applicationSet: null },
+  { tool: 'helm-release', name: 'checkout', namespace: 'shop', applicationSet: null },
 ];
 
 const yamlBlocks = [...readRepositoryFile(PAGE).matchAll(/^```yaml\n([\s\S]*?)^```$/gm)].map(([, text = '']) =>
@@ -30,7 +30,7 @@ describe(PAGE, () => {
   });
 
   test('the GitOps guide shows the annotation for Config Sync', () => {
-    const owner: ManagingTool = { tool: 'config-sync', name: null, namespace: null, set: null };
+    const owner: ManagingTool = { tool: 'config-sync', name: null, namespace: null, applicationSet: null };
 
     expect(yamlBlocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
   });

@@ -15,8 +15,8 @@ import { ALL_ROUTER_ROWS, STACK_ROUTER_ROWS } from '../e2e/suites/routers/rows.t
 const routeAliases = routeKinds.flatMap(({ kind }) => kind.aliases);
 const catalogue = {
   routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
-  wordsInstead: [
-    ...UNSUPPORTED_ROUTERS.map(({ words: refused, why }) => ({ words: refused, advice: why })),
+  unsupportedRoutes: [
+    ...UNSUPPORTED_ROUTERS.map(({ aliases, why }) => ({ aliases, advice: why })),
     ...MISTAKEN_ROUTE_KINDS,
   ],
   presets: [],
@@ -41,7 +41,7 @@ describe('kind aliases in the `route` input', () => {
   });
 
   test('no route alias is also the alias of an unsupported router', () => {
-    const unsupportedAliases = UNSUPPORTED_ROUTERS.flatMap((route) => route.words);
+    const unsupportedAliases = UNSUPPORTED_ROUTERS.flatMap((route) => route.aliases);
 
     expect(routeAliases.filter((word) => unsupportedAliases.includes(word))).toEqual([]);
   });
@@ -179,7 +179,7 @@ describe('every router', () => {
   });
 
   test('every router documents its writes, and requests get, list and patch on its route kinds', () => {
-    expect(routers.filter(({ writes }) => writes.length === 0).map(({ name }) => name)).toEqual([]);
+    expect(routers.filter(({ writtenFields }) => writtenFields.length === 0).map(({ name }) => name)).toEqual([]);
     for (const { kinds, permissions } of routers)
       for (const kind of kinds) {
         const kindPermissions = permissions.filter(

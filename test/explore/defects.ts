@@ -17,7 +17,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the canary reads the old config',
     file: 'src/core/workloads/deployment/canary/copy.ts',
-    find: 'target.application?.copies',
+    find: 'target.wholeRelease?.copies',
     put: '[]',
   },
   {
@@ -55,7 +55,7 @@ export const DEFECTS: readonly Defect[] = [
     name: 'the analysis always passes',
     file: 'src/core/rollout/machine/metrics.ts',
     find: 'verdict: applyPresetChecksToVerdict(rollout, spec, metric, withErrors) }',
-    put: "verdict: { kind: 'pass', odds: byName.size, explanation: '' } }",
+    put: "verdict: { kind: 'pass', evidenceScore: byName.size, explanation: '' } }",
   },
   {
     name: 'load starts with the first weight',
@@ -132,8 +132,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the preview route matches every request',
     file: 'src/adapters/routers/base/preview/sibling.ts',
-    find: 'const content = adapter.copy(userRoute, service, cohort);',
-    put: "const content = adapter.copy(userRoute, service, { ...cohort, name: 'accept' });",
+    find: 'const content = adapter.copy(userRoute, service, headerRouting);',
+    put: "const content = adapter.copy(userRoute, service, { ...headerRouting, name: 'accept' });",
   },
   {
     name: 'external changes are ignored',
@@ -156,7 +156,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the rollback token is never removed',
     file: 'src/core/rollout/reconciler/fencing.ts',
-    find: 'if (object === null || readFencingToken(object, wayBack) !== wayBack.value) return null;',
+    find: 'if (object === null || readFencingToken(object, rollbackPatch) !== rollbackPatch.value) return null;',
     put: 'if (object !== null) return null;',
   },
   {
@@ -198,8 +198,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the wrong weights are restored',
     file: 'src/adapters/routers/base/weighted/restore.ts',
-    find: 'return [buildAddOperation(backend.weightAt, written)];',
-    put: 'return [buildAddOperation(backend.weightAt, written + 1)];',
+    find: 'return [buildAddOperation(backend.weightPointer, written)];',
+    put: 'return [buildAddOperation(backend.weightPointer, written + 1)];',
   },
   {
     name: 'failures are not counted',

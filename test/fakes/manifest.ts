@@ -18,12 +18,12 @@ export const buildTestManifest = (spec: JsonObject = {}, changes: Partial<Manife
     spec: { selector: { matchLabels: { app: 'checkout' } }, template: MANIFEST_POD_TEMPLATE, ...spec },
   },
   namespace: null,
-  places: {
+  positions: {
     deployment: { line: 1, column: 1 },
     namespace: { line: 4, column: 3 },
     selector: { line: 6, column: 3 },
     template: { line: 9, column: 3 },
   },
-  others: [],
+  otherObjects: [],
   ...changes,
 });

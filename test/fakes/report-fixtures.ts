@@ -3,6 +3,7 @@ import type { JournalEntry } from '../../src/base/model/journal.ts';
 import type { RunOutcome } from '../../src/base/model/outcome.ts';
 import type { Rollout } from '../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import { updateRollout } from '../../src/base/model/update-rollout.ts';
 import type { PodNote } from '../../src/base/ports/reporter.ts';
 import { FIRST_RELEASE_FIXTURES } from './first-release-fixtures.ts';
 import {
@@ -29,7 +30,7 @@ const buildRunningFixture = (rollout: Rollout, now = '10:04:39'): ReportFixture 
 });
 const buildFinishedFixture = (rollout: Rollout, extras: Partial<ReportFixture> = {}): ReportFixture => ({
   situation: { kind: 'finished', rollout },
-  now: rollout.finishedAt ?? 0,
+  now: rollout.record.finishedAt ?? 0,
   ...extras,
 });
 
@@ -60,31 +61,33 @@ const failedErrorMetric = buildErrorStepMetric([31, 1204], [4, 4811], {
 });
 
 const rolledBackTraffic = {
-  wanted: buildTrafficSplitFromWeight(0),
+  desired: buildTrafficSplitFromWeight(0),
   verified: buildTrafficSplitFromWeight(0),
-  rung: 'V1',
-  firstAt: toEpochMs('10:02:10'),
-  wayBackSentAt: toEpochMs('10:04:24') + 450,
-  wayBackDoneAt: toEpochMs('10:04:25') + 20,
-  wayBackRefusals: 0,
+  verificationLevel: 'V1',
+  firstTrafficAt: toEpochMs('10:02:10'),
+  rollbackSentAt: toEpochMs('10:04:24') + 450,
+  rollbackDoneAt: toEpochMs('10:04:25') + 20,
+  rollbackRejections: 0,
 } as const;
 
 export const rolledBackRollout = buildTestRollout({
   phase: 'rolled-back',
-  steps: [
-    buildStepRecord(500, '10:02:10'),
-    buildStepRecord(1000, '10:03:12'),
-    buildStepRecord(2000, '10:04:14', {
-      endedAt: toEpochMs('10:04:24') + 420,
-      heldMs: 10_400,
-      verdict: 'failed',
-      metrics: [failedErrorMetric, buildLatencyStepMetric(0.214, 0.209)],
-    }),
-  ],
+  record: {
+    steps: [
+      buildStepRecord(500, '10:02:10'),
+      buildStepRecord(1000, '10:03:12'),
+      buildStepRecord(2000, '10:04:14', {
+        endedAt: toEpochMs('10:04:24') + 420,
+        heldMs: 10_400,
+        verdict: 'failed',
+        metrics: [failedErrorMetric, buildLatencyStepMetric(0.214, 0.209)],
+      }),
+    ],
+    finishedAt: toEpochMs('10:04:58'),
+  },
   traffic: rolledBackTraffic,
   reason: { code: 'metric-failed', text: `errors: ${failedErrorMetric.explanation}`, metric: 'errors' },
   observation: buildTestObservation(),
-  finishedAt: toEpochMs('10:04:58'),
 });
 
 const failedLatencyMetric = buildLatencyStepMetric(0.812, 0.209, {
@@ -107,12 +110,11 @@ const promotedSteps = [
 
 export const promotedRollout = buildTestRollout({
   phase: 'promoted',
-  steps: promotedSteps,
-  traffic: { ...rolledBackTraffic, wayBackSentAt: null, wayBackDoneAt: null },
-  committedAt: toEpochMs('10:07:30'),
+  record: { steps: promotedSteps, finishedAt: toEpochMs('10:08:12') },
+  traffic: { ...rolledBackTraffic, rollbackSentAt: null, rollbackDoneAt: null },
+  promotion: { committedAt: toEpochMs('10:07:30') },
   reason: { code: 'completed', text: 'The new version serves all traffic.', metric: null },
   observation: buildTestObservation(),
-  finishedAt: toEpochMs('10:08:12'),
 });
 
 const subject = { namespace: 'shop', deployment: 'checkout', images: ['ghcr.io/acme/checkout:1.4.2'] };
@@ -146,127 +148,144 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   preparing: buildRunningFixture(
     buildTestRollout({
       phase: 'preparing',
-      steps: [],
+      record: { steps: [] },
       step: -1,
-      traffic: { ...buildTestRollout().traffic, verified: null, firstAt: null },
+      traffic: { ...buildTestRollout().traffic, verified: null, firstTrafficAt: null },
     }),
     '10:02:05',
   ),
   'held-no-data': buildRunningFixture(
     buildTestRollout({
-      steps: [
-        buildStepRecord(500, '10:02:10'),
-        buildStepRecord(1000, '10:03:12', {
-          endedAt: null,
-          heldMs: 12_000,
-          verdict: 'running',
-          observedShare: null,
-          metrics: [
-            buildErrorStepMetric([0, 0], [8, 9000], { verdict: 'pending' }),
-            buildLatencyStepMetric(null, 0.208),
-          ],
-        }),
-      ],
-      waits: [{ kind: 'no-data', metric: 'errors', since: toEpochMs('10:03:25'), why: 'no data from the canary' }],
+      record: {
+        steps: [
+          buildStepRecord(500, '10:02:10'),
+          buildStepRecord(1000, '10:03:12', {
+            endedAt: null,
+            heldMs: 12_000,
+            verdict: 'running',
+            observedShare: null,
+            metrics: [
+              buildErrorStepMetric([0, 0], [8, 9000], { verdict: 'pending' }),
+              buildLatencyStepMetric(null, 0.208),
+            ],
+          }),
+        ],
+      },
+      control: {
+        waits: [{ kind: 'no-data', metric: 'errors', since: toEpochMs('10:03:25'), why: 'no data from the canary' }],
+      },
     }),
     '10:03:40',
   ),
   'held-too-few-requests': buildRunningFixture(
     buildTestRollout({
-      steps: [
-        buildStepRecord(500, '10:02:10', {
-          endedAt: null,
-          verdict: 'running',
-          metrics: [buildErrorStepMetric([0, 7], [0, 150], { verdict: 'pending' }), buildLatencyStepMetric(0.2, 0.2)],
-        }),
-      ],
-      waits: [
-        {
-          kind: 'evidence',
-          metric: 'errors',
-          why: 'errors: the canary had 7 of the 20 requests that a step needs',
-        },
-      ],
+      record: {
+        steps: [
+          buildStepRecord(500, '10:02:10', {
+            endedAt: null,
+            verdict: 'running',
+            metrics: [buildErrorStepMetric([0, 7], [0, 150], { verdict: 'pending' }), buildLatencyStepMetric(0.2, 0.2)],
+          }),
+        ],
+      },
+      control: {
+        waits: [
+          {
+            kind: 'evidence',
+            metric: 'errors',
+            why: 'errors: the canary had 7 of the 20 requests that a step needs',
+          },
+        ],
+      },
     }),
     '10:03:40',
   ),
   'rolling-back': buildRunningFixture(
-    {
-      ...rolledBackRollout,
+    updateRollout(rolledBackRollout, {
       phase: 'rolling-back',
-      finishedAt: null,
-      traffic: { ...rolledBackTraffic, verified: null, wayBackDoneAt: null },
-    },
+      record: { finishedAt: null },
+      traffic: { ...rolledBackTraffic, verified: null, rollbackDoneAt: null },
+    }),
     '10:04:24',
   ),
   'rolled-back-counted': buildFinishedFixture(rolledBackRollout, { journal: SAMPLE_JOURNAL }),
-  'rolled-back-measured': buildFinishedFixture({
-    ...rolledBackRollout,
-    plan: buildTestPlan({ metrics: buildTestPlan().metrics.slice(1) }),
-    metrics: rolledBackRollout.metrics.slice(1),
-    steps: [
-      buildStepRecord(500, '10:02:10', {
-        endedAt: toEpochMs('10:02:40'),
-        heldMs: 29_000,
-        verdict: 'failed',
-        metrics: [failedLatencyMetric],
-      }),
-    ],
-    reason: { code: 'metric-failed', text: `p99: ${failedLatencyMetric.explanation}`, metric: 'p99' },
-  }),
+  'rolled-back-measured': buildFinishedFixture(
+    updateRollout(rolledBackRollout, {
+      plan: buildTestPlan({ metrics: buildTestPlan().metrics.slice(1) }),
+      analysis: { metrics: rolledBackRollout.analysis.metrics.slice(1) },
+      record: {
+        steps: [
+          buildStepRecord(500, '10:02:10', {
+            endedAt: toEpochMs('10:02:40'),
+            heldMs: 29_000,
+            verdict: 'failed',
+            metrics: [failedLatencyMetric],
+          }),
+        ],
+      },
+      reason: { code: 'metric-failed', text: `p99: ${failedLatencyMetric.explanation}`, metric: 'p99' },
+    }),
+  ),
   'canary-never-ready': buildFinishedFixture(
-    {
-      ...rolledBackRollout,
-      steps: [],
+    updateRollout(rolledBackRollout, {
+      record: { steps: [], finishedAt: toEpochMs('10:07:10') },
       step: -1,
-      traffic: { ...rolledBackTraffic, firstAt: null, wayBackSentAt: null, wayBackDoneAt: null },
+      traffic: { ...rolledBackTraffic, firstTrafficAt: null, rollbackSentAt: null, rollbackDoneAt: null },
       reason: {
         code: 'canary-not-ready',
         text: 'The canary did not become ready within 5m: CrashLoopBackOff on 1 of 1 pods',
         metric: null,
       },
-      finishedAt: toEpochMs('10:07:10'),
-    },
+    }),
     { pods: podNotes },
   ),
   promoted: buildFinishedFixture(promotedRollout, { journal: SAMPLE_JOURNAL }),
-  'promoted-with-warnings': buildFinishedFixture({
-    ...promotedRollout,
-    warnings: ['interval 5s is below 10s: few metrics are sampled that often', 'httproute/checkout has no `timeouts`'],
-  }),
-  'halted-promoting': buildFinishedFixture({
-    ...promotedRollout,
-    phase: 'halted',
-    reopensAs: 'promoting',
-    reason: {
-      code: 'promote-failed',
-      text: 'stable could not become ready: `ImagePullBackOff` on 1 of 3 pods',
-      metric: null,
-    },
-    traffic: {
-      ...promotedRollout.traffic,
-      wanted: buildTrafficSplitFromWeight(10_000),
-      verified: buildTrafficSplitFromWeight(10_000),
-    },
-    observation: buildTestObservation({
-      stable: {
-        ...buildTestObservation().stable,
-        ready: 2,
-        replicas: 3,
-        rolledOut: false,
-        template: 'new',
-        problem: 'ImagePullBackOff on 1 of 3 pods',
-      } as never,
-      canary: { ...buildTestObservation().stable, uid: 'u2' } as never,
+  'promoted-with-warnings': buildFinishedFixture(
+    updateRollout(promotedRollout, {
+      record: {
+        warnings: [
+          'interval 5s is below 10s: few metrics are sampled that often',
+          'httproute/checkout has no `timeouts`',
+        ],
+      },
     }),
-  }),
-  'aborted-by-cancel': buildFinishedFixture({
-    ...rolledBackRollout,
-    steps: rolledBackRollout.steps.map((step, index) =>
-      index === 2 ? { ...step, verdict: 'aborted', metrics: promotedSteps[2]?.metrics ?? [] } : step,
-    ),
-    reason: { code: 'cancelled', text: 'The workflow run was cancelled.', metric: null },
-  }),
+  ),
+  'halted-promoting': buildFinishedFixture(
+    updateRollout(promotedRollout, {
+      phase: 'halted',
+      control: { reopensAs: 'promoting' },
+      reason: {
+        code: 'promote-failed',
+        text: 'stable could not become ready: `ImagePullBackOff` on 1 of 3 pods',
+        metric: null,
+      },
+      traffic: {
+        desired: buildTrafficSplitFromWeight(10_000),
+        verified: buildTrafficSplitFromWeight(10_000),
+      },
+      observation: buildTestObservation({
+        stable: {
+          ...buildTestObservation().stable,
+          ready: 2,
+          replicas: 3,
+          rolledOut: false,
+          template: 'new',
+          problem: 'ImagePullBackOff on 1 of 3 pods',
+        } as never,
+        canary: { ...buildTestObservation().stable, uid: 'u2' } as never,
+      }),
+    }),
+  ),
+  'aborted-by-cancel': buildFinishedFixture(
+    updateRollout(rolledBackRollout, {
+      record: {
+        steps: rolledBackRollout.record.steps.map((step, index) =>
+          index === 2 ? { ...step, verdict: 'aborted', metrics: promotedSteps[2]?.metrics ?? [] } : step,
+        ),
+      },
+      reason: { code: 'cancelled', text: 'The workflow run was cancelled.', metric: null },
+    }),
+  ),
   'rejected-by-config': {
     now: toEpochMs('10:02:00'),
     situation: {
@@ -362,7 +381,7 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
           },
         ],
         durationMs: 372_000,
-        touches: [
+        writtenObjects: [
           { object: 'Service shop/checkout-canary', action: 'create', fields: [] },
           {
             object: 'HTTPRoute shop/checkout',
@@ -373,7 +392,7 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         role: ROLE_YAML,
         watchdogRole: null,
         peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
-        foresight: null,
+        forecast: null,
       },
     },
   },
@@ -412,13 +431,11 @@ export const buildHostileTextFixture = (hostileText: string): ReportFixture => {
       fromImages: [{ container: hostileText, image: `${hostileText}0` }],
       run: { ...plan.run, id: hostileText, url: hostileText },
     }),
-    steps: [step],
+    record: { steps: [step], warnings: [hostileText], finishedAt: toEpochMs('10:05:00') },
     reason: { code: 'promote-failed', text: hostileText, metric: null },
     observation: buildTestObservation({
       stable: { ...buildTestObservation().stable, imageIds: [hostileText], problem: hostileText } as never,
     }),
-    warnings: [hostileText],
-    finishedAt: toEpochMs('10:05:00'),
   });
   return buildFinishedFixture(rollout, {
     journal: [{ at: toEpochMs('10:02:00'), group: hostileText, level: 'error', text: hostileText }],

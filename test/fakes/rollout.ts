@@ -1,6 +1,8 @@
 import type { Plan } from '../../src/base/model/plan.ts';
 import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import type { RolloutChanges } from '../../src/base/model/update-rollout.ts';
+import { updateRollout } from '../../src/base/model/update-rollout.ts';
 import { formatRate } from '../../src/base/util/format.ts';
 import type { VersionRole } from '../../src/base/util/units.ts';
 import { createInitialRollout } from '../../src/core/rollout/machine/start.ts';
@@ -29,12 +31,12 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
         name: 'checkout',
       },
     ],
-    relabel: { app: 'checkout-canary' },
+    labelOverrides: { app: 'checkout-canary' },
     images: [{ container: CONTAINER, image: 'ghcr.io/acme/checkout:1.4.2' }],
     template: null,
-    companions: [],
+    copiedResources: [],
     autoscaler: null,
-    pair: null,
+    existingCanary: null,
     annotations: {},
   },
   run: {
@@ -45,19 +47,19 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
     actor: 'mona',
     pullRequest: 7,
   },
-  abilities: {
-    unit: 'requests',
+  capabilities: {
+    splitUnit: 'requests',
     granularity: 1,
-    rung: 'V1',
+    verificationLevel: 'V1',
     settleMs: 2000,
-    zeroWeightEntry: true,
-    allTraffic: true,
-    header: false,
-    cookie: false,
-    mirror: false,
+    allowsZeroWeight: true,
+    supportsAllTraffic: true,
+    supportsHeader: false,
+    supportsCookie: false,
+    supportsMirror: false,
   },
   steps: [500, 1000, 2000, 5000, 8000].map((weight) => ({
-    asked: weight,
+    configuredWeight: weight,
     weight,
     intervalMs: 60_000,
     canaryReplicas: Math.ceil((weight / 10_000) * 10),
@@ -89,15 +91,15 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
       failureLimit: 0,
       failedChecks: null,
       replicaLabels: [],
-      everyMs: 10_000,
+      intervalMs: 10_000,
     },
   ],
   fromImages: [{ container: CONTAINER, image: 'ghcr.io/acme/checkout:1.4.1' }],
   stableReplicas: 10,
-  stableTemplate: 'hash',
+  stableTemplateHash: 'hash',
   uids: {},
-  original: null,
-  judgement: {
+  originalRoutes: null,
+  analysis: {
     rollbackOdds: 30,
     holdOdds: 5,
     minFailures: 3,
@@ -107,31 +109,31 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
     mode: 'decide',
     metrics: {
       errors: {
-        phi: 1,
+        dispersion: 1,
         tolerance: 1.1,
-        bounds: [],
-        part: 1,
-        history: { ms: 900_000, requestsPerSecond: 205, failureRatio: 0.0008 },
+        latencyBounds: [],
+        evidenceShare: 1,
+        history: { durationMs: 900_000, requestsPerSecond: 205, failureRatio: 0.0008 },
       },
     },
   },
-  conduct: UNGATED_ROLLOUT_POLICY,
+  policy: UNGATED_ROLLOUT_POLICY,
   watchdog: null,
   promoteAt: 'all-traffic',
-  beside: [],
+  bypassingObjects: [],
   timings: {
     timeoutMs: 18_000_000,
-    readyMs: 300_000,
+    readyTimeoutMs: 300_000,
     drainMs: 30_000,
-    noDataMs: 300_000,
-    verifyMs: 60_000,
+    noDataTimeoutMs: 300_000,
+    verifyTimeoutMs: 60_000,
     settleMs: 2000,
-    standMs: 2000,
-    observeMs: 5000,
-    counterMs: 5000,
-    sampleMs: 5000,
+    revertWaitMs: 2000,
+    pollIntervalMs: 5000,
+    counterIntervalMs: 5000,
+    queryIntervalMs: 5000,
     minWindowMs: 20_000,
-    returnMs: 10_000,
+    finalHoldMs: 10_000,
   },
   ...changes,
 });
@@ -194,14 +196,14 @@ export const buildStepRecord = (weight: number, start: string, changes: Partial<
 
 export const buildTestObservation = (changes: Partial<Observation> = {}): Observation => ({
   at: toEpochMs('10:08:00'),
-  asked: buildTrafficSplitFromWeight(0),
+  desiredTraffic: buildTrafficSplitFromWeight(0),
   traffic: buildTrafficSplitFromWeight(0),
   trafficProblem: null,
   changedBy: null,
-  asWanted: true,
-  verification: { kind: 'reached', rung: 'V1' },
+  hasDesiredTraffic: true,
+  verification: { kind: 'reached', level: 'V1' },
   progress: null,
-  restored: true,
+  isRouteRestored: true,
   stable: {
     uid: 'u1',
     replicas: 10,
@@ -212,7 +214,7 @@ export const buildTestObservation = (changes: Partial<Observation> = {}): Observ
     images: [{ container: CONTAINER, image: 'ghcr.io/acme/checkout:1.4.2' }],
     imageIds: [`ghcr.io/acme/checkout@sha256:${'ab12'.repeat(16)}`],
     problem: null,
-    lives: null,
+    restartFingerprints: null,
   },
   canary: null,
   ...changes,
@@ -228,51 +230,52 @@ const sumStepCounts = (steps: readonly StepRecord[], name: string, version: Vers
     );
 
 /** Builds a healthy rollout in its third step. The metric totals are summed from the steps. */
-export const buildTestRollout = (changes: Partial<Rollout> = {}): Rollout => {
+export const buildTestRollout = (changes: RolloutChanges = {}): Rollout => {
   const plan = changes.plan ?? buildTestPlan();
-  const steps = changes.steps ?? [
+  const steps = changes.record?.steps ?? [
     buildStepRecord(500, '10:02:10'),
     buildStepRecord(1000, '10:03:12'),
     buildStepRecord(2000, '10:04:14', { endedAt: null, heldMs: 24_300, verdict: 'running' }),
   ];
   const desiredTraffic = buildTrafficSplitFromWeight(steps.at(-1)?.weight ?? 0);
   const initialRollout = createInitialRollout(plan, toEpochMs('10:02:00'));
-  return {
-    ...initialRollout,
-    phase: 'progressing',
-    stage: {
-      name: 'bake',
-      since: toEpochMs('10:04:15'),
-      write: { kind: 'none' },
-      isSeen: true,
-      attempts: 0,
-      trouble: null,
-      troubleCode: null,
-      retryAt: 0,
-      verifiedAt: toEpochMs('10:04:15'),
-      heldMs: 24_300,
-      countedUntil: toEpochMs('10:04:39'),
-    },
-    step: steps.length - 1,
-    traffic: {
-      ...initialRollout.traffic,
-      wanted: desiredTraffic,
-      verified: desiredTraffic,
-      rung: 'V1',
-      firstAt: steps.length === 0 ? null : toEpochMs('10:02:10'),
-    },
-    metrics: initialRollout.metrics.map((metric) => ({
-      ...metric,
-      total: {
-        stable: sumStepCounts(steps, metric.name, 'stable'),
-        canary: sumStepCounts(steps, metric.name, 'canary'),
+  return updateRollout(
+    initialRollout,
+    {
+      phase: 'progressing',
+      stage: {
+        name: 'bake',
+        since: toEpochMs('10:04:15'),
+        write: { kind: 'none' },
+        wasPolled: true,
+        attempts: 0,
+        problem: null,
+        problemCode: null,
+        retryAt: 0,
+        verifiedAt: toEpochMs('10:04:15'),
+        heldMs: 24_300,
+        countedUntil: toEpochMs('10:04:39'),
       },
-      verdict: { kind: 'pass', odds: null, explanation: '' },
-    })),
-    steps,
-    lookedAt: toEpochMs('10:04:39'),
-    revision: 1,
-    savedRevision: 1,
-    ...changes,
-  };
+      step: steps.length - 1,
+      traffic: {
+        desired: desiredTraffic,
+        verified: desiredTraffic,
+        verificationLevel: 'V1',
+        firstTrafficAt: steps.length === 0 ? null : toEpochMs('10:02:10'),
+      },
+      analysis: {
+        metrics: initialRollout.analysis.metrics.map((metric) => ({
+          ...metric,
+          total: {
+            stable: sumStepCounts(steps, metric.name, 'stable'),
+            canary: sumStepCounts(steps, metric.name, 'canary'),
+          },
+          verdict: { kind: 'pass', evidenceScore: null, explanation: '' },
+        })),
+      },
+      record: { steps },
+      effects: { polledAt: toEpochMs('10:04:39'), revision: 1, savedRevision: 1 },
+    },
+    changes,
+  );
 };

@@ -5,7 +5,7 @@ import { parseFileCommands } from '../sandbox/runner/commands.ts';
 import type { ActionBundleOptions, RunResult } from '../sandbox/runner/index.ts';
 import { runActionBundle } from '../sandbox/runner/index.ts';
 
-const FIXTURES = join(import.meta.dirname, 'fixtures');
+const FIXTURES = join(import.meta.dirname, '../sandbox/tests/fixtures');
 const GITHUB = {
   url: 'http://127.0.0.1:9',
   serverUrl: 'http://127.0.0.1:9',

@@ -46,11 +46,11 @@ test.each([
 
 test('the watchdog patches a route in another namespace in that namespace', () => {
   const watchdogOrders = buildRouteWatchdogOrders();
-  const returns = watchdogOrders.returns.map((request, index) =>
+  const rollbackPatches = watchdogOrders.rollbackPatches.map((request, index) =>
     index === 0 ? { ...request, ref: { ...request.ref, namespace: 'edge' } } : request,
   );
 
-  expect(listPatchedObjects(runWatchdogScript({ ...watchdogOrders, returns }, []))).toEqual([
+  expect(listPatchedObjects(runWatchdogScript({ ...watchdogOrders, rollbackPatches }, []))).toEqual([
     `${HTTP_ROUTE_ID}@edge`,
     GRPC_ROUTE_ID,
   ]);
@@ -124,7 +124,7 @@ describe('the watchdog after the runner stops renewing the Lease', () => {
     const result = runWatchdogScript(buildRouteWatchdogOrders(), [runUntilSecond(100, shRenewLease())], 250);
 
     expect(result.patches.map(({ patch }) => JSON.parse(patch))).toEqual(
-      buildRouteWatchdogOrders().returns.map(({ body }) => body),
+      buildRouteWatchdogOrders().rollbackPatches.map(({ body }) => body),
     );
     expect(listPatchedObjects(result)).toEqual([HTTP_ROUTE_ID, GRPC_ROUTE_ID]);
     for (const patch of result.patches) expect(patch.at).toBe(155);
@@ -135,7 +135,7 @@ describe('the watchdog after the runner stops renewing the Lease', () => {
     const result = runWatchdogScript(buildReplicaWatchdogOrders(), [runUntilSecond(20, shRenewLease())]);
 
     expect(listPatchedObjects(result)).toEqual([CANARY_DEPLOYMENT_ID]);
-    expect(JSON.parse(result.patches[0]?.patch ?? '')).toEqual(buildReplicaWatchdogOrders().returns[0]?.body);
+    expect(JSON.parse(result.patches[0]?.patch ?? '')).toEqual(buildReplicaWatchdogOrders().rollbackPatches[0]?.body);
   });
 
   test('the watchdog rolls back again if a runner comes back and then stops renewing again', () => {
@@ -381,11 +381,11 @@ describe('the watchdog and a route that rejects the rollback patch', () => {
 describe('untrusted text in the watchdog script', () => {
   test('the watchdog passes a patch to kubectl unchanged, and never executes it', () => {
     const hostile = `"; touch "$WORLD/owned"; $(touch $WORLD/owned) \`touch $WORLD/owned\` $HOME $$ \\ '`;
-    const [first] = buildRouteWatchdogOrders().returns;
+    const [first] = buildRouteWatchdogOrders().rollbackPatches;
     if (first === undefined) throw new Error('no route');
     const hostileRequest = { ...first, body: [hostile] };
     const result = runWatchdogScript(
-      buildRouteWatchdogOrders({ returns: [hostileRequest], lastResort: { ...first, body: [hostile] } }),
+      buildRouteWatchdogOrders({ rollbackPatches: [hostileRequest], lastResort: { ...first, body: [hostile] } }),
       [runAtSecond(5, shRejectPatches(HTTP_ROUTE_ID)), 'if [ -e "$WORLD/owned" ]; then kill -KILL "$PPID"; fi'],
     );
 

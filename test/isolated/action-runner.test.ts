@@ -92,7 +92,7 @@ describe('the run context', () => {
     expect(context).toMatchObject({
       sha: 'head',
       pullRequest: 7,
-      origin: 'same',
+      codeOrigin: 'same',
       isPrivate: true,
       runUrl: 'https://ghes.example.invalid/acme/shop/actions/runs/812/attempts/2',
     });
@@ -115,7 +115,7 @@ describe('the run context', () => {
     ['a comment on an issue', { comment: {}, issue: { number: 7 } }, 'same'],
     ['a push', { ref: 'refs/heads/main' }, 'same'],
   ])('detects whether an event comes from a fork: %s', (_, payload, origin) => {
-    expect(readContextForEvent(payload).origin).toBe(origin);
+    expect(readContextForEvent(payload).codeOrigin).toBe(origin);
   });
 
   test('uses GITHUB_SHA for a push, and tolerates a missing event file', () => {
@@ -129,7 +129,7 @@ describe('the run context', () => {
     expect(readContextForEvent({ merge_group: { head_sha: 'queued', head_ref } })).toMatchObject({
       sha: 'queued',
       pullRequest: 42,
-      origin: 'same',
+      codeOrigin: 'same',
     });
     expect(readContextForEvent({ ref: head_ref }).pullRequest).toBe(42);
     expect(readContextForEvent({ ref: 'refs/heads/pr-42-fix' }).pullRequest).toBeNull();
@@ -248,9 +248,9 @@ describe('the action log', () => {
 });
 
 describe('workflow annotations', () => {
-  const captureAnnotations = (outcome: RunOutcome, fails = true): readonly string[] => {
+  const captureAnnotations = (outcome: RunOutcome, failsStep = true): readonly string[] => {
     const lines: string[] = [];
-    printOutcomeAnnotations(outcome, { now: toEpochMs('10:20:00'), fails }, (line) => lines.push(line));
+    printOutcomeAnnotations(outcome, { now: toEpochMs('10:20:00'), failsStep }, (line) => lines.push(line));
     return lines;
   };
 
@@ -323,8 +323,8 @@ describe('the job summary', () => {
     writeFileSync(summaryPath, '');
     vi.stubEnv('GITHUB_STEP_SUMMARY', summaryPath);
     const reporter = createJobSummaryReporter({
-      context: buildTestRunContext({ summaryPath, temporary: folder }),
-      podLines: false,
+      context: buildTestRunContext({ summaryPath, tempFolder: folder }),
+      showsPodLogs: false,
       now: () => 0,
       warn: () => {},
     });
@@ -342,7 +342,7 @@ describe('the job summary', () => {
     vi.stubEnv('GITHUB_STEP_SUMMARY', '/does/not/exist/summary.md');
     const reporter = createJobSummaryReporter({
       context: buildTestRunContext({ summaryPath: '/does/not/exist/summary.md' }),
-      podLines: false,
+      showsPodLogs: false,
       now: () => 0,
       warn: (text) => warnings.push(text),
     });

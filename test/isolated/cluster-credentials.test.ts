@@ -212,7 +212,7 @@ describe('kubeconfig credentials', () => {
 
     expect(await cluster.read(SERVED_DEPLOYMENT_REF, signal)).toMatchObject({
       kind: 'unreachable',
-      local: 'credential-plugin',
+      localFault: 'credential-plugin',
       message: expect.stringContaining('no-such-plugin-anywhere'),
     });
   });

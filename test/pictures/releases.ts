@@ -2,7 +2,7 @@
 // is its argument. It is a process of its own, because a browser cannot be driven in virtual time.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { rolloutSchema } from '../../src/base/model/rollout.ts';
+import { parseStoredRollout } from '../../src/base/stored/rollout.ts';
 import { asRecord } from '../../src/base/util/shape.ts';
 import { runAction } from '../../src/front-ends/action/program.ts';
 import { startActionProcess } from '../../src/front-ends/action/start.ts';
@@ -74,7 +74,9 @@ const createRangeQuerier = ({ prometheus }: Sandbox): RangeQuerier => ({
 
 const saveLiveView = ({ cluster }: Sandbox): void => {
   const { state } = asRecord(cluster.get('v1', 'ConfigMap', 'shop', 'canary-rollout-checkout')?.['data']);
-  saveFile('live-view.html', renderLiveViewHtml(rolloutSchema.parse(JSON.parse(String(state)))));
+  const rollout = parseStoredRollout(JSON.parse(String(state)));
+  if (!rollout.ok) throw new Error(rollout.problem);
+  saveFile('live-view.html', renderLiveViewHtml(rollout.value));
 };
 
 const playReleases = async (sandbox: Sandbox): Promise<void> => {

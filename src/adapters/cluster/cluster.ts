@@ -42,7 +42,7 @@ const PROMETHEUS_TEXT_ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 
 export interface ConnectedCluster extends Cluster {
   /** A line for the log that names the API server and where it was configured. */
-  readonly chosenBy: string;
+  readonly originLine: string;
   /** The name of the kubeconfig context in use. */
   readonly context: string | null;
   /** Warnings that the user may have meant a different cluster or context. */
@@ -61,14 +61,14 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
   const sender = senderResult.value;
   const requestJson: RequestJson = (call, signal) => sendJsonRequest(sender, call, signal);
   return ok({
-    defaultNamespace: sender.session().loaded.namespace,
-    server: sender.session().loaded.server,
-    chosenBy: describeApiServerAndKubeconfig(sender.session().loaded),
-    context: sender.session().loaded.context,
-    warnings: sender.session().loaded.warnings,
+    defaultNamespace: sender.session().kubeconfig.namespace,
+    server: sender.session().kubeconfig.server,
+    originLine: describeApiServerAndKubeconfig(sender.session().kubeconfig),
+    context: sender.session().kubeconfig.context,
+    warnings: sender.session().kubeconfig.warnings,
     exportKubeconfig: () => {
       const reloadResult = loadKubeconfig(options);
-      return (reloadResult.ok ? reloadResult.value : sender.session().loaded).exportContext();
+      return (reloadResult.ok ? reloadResult.value : sender.session().kubeconfig).exportContext();
     },
     read: async (ref, signal) => {
       const call = buildApiGetRequest(buildObjectPath(ref), buildAcceptHeader(ref));
@@ -130,8 +130,8 @@ const describeApiServerAndKubeconfig = ({ server, context, origin }: LoadedKubec
 const sendJsonRequest = async (sender: ApiSender, call: ApiCall, signal: AbortSignal): ReturnType<RequestJson> => {
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'answer') return parseApiJsonResponse(call, outcome.answer, sender.session().redact);
-  const { transient, ...problem } = outcome;
-  return { ...problem, ...(!transient && { isLasting: true }) };
+  const { isTransient, ...problem } = outcome;
+  return { ...problem, ...(!isTransient && { isLasting: true }) };
 };
 
 /**

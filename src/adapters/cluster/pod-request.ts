@@ -48,10 +48,10 @@ export const createPodRequester =
     if (path === null) return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
     const accept = headers.find(([name]) => name.toLowerCase() === 'accept')?.[1] ?? '*/*';
     const call: ApiCall = { method, path, headers, body, accept, contentType: null };
-    const { loaded, redact } = sender.session();
+    const { kubeconfig, redact } = sender.session();
     options.onRequest?.('proxied');
     try {
-      const response = await openApiResponseStream(loaded, call, options.userAgent, signal);
+      const response = await openApiResponseStream(kubeconfig, call, options.userAgent, signal);
       const [status, responseBody] = [response.statusCode ?? 0, await readBodySizeAndPrefix(response)];
       signal.throwIfAborted();
       const apiServerStatus = responseBody !== null && status >= 400 ? parseKubeStatus(responseBody.start) : null;
@@ -68,6 +68,6 @@ export const createPodRequester =
       // An API server outage causes resets too. That does not count against the canary alone, because it also affects
       // stable and makes listing the pods fail.
       if (isConnectionReset(error)) return { kind: 'ok', value: null };
-      return { kind: 'unreachable', message: redact(`${loaded.server}: ${getErrorMessage(error)}`) };
+      return { kind: 'unreachable', message: redact(`${kubeconfig.server}: ${getErrorMessage(error)}`) };
     }
   };

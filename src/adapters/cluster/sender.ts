@@ -48,12 +48,12 @@ export type SendOutcome =
       readonly kind: 'unreachable';
       readonly message: string;
       readonly isTooLarge?: true;
-      readonly transient: boolean;
-      readonly local?: LocalFault;
+      readonly isTransient: boolean;
+      readonly localFault?: LocalFault;
     };
 
 export interface ApiSession {
-  readonly loaded: LoadedKubeconfig;
+  readonly kubeconfig: LoadedKubeconfig;
   /**
    * The credentials' expiry time in epoch milliseconds. Null if it is unknown, or if the credentials renew themselves.
    */
@@ -77,11 +77,11 @@ export const createApiRequestSender = (options: ClusterOptions): Result<ApiSende
   let reloadAt = 0;
   // Another job on this machine may switch the kubeconfig's current context. A reload is accepted only if it has the
   // same API server, so that a rollout stays in its cluster.
-  const { server, context } = session.loaded;
+  const { server, context } = session.kubeconfig;
   const reloadKubeconfig = (): void => {
     const sameContextSession = createApiSession({ ...options, context });
     const reloadedSession = sameContextSession.ok ? sameContextSession : createApiSession(options);
-    if (reloadedSession.ok && reloadedSession.value.loaded.server === server) session = reloadedSession.value;
+    if (reloadedSession.ok && reloadedSession.value.kubeconfig.server === server) session = reloadedSession.value;
     reloadAt = Date.now() + RELOAD_INTERVAL_MS;
   };
   const sendWithCredentialReload = async (call: ApiCall, signal: AbortSignal): Promise<SendOutcome> => {
@@ -133,7 +133,7 @@ const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Ap
     });
   }
   return ok({
-    loaded: kubeconfig,
+    kubeconfig,
     expiresAt: getStaticCredentialExpiry(kubeconfig),
     redact: (text) => createSecretRedactor([...secrets])(text),
   });
@@ -166,18 +166,24 @@ const sendRequestOnce = async (
   options.onRequest?.(/\/(?:services|pods)\/[^/]+\/proxy\//.test(call.path) ? 'proxied' : 'api');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? REQUEST_TIMEOUT_MS)]);
   try {
-    const response = await fetchApiResponse(session.loaded, call, options.userAgent, deadline);
-    const authHint = describeExpiredCredentials(session) ?? session.loaded.authHint;
+    const response = await fetchApiResponse(session.kubeconfig, call, options.userAgent, deadline);
+    const authHint = describeExpiredCredentials(session) ?? session.kubeconfig.authHint;
     return {
       kind: 'answer',
       answer: response.status === 401 && authHint !== null ? { ...response, authHint } : response,
     };
   } catch (error) {
     const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
-    const message = session.redact(`${session.loaded.server}: ${reason.message}`);
-    const { transient, local } = reason;
+    const message = session.redact(`${session.kubeconfig.server}: ${reason.message}`);
+    const { isTransient, localFault } = reason;
     const isTooLarge = reason instanceof TooLargeError;
-    return { kind: 'unreachable', message, transient, ...(local && { local }), ...(isTooLarge && { isTooLarge }) };
+    return {
+      kind: 'unreachable',
+      message,
+      isTransient,
+      ...(localFault && { localFault }),
+      ...(isTooLarge && { isTooLarge }),
+    };
   }
 };
 
@@ -203,7 +209,7 @@ const sendWithRetries = async (
  * should not be retried.
  */
 const getRetryDelayMs = (outcome: SendOutcome): number | null => {
-  if (outcome.kind === 'unreachable') return outcome.transient ? 0 : null;
+  if (outcome.kind === 'unreachable') return outcome.isTransient ? 0 : null;
   const { status, retryAfterMs } = outcome.answer;
   if (status !== 429 && status < 500) return null;
   const waitMs = retryAfterMs ?? 0;

@@ -53,13 +53,13 @@ export interface ApiResponse {
 /** The request got no HTTP response. The error message contains no credentials. */
 export class TransportError extends Error {
   /** True if retrying the request may help. */
-  readonly transient: boolean;
-  readonly local: LocalFault | undefined;
+  readonly isTransient: boolean;
+  readonly localFault: LocalFault | undefined;
   constructor(message: string, transient: boolean, local?: LocalFault) {
     super(message);
     this.name = 'TransportError';
-    this.transient = transient;
-    this.local = local;
+    this.isTransient = transient;
+    this.localFault = local;
   }
 }
 

@@ -25,7 +25,12 @@ export async function* watchObjects(
   options.onRequest?.('api');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout((WATCH_TIMEOUT_SECONDS + 30) * 1000)]);
   try {
-    const response = await openApiResponseStream(session.loaded, buildApiGetRequest(path), options.userAgent, deadline);
+    const response = await openApiResponseStream(
+      session.kubeconfig,
+      buildApiGetRequest(path),
+      options.userAgent,
+      deadline,
+    );
     if (response.statusCode !== 200) {
       response.destroy();
       return;

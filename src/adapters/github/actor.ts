@@ -8,8 +8,8 @@ import type { EventSender } from './event-trust.ts';
 import { describeMissingWriteAccess, fetchRepositoryAccess } from './permission.ts';
 
 export interface Actor {
-  /** The GitHub login of the user who gave the command. It is saved as `Command.by`. */
-  readonly by: string | null;
+  /** The GitHub login of the user who gave the command. It is saved as `Command.sender`. */
+  readonly login: string | null;
   /** The verified `/canary` comment that gave the command. Null if the command comes from any other workflow event. */
   readonly comment: VerifiedComment | null;
 }
@@ -62,20 +62,20 @@ export const authorizeCommandActor = async (
     const verification = await verifyCommentCommand(context, github, command);
     if (!verification.ok) return verification;
     if (command === 'rollback') return problem(buildRollbackCommentRefusal(context));
-    return ok({ by: verification.value.by, comment: verification.value });
+    return ok({ login: verification.value.author, comment: verification.value });
   }
   if (context.event !== '' && !COMMAND_EVENTS.has(context.event)) {
     const text = `anyone can trigger the event \`${toSafeSingleLine(context.event, 60)}\`, and only pull request comments can be verified`;
     return problem(buildUntrustedEventReason(text));
   }
-  if (context.origin !== 'same') return problem(buildUntrustedEventReason('the event comes from a fork'));
-  const { cause } = context;
+  if (context.codeOrigin !== 'same') return problem(buildUntrustedEventReason('the event comes from a fork'));
+  const { sender } = context;
   const needsNoPermissionCheck =
-    cause.kind === 'writer' || UNRESTRICTED_COMMANDS.has(command) || isAbortByGitHubApp(context, command);
-  const denialReason = needsNoPermissionCheck ? null : await checkSenderWriteAccess(context, github, cause);
+    sender.kind === 'writer' || UNRESTRICTED_COMMANDS.has(command) || isAbortByGitHubApp(context, command);
+  const denialReason = needsNoPermissionCheck ? null : await checkSenderWriteAccess(context, github, sender);
   if (denialReason !== null)
     return problem(buildUntrustedEventReason(`${denialReason}. ${suggestTrustedWorkflowTriggers(command)}`));
-  return ok({ by: getTriggeringActor(context), comment: null });
+  return ok({ login: getTriggeringActor(context), comment: null });
 };
 
 /**
@@ -85,11 +85,11 @@ export const authorizeCommandActor = async (
  * Apps close outdated pull requests, and merge others whose release then fails its tests. If their abort were refused,
  * no person would be there to repeat it.
  */
-const isAbortByGitHubApp = ({ event, cause }: RunContext, command: string): boolean =>
+const isAbortByGitHubApp = ({ event, sender }: RunContext, command: string): boolean =>
   command === 'abort' &&
-  cause.kind === 'anybody' &&
-  cause.person.type === 'Bot' &&
-  (event.startsWith('pull_request') || cause.isLongChain);
+  sender.kind === 'anybody' &&
+  sender.user.type === 'Bot' &&
+  (event.startsWith('pull_request') || sender.isLongChain);
 
 const suggestTrustedWorkflowTriggers = (command: string): string =>
   `Run the workflow manually${command === 'rollback' ? '' : `, or comment \`/canary ${command}\` on the pull request`}`;
@@ -117,13 +117,13 @@ export const findReleaseDenialReason = async (
   context: RunContext,
   github: GitHubClient | null,
 ): Promise<Reason | null> => {
-  const { origin, cause } = context;
-  if (origin !== 'same') return buildUntrustedEventReason(FORK_REJECTION_TEXT);
-  if (cause.kind === 'writer') return null;
-  if (PUBLIC_DISCUSSION_EVENTS.has(context.event)) return checkDiscussionEventSender(context, github, cause);
-  if (!cause.hidesFork || context.event !== 'workflow_run') return null;
-  if (cause.isLongChain && cause.person.type === 'Bot') return null;
-  const denialReason = await checkSenderWriteAccess(context, github, cause);
+  const { codeOrigin, sender } = context;
+  if (codeOrigin !== 'same') return buildUntrustedEventReason(FORK_REJECTION_TEXT);
+  if (sender.kind === 'writer') return null;
+  if (PUBLIC_DISCUSSION_EVENTS.has(context.event)) return checkDiscussionEventSender(context, github, sender);
+  if (!sender.mayBeFork || context.event !== 'workflow_run') return null;
+  if (sender.isLongChain && sender.user.type === 'Bot') return null;
+  const denialReason = await checkSenderWriteAccess(context, github, sender);
   return denialReason === null
     ? null
     : buildUntrustedEventReason(
@@ -141,7 +141,7 @@ const checkDiscussionEventSender = async (
   github: GitHubClient | null,
   cause: Extract<EventSender, { kind: 'anybody' }>,
 ): Promise<Reason | null> => {
-  if (context.isPrivate === true || cause.person.type === 'Bot') return null;
+  if (context.isPrivate === true || cause.user.type === 'Bot') return null;
   const denialReason = await checkSenderWriteAccess(context, github, cause);
   return denialReason === null
     ? null
@@ -155,9 +155,9 @@ const checkDiscussionEventSender = async (
 const checkSenderWriteAccess = async (
   { repository }: RunContext,
   github: GitHubClient | null,
-  { eventDescription, person }: Extract<EventSender, { kind: 'anybody' }>,
+  { eventDescription, user }: Extract<EventSender, { kind: 'anybody' }>,
 ): Promise<string | null> => {
-  const { login, id, type } = person;
+  const { login, id, type } = user;
   const explanation = `users without write access to this repository can trigger ${toSafeSingleLine(eventDescription, 120)}`;
   if (repository === null || login === null || id === null)
     return `${explanation}, and the event does not name its sender`;

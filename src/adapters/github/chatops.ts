@@ -15,7 +15,7 @@ import { describeMissingWriteAccess, fetchRepositoryAccess } from './permission.
  */
 export interface VerifiedComment {
   /** The author's bare GitHub login, which is compared with the list of approvers. */
-  readonly by: string;
+  readonly author: string;
   /**
    * The id of the comment's command, as `comment-ID`. It is saved with the rollout, so that each comment is processed
    * only once.
@@ -99,7 +99,7 @@ export const verifyCommentCommand = async (
   const denialReason = describeMissingWriteAccess(permission, person.login);
   if (denialReason !== null) return refuseCommand(denialReason);
   return ok({
-    by: person.login,
+    author: person.login,
     id: `comment-${id}`,
     commentId: id,
     createdAt: createdAt.value,
@@ -179,7 +179,7 @@ const isCommentUnchanged = (currentComment: IssueComment, eventComment: IssueCom
 /** Returns the reason why a verified comment cannot control this rollout, or null if it can. */
 export const findCommentRolloutMismatch = (
   comment: VerifiedComment,
-  { plan, startedAt, asked }: Rollout,
+  { plan, record, control }: Rollout,
 ): string | null => {
   const { pullRequest, repository } = plan.run;
   if (pullRequest === null) return 'the rollout has no pull request. Run the workflow manually to control it';
@@ -191,6 +191,8 @@ export const findCommentRolloutMismatch = (
   if (comment.rolloutId !== null && comment.rolloutId !== plan.target.rolloutId) {
     return `the open rollout is \`${plan.target.rolloutId}\`, not \`${comment.rolloutId}\``;
   }
-  if (comment.createdAt <= startedAt) return 'the comment is older than the rollout. Write a new one';
-  return asked.some(({ id }) => id === comment.id) ? 'this comment was already processed. Write a new one' : null;
+  if (comment.createdAt <= record.startedAt) return 'the comment is older than the rollout. Write a new one';
+  return control.commands.some(({ id }) => id === comment.id)
+    ? 'this comment was already processed. Write a new one'
+    : null;
 };

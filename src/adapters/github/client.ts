@@ -132,9 +132,9 @@ export interface GitHubClientOptions {
    * settings from the environment.
    */
   readonly apiUrl: string;
-  readonly waits?: GitHubTimeouts;
+  readonly timeouts?: GitHubTimeouts;
   /** A rate-limited call is retried only if the limit ends within this time. */
-  readonly patienceMs?: number;
+  readonly maxRateLimitWaitMs?: number;
   /** The delay before a request is retried after a network error or a 5xx response. */
   readonly retryMs?: number;
 }
@@ -181,8 +181,8 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
   const {
     token,
     apiUrl,
-    waits = createGitHubTimeouts(),
-    patienceMs = MAX_RATE_LIMIT_WAIT_MS,
+    timeouts = createGitHubTimeouts(),
+    maxRateLimitWaitMs = MAX_RATE_LIMIT_WAIT_MS,
     retryMs = RETRY_DELAY_MS,
   } = options;
   // Node's error for an invalid header quotes its value, which would leak a token that contains a line break.
@@ -190,7 +190,7 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
   const { request } = getOctokit(token, { baseUrl: apiUrl, userAgent: 'canary-rollout', log: SILENT_LOGGER });
   const limit = createRateLimitTracker();
   const send = withEtagCache((route, parameters) =>
-    waits.request((signal) => request(route, { ...parameters, request: { signal } })),
+    timeouts.request((signal) => request(route, { ...parameters, request: { signal } })),
   );
   let lastRateLimitResponse: RateLimitResponse = { status: null, message: 'no requests remain' };
   const sendOnce = async (route: string, parameters: Params): Promise<Attempt> => {
@@ -198,27 +198,31 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
     try {
       const { data, headers } = await send(route, parameters);
       limit.observe(headers, false);
-      waits.onResponse();
+      timeouts.onResponse();
       return { result: ok(data), retryMs: null };
     } catch (error) {
       const failedAttempt = classifyRequestError(error, { retryMs, redact, limit });
       const requestProblem = failedAttempt.result.ok ? null : failedAttempt.result.problem;
       if (requestProblem?.kind === 'rate-limited') lastRateLimitResponse = requestProblem;
-      if (requestProblem !== null && requestProblem.status !== null) waits.onResponse();
+      if (requestProblem !== null && requestProblem.status !== null) timeouts.onResponse();
       return failedAttempt;
     }
   };
   return {
     isLow: limit.isLow,
     call: async (route, parameters) => {
-      const wasAwaited = waits.isAwaited();
+      const wasAwaited = timeouts.isAwaited();
       const firstAttempt = await sendOnce(route, parameters);
-      if (firstAttempt.retryMs === null || firstAttempt.retryMs > patienceMs || !canRetryRequest(route, firstAttempt))
+      if (
+        firstAttempt.retryMs === null ||
+        firstAttempt.retryMs > maxRateLimitWaitMs ||
+        !canRetryRequest(route, firstAttempt)
+      )
         return firstAttempt.result;
       // While the job is blocked on its outstanding GitHub calls, two kinds of request are not retried. A request that
       // began earlier is dropped, because the job has newer reports to send. A request that timed out is dropped,
       // because there is no time for a second timeout.
-      if (waits.isAwaited() && (!wasAwaited || firstAttempt.isTimeout)) return firstAttempt.result;
+      if (timeouts.isAwaited() && (!wasAwaited || firstAttempt.isTimeout)) return firstAttempt.result;
       // The extra millisecond is needed because a timer may fire a millisecond early.
       await sleep(firstAttempt.retryMs + 1);
       return (await sendOnce(route, parameters)).result;

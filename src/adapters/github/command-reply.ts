@@ -115,7 +115,7 @@ const buildReplyComment = (outcome: RunOutcome, request: CommandRequest, now: Ms
     now,
     journal: [],
     pods: [],
-    podLines: false,
+    showsPodLogs: false,
     cluster: request.cluster,
     actionUrl: request.context.actionUrl,
   });

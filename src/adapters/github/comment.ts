@@ -32,7 +32,7 @@ export interface CommentReporterOptions extends UnnamedClusterHooks {
   readonly target: ReportTarget;
   /** True if the user set `comment: true`, so that a missing pull request causes a warning. */
   readonly isRequired: boolean;
-  readonly podLines: boolean;
+  readonly showsPodLogs: boolean;
   readonly now: () => Ms;
   readonly warn: (update: string) => void;
 }
@@ -77,17 +77,17 @@ export const createCommentReporter = (options: CommentReporterOptions): CommentR
     if (place === null) return;
     const target = resolveReportTarget(subject, options.target);
     lastWriter = getWriter(place, target);
-    const { podLines } = options;
+    const { showsPodLogs } = options;
     const [now, cluster] = [options.now(), options.target.cluster ?? null];
     await lastWriter.submit({
       target,
-      render: (others) =>
+      render: (otherClusters) =>
         renderPullRequestComment(subject, {
           ...extras,
           now,
-          podLines,
+          showsPodLogs,
           cluster,
-          others,
+          otherClusters,
           actionUrl: options.context.actionUrl,
         }),
       isOnlyIfNew: isLockHeld(subject),
@@ -129,11 +129,11 @@ const createCommentWriter = (options: CommentReporterOptions): CommentWriter => 
     }
     const location = await locateComment(place, update, comment);
     if (!location.ok) return errors.recordProblem(location.problem);
-    const { existing, other, signature, mayWrite } = location.value;
+    const { existing, otherClusterComment, signature, mayWrite } = location.value;
     if (!mayWrite) return;
     const deployment = formatReportTargetName(update.target);
     const otherClusters: readonly OtherClusterReport[] =
-      other === null ? [] : [{ kind: 'comment', deployment, url: other.url }];
+      otherClusterComment === null ? [] : [{ kind: 'comment', deployment, url: otherClusterComment.url }];
     const body = [
       buildCommentMarker(update.target),
       ...signature,
@@ -180,7 +180,7 @@ interface CommentLocation {
   /** The comment to edit. Null if a new comment must be created. */
   readonly existing: ExistingComment | null;
   /** Another cluster's comment about the same Deployment. Null if none is known. */
-  readonly other: ExistingComment | null;
+  readonly otherClusterComment: ExistingComment | null;
   /**
    * The hidden lines that identify the cluster and the run that wrote the pull request comment. They follow the
    * comment's first line, which identifies the Deployment.
@@ -206,7 +206,7 @@ const INITIAL_LOOKUP_COUNT = 2;
  * identified at all, the comment is looked up only once. Otherwise it is looked up before the first two writes and the
  * last one. A lookup before every write would use up the repository's GitHub rate limit.
  */
-const createCommentLocator = ({ client, context, clusterMark }: CommentReporterOptions): LocateComment => {
+const createCommentLocator = ({ client, context, clusterHash }: CommentReporterOptions): LocateComment => {
   const findComments = createCommentFinder(client);
   /**
    * Finds the pull request comments that were written for this cluster before `cluster-name` was set. They are reused,
@@ -219,20 +219,20 @@ const createCommentLocator = ({ client, context, clusterMark }: CommentReporterO
     const { cluster, ...unnamedTarget } = target;
     const listResult = cluster === undefined ? null : await findComments(place, buildCommentMarker(unnamedTarget));
     if (listResult?.ok !== true || listResult.value.length === 0) return [];
-    const ownSignature = await buildCommentSignatureForRun(clusterMark, target, context);
+    const ownSignature = await buildCommentSignatureForRun(clusterHash, target, context);
     return listResult.value.filter(({ signature }) => signature === null || signature.cluster === ownSignature.cluster);
   };
   let lookupCount = 0;
-  let other: ExistingComment | null = null;
+  let otherClusterComment: ExistingComment | null = null;
   return async (place, update, lastComment) => {
     const { target, isOnlyIfNew, isRejection, isLast } = update;
     const ownSignature =
-      target.cluster === undefined ? await buildCommentSignatureForRun(clusterMark, target, context) : null;
+      target.cluster === undefined ? await buildCommentSignatureForRun(clusterHash, target, context) : null;
     const isClusterIdentified = ownSignature !== null && ownSignature.cluster !== null;
     const signature = ownSignature === null ? [] : formatCommentSignatureLines(ownSignature);
     const reuseComment = (comment: ExistingComment): CommentLocation => ({
       existing: comment,
-      other,
+      otherClusterComment,
       signature,
       mayWrite: !isOnlyIfNew,
     });
@@ -250,13 +250,13 @@ const createCommentLocator = ({ client, context, clusterMark }: CommentReporterO
       ownSignature === null ? (comments[0] ?? null) : selectCommentToEdit(comments, ownSignature, currentComment);
     const isRedundantRejection = isRejection && !isClusterIdentified && existing === null && comments.length > 0;
     const mayWrite = !isRedundantRejection && !(isOnlyIfNew && existing !== null);
-    other = ownSignature === null ? null : findOtherClusterComment(comments, ownSignature);
-    return ok({ existing, other, signature, mayWrite });
+    otherClusterComment = ownSignature === null ? null : findOtherClusterComment(comments, ownSignature);
+    return ok({ existing, otherClusterComment, signature, mayWrite });
   };
 };
 
 const buildCommentSignatureForRun = async (
-  clusterMark: CommentReporterOptions['clusterMark'],
+  clusterMark: CommentReporterOptions['clusterHash'],
   { namespace }: ReportTarget,
   context: RunContext,
 ): Promise<CommentSignature> =>

@@ -23,7 +23,7 @@ export interface RunContext extends RunAttempt {
    * Shows whether the code comes from a fork. It is `unknown` for a pull request comment, until
    * `resolvePullRequestHead` has queried GitHub.
    */
-  readonly origin: 'same' | 'fork' | 'unknown';
+  readonly codeOrigin: 'same' | 'fork' | 'unknown';
   readonly isPrivate: boolean | null;
   readonly runId: string;
   readonly runUrl: string | null;
@@ -34,12 +34,12 @@ export interface RunContext extends RunAttempt {
   readonly workflowUrl: string | null;
   /** The comment event. Null unless the run was triggered by a comment on an issue or a pull request. */
   readonly comment: CommentEvent | null;
-  readonly cause: EventSender;
+  readonly sender: EventSender;
   /** The URL of the action's own files at the running ref, for links to the documentation. */
   readonly actionUrl: string | null;
   readonly apiUrl: string;
   readonly workspace: string | null;
-  readonly temporary: string | null;
+  readonly tempFolder: string | null;
   readonly summaryPath: string | null;
 }
 
@@ -56,7 +56,7 @@ export const readRunContext = (environment: EnvironmentVariables): RunContext =>
     event,
     sha: readEventHeadSha(payload) ?? emptyToNull(environment['GITHUB_SHA']),
     pullRequest: readPullRequestNumber(payload),
-    origin: detectForkOrigin(payload, environment['GITHUB_REPOSITORY'] ?? ''),
+    codeOrigin: detectForkOrigin(payload, environment['GITHUB_REPOSITORY'] ?? ''),
     isPrivate: getJsonBoolean(payload, 'repository', 'private'),
     runId: environment['GITHUB_RUN_ID'] ?? '',
     runUrl: buildRunUrl(environment),
@@ -65,11 +65,11 @@ export const readRunContext = (environment: EnvironmentVariables): RunContext =>
     triggeringActor: emptyToNull(environment['GITHUB_TRIGGERING_ACTOR']),
     workflowUrl: buildWorkflowUrl(environment),
     comment: event === 'issue_comment' ? parseCommentEvent(payload) : null,
-    cause: classifyEventSender(event, payload),
+    sender: classifyEventSender(event, payload),
     actionUrl: getActionSourceUrl(environment),
     apiUrl: emptyToNull(environment['GITHUB_API_URL']) ?? 'https://api.github.com',
     workspace: emptyToNull(environment['GITHUB_WORKSPACE']),
-    temporary: emptyToNull(environment['RUNNER_TEMP']),
+    tempFolder: emptyToNull(environment['RUNNER_TEMP']),
     summaryPath: emptyToNull(environment['GITHUB_STEP_SUMMARY']),
   };
 };
@@ -151,7 +151,7 @@ const readPullRequestNumber = (payload: unknown): number | null => {
  * Detects whether the event's code comes from a fork. A head repository that is missing from the payload counts as a
  * deleted fork.
  */
-const detectForkOrigin = (payload: unknown, repository: string): RunContext['origin'] => {
+const detectForkOrigin = (payload: unknown, repository: string): RunContext['codeOrigin'] => {
   if (getJsonField(payload, 'pull_request') !== null)
     return detectPullRequestOrigin(getJsonField(payload, 'pull_request'), repository);
   if (getJsonField(payload, 'workflow_run') !== null) {
@@ -172,7 +172,8 @@ const isSameRepository = (a: string | null, b: string): boolean => a !== null &&
  */
 export const resolvePullRequestHead = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
   const { repository, pullRequest } = context;
-  if (context.origin !== 'unknown' || client === null || repository === null || pullRequest === null) return context;
+  if (context.codeOrigin !== 'unknown' || client === null || repository === null || pullRequest === null)
+    return context;
   const response = await client.call('GET /repos/{owner}/{repo}/pulls/{pull_number}', {
     owner: repository.owner,
     repo: repository.name,
@@ -181,7 +182,7 @@ export const resolvePullRequestHead = async (client: GitHubClient | null, contex
   if (!response.ok || getJsonString(response.value, 'head', 'sha') === null) return context;
   return {
     ...context,
-    origin: detectPullRequestOrigin(response.value, `${repository.owner}/${repository.name}`),
+    codeOrigin: detectPullRequestOrigin(response.value, `${repository.owner}/${repository.name}`),
     sha: getJsonString(response.value, 'head', 'sha'),
   };
 };

@@ -10,9 +10,9 @@ export type EventSender =
       readonly kind: 'anybody';
       /** A description of the event, for error messages. */
       readonly eventDescription: string;
-      readonly person: GitHubUser;
+      readonly user: GitHubUser;
       /** True if a fork's pull request may have triggered the run, although the event does not show it. */
-      readonly hidesFork: boolean;
+      readonly mayBeFork: boolean;
       /**
        * True if the run that triggered this one was itself triggered by `workflow_run`. The event that started such a
        * chain of runs is unknown, because GitHub reports only the previous run.
@@ -66,8 +66,8 @@ const TRUSTED_SENDER: EventSender = { kind: 'writer' };
 const buildUnverifiedSender = (eventDescription: string, person: unknown): EventSender => ({
   kind: 'anybody',
   eventDescription,
-  person: parseGitHubUser(person),
-  hidesFork: false,
+  user: parseGitHubUser(person),
+  mayBeFork: false,
   isLongChain: false,
 });
 
@@ -110,8 +110,8 @@ export const classifyEventSender = (event: string, payload: unknown): EventSende
  */
 const classifyUpstreamRunSender = (run: unknown): EventSender => {
   const event = getJsonString(run, 'event') ?? 'workflow_run';
-  const person = parseGitHubUser(getJsonField(run, 'actor'));
-  if (WRITE_ACCESS_EVENTS.has(event) || person.login === MERGE_QUEUE_LOGIN) return TRUSTED_SENDER;
+  const user = parseGitHubUser(getJsonField(run, 'actor'));
+  if (WRITE_ACCESS_EVENTS.has(event) || user.login === MERGE_QUEUE_LOGIN) return TRUSTED_SENDER;
   const isLongChain = event === 'workflow_run';
   const eventDescription = isLongChain
     ? 'the event that started this chain of runs'
@@ -119,8 +119,8 @@ const classifyUpstreamRunSender = (run: unknown): EventSender => {
   return {
     kind: 'anybody',
     eventDescription,
-    person,
-    hidesFork: EVENTS_THAT_HIDE_FORKS.has(event),
+    user,
+    mayBeFork: EVENTS_THAT_HIDE_FORKS.has(event),
     isLongChain,
   };
 };

@@ -13,21 +13,21 @@ import type { ReportSettings } from './reporters.ts';
 /** A job's final GitHub reports, with all the data needed to send them again without access to the cluster. */
 export interface UnsentReports {
   /** The time at which the job last tried to send the reports. */
-  readonly at: Ms;
+  readonly lastTriedAt: Ms;
   /** GitHub's rate limit allows no request before this time. */
   readonly retryAt: Ms;
   readonly settings: ReportSettings;
   /** The hash that identifies the cluster in reports, for each namespace. */
-  readonly clusterMarks: ReadonlyMap<string, string | null>;
+  readonly clusterHashes: ReadonlyMap<string, string | null>;
   /** The reports of other rollouts that this job ended, for example with `command: sweep`. */
-  readonly ended: readonly Parameters<Reporter['report']>[];
+  readonly otherRolloutReports: readonly Parameters<Reporter['report']>[];
   readonly conclusion: Parameters<Reporter['conclude']> | null;
   /** Replies to a `/canary` comment that were not sent because of a rate limit. */
   readonly replies: readonly Parameters<GitHubClient['call']>[];
 }
 
 /** Keeps track of the final reports that did not reach GitHub. */
-export interface GitHubOutbox extends Pick<UnnamedClusterHooks, 'clusterMark'> {
+export interface GitHubOutbox extends Pick<UnnamedClusterHooks, 'clusterHash'> {
   /** The GitHub client for the pull request comment and the commit status. */
   readonly client: GitHubClient | null;
   /** The GitHub client for replies to a `/canary` comment. */
@@ -37,7 +37,7 @@ export interface GitHubOutbox extends Pick<UnnamedClusterHooks, 'clusterMark'> {
   getUnsentReports(): UnsentReports | null;
 }
 
-interface OutboxOptions extends Pick<UnnamedClusterHooks, 'clusterMark'> {
+interface OutboxOptions extends Pick<UnnamedClusterHooks, 'clusterHash'> {
   readonly client: GitHubClient | null;
   readonly settings: ReportSettings;
   /**
@@ -61,20 +61,20 @@ export const withGitHubErrorListener = (client: GitHubClient, onProblem: OnProbl
 export const createUnsentReportTracker = ({
   client,
   settings,
-  clusterMark,
+  clusterHash,
   onFinalReports,
 }: OutboxOptions): GitHubOutbox => {
-  const clusterMarks = new Map<string, string | null>();
+  const clusterHashes = new Map<string, string | null>();
   const endedRollouts = new Map<string, Parameters<Reporter['report']>>();
   const replies: Parameters<GitHubClient['call']>[] = [];
   let conclusion: UnsentReports['conclusion'] = null;
   let [hasFailed, retryAt] = [false, 0];
   const collectReports = (): UnsentReports => ({
-    at: Date.now(),
+    lastTriedAt: Date.now(),
     retryAt,
     settings,
-    clusterMarks,
-    ended: [...endedRollouts.values()],
+    clusterHashes,
+    otherRolloutReports: [...endedRollouts.values()],
     conclusion,
     replies,
   });
@@ -93,15 +93,15 @@ export const createUnsentReportTracker = ({
   return {
     client: client && withGitHubErrorListener(client, onReportProblem),
     replyClient: client && withGitHubErrorListener(client, onReplyProblem),
-    clusterMark: async (namespace) => {
-      const clusterId = await clusterMark(namespace);
-      clusterMarks.set(namespace, clusterId);
+    clusterHash: async (namespace) => {
+      const clusterId = await clusterHash(namespace);
+      clusterHashes.set(namespace, clusterId);
       return clusterId;
     },
     reporter: {
       name: 'state for the post step',
       report: async (rollout, journal) => {
-        if (rollout.finishedAt !== null) endedRollouts.set(rollout.plan.target.rolloutId, [rollout, journal]);
+        if (rollout.record.finishedAt !== null) endedRollouts.set(rollout.plan.target.rolloutId, [rollout, journal]);
       },
       conclude: async (outcome, journal, pods) => {
         if (outcome.kind === 'finished') endedRollouts.delete(outcome.rollout.plan.target.rolloutId);
@@ -112,7 +112,7 @@ export const createUnsentReportTracker = ({
     },
     getUnsentReports: () => {
       if (hasFailed) return collectReports();
-      if (replies.length > 0) return { ...collectReports(), ended: [], conclusion: null };
+      if (replies.length > 0) return { ...collectReports(), otherRolloutReports: [], conclusion: null };
       return null;
     },
   };

@@ -25,7 +25,7 @@ export const formatReportTargetName = ({ namespace, deployment }: ReportTarget):
  */
 export interface UnnamedClusterHooks {
   /** Returns a hash that is unique to this cluster, or null if the cluster cannot be identified. */
-  readonly clusterMark: (namespace: string) => Promise<string | null>;
+  readonly clusterHash: (namespace: string) => Promise<string | null>;
   /** Called when another cluster reports on the same Deployment in the same pull request or commit. */
   readonly onOtherCluster: (other: OtherClusterReport) => Promise<void>;
 }
@@ -63,5 +63,5 @@ export const findRunContextForReport = (reportSubject: ReportSubject, context: R
   if (repository === null || run.repository?.toLowerCase() !== `${repository.owner}/${repository.name}`.toLowerCase()) {
     return null;
   }
-  return { ...context, sha: run.commit, pullRequest: run.pullRequest, origin: 'same' };
+  return { ...context, sha: run.commit, pullRequest: run.pullRequest, codeOrigin: 'same' };
 };

@@ -25,18 +25,23 @@ import { createCommitStatusReporter } from './status.ts';
  * Builds a key that changes when an approval is awaited, a user gives a command, or the rollout pauses, rolls back or
  * ends. A change of this key is always reported to GitHub, even if little of the rate limit is left.
  */
-const buildRolloutMilestoneKey = ({ phase, asked, paused, approval }: Rollout): string =>
-  JSON.stringify([['preparing', 'progressing', 'promoting'].includes(phase) || phase, asked.length, paused, approval]);
+const buildRolloutMilestoneKey = ({ phase, control }: Rollout): string =>
+  JSON.stringify([
+    ['preparing', 'progressing', 'promoting'].includes(phase) || phase,
+    control.commands.length,
+    control.paused,
+    control.approval,
+  ]);
 
 /**
  * Builds a key that changes as the rollout progresses, for example to its next step. A change of this key is reported
  * only while enough of the GitHub rate limit is left.
  */
-const buildRolloutProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): string =>
+const buildRolloutProgressKey = ({ phase, step, control, checks: { workflows = [] } }: Rollout): string =>
   JSON.stringify([
     phase,
     step,
-    waits.map(({ kind }) => kind),
+    control.waits.map(({ kind }) => kind),
     workflows.filter((workflow) => workflow.run !== null || isJobCheck(workflow)).length,
   ]);
 
@@ -44,7 +49,7 @@ const buildRolloutProgressKey = ({ phase, step, waits, workflows = [] }: Rollout
  * True if the rollout's state is not worth a GitHub write, because a more informative state follows within seconds.
  * This is the case while a new canary weight is taking effect, and while a workflow check has no run to link to yet.
  */
-const isRolloutStateShortLived = ({ phase, stage, workflows = [] }: Rollout): boolean =>
+const isRolloutStateShortLived = ({ phase, stage, checks: { workflows = [] } }: Rollout): boolean =>
   (phase === 'progressing' && !hasStageFlag(stage, 'holdsStep')) ||
   workflows.some((workflow) => workflow.state === 'asked' && workflow.why === null && !isJobCheck(workflow));
 
@@ -89,7 +94,7 @@ export interface ReportSettings {
    * True if the run executes a command such as `pause` or `abort` instead of a release. The command's own result must
    * not overwrite the rollout's pull request comment and commit status.
    */
-  readonly steers?: boolean;
+  readonly isControlCommand?: boolean;
 }
 
 export interface Reporters {
@@ -105,7 +110,7 @@ interface ReporterOptions {
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
   /** Returns the hash that identifies the cluster. If unset, unnamed clusters cannot be distinguished. */
-  readonly clusterMark?: UnnamedClusterHooks['clusterMark'];
+  readonly clusterHash?: UnnamedClusterHooks['clusterHash'];
 }
 
 /**
@@ -113,11 +118,11 @@ interface ReporterOptions {
  * skipped with one warning.
  */
 export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
-  const { client, context, settings, now, warn, clusterMark = getNullClusterId } = options;
+  const { client, context, settings, now, warn, clusterHash = getNullClusterId } = options;
   const otherClusters: OtherClusterReport[] = [];
   const podLogs = resolvePodLogsMode(settings.podLogs, context);
-  const podLines = podLogs !== 'off';
-  const summary = createJobSummaryReporter({ ...settings.target, context, podLines, now, warn, others: otherClusters });
+  const showsPodLogs = podLogs !== 'off';
+  const summary = createJobSummaryReporter({ ...settings.target, context, showsPodLogs, now, warn, otherClusters });
   const summaryOnly = { all: [summary], commentUrl: () => null, reportPath: summary.path };
   const wantsComment = settings.comment !== 'false';
   const wantsStatus = settings.commitStatus !== 'false';
@@ -132,14 +137,14 @@ export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
     target: settings.target,
     now,
     warn,
-    clusterMark,
+    clusterHash,
     onOtherCluster: createClusterConflictWarner(otherClusters, summary, warn),
   };
   const comment = wantsComment
     ? createCommentReporter({
         ...commonOptions,
         isRequired: settings.comment === 'true',
-        podLines: podLogs === 'comment',
+        showsPodLogs: podLogs === 'comment',
       })
     : null;
   const status = wantsStatus ? createCommitStatusReporter(commonOptions) : null;
@@ -157,13 +162,18 @@ const combineCommentAndStatusReporters = (
   status: Reporter | null,
 ): Omit<Reporters, 'reportPath'> => {
   const { settings, context } = options;
-  const isNews = (outcome: RunOutcome): boolean =>
-    settings.steers === true ? outcome.kind === 'finished' : !isRefusedCommentCommand(outcome, context);
+  const shouldReport = (outcome: RunOutcome): boolean =>
+    settings.isControlCommand === true ? outcome.kind === 'finished' : !isRefusedCommentCommand(outcome, context);
   const ownReporters = [comment, status].flatMap((reporter) =>
-    reporter === null ? [] : [withReportThrottling(withFinalReportFilter(reporter, isNews), options.client)],
+    reporter === null ? [] : [withReportThrottling(withFinalReportFilter(reporter, shouldReport), options.client)],
   );
   if (status === null) return { all: ownReporters, commentUrl: () => comment?.url() ?? null };
-  const combinedReporter = createReleaseGroupReporter({ ...options, ...settings, own: comment, isNews });
+  const combinedReporter = createReleaseGroupReporter({
+    ...options,
+    ...settings,
+    fallbackReporter: comment,
+    shouldReport,
+  });
   return {
     all: [...ownReporters.map(combinedReporter.unlessShared), withReportThrottling(combinedReporter, options.client)],
     commentUrl: () => comment?.url() ?? combinedReporter.url(),
@@ -211,11 +221,11 @@ export const resolvePodLogsMode = (podLogs: Spec['podLogs'], context: RunContext
 
 interface SummaryOptions {
   readonly context: RunContext;
-  readonly podLines: boolean;
+  readonly showsPodLogs: boolean;
   /** The cluster's name in reports. Unset if the cluster has no name. */
   readonly cluster?: string;
   /** The other clusters that have been found to report on the same Deployment. */
-  readonly others?: readonly OtherClusterReport[];
+  readonly otherClusters?: readonly OtherClusterReport[];
   readonly now: () => Ms;
   readonly warn: (text: string) => void;
 }
@@ -242,7 +252,7 @@ export const createJobSummaryWriter = ({ context, warn }: Pick<SummaryOptions, '
     try {
       if (context.summaryPath !== null) await jobSummary.emptyBuffer().addRaw(text).write({ overwrite: true });
       // Each report gets its own folder, because two steps of a job may run in parallel.
-      path ??= join(await mkdtemp(join(context.temporary ?? tmpdir(), 'canary-rollout-')), 'report.md');
+      path ??= join(await mkdtemp(join(context.tempFolder ?? tmpdir(), 'canary-rollout-')), 'report.md');
       await writeFile(path, text);
     } catch (error) {
       if (!hasWarned)
@@ -256,13 +266,20 @@ export const createJobSummaryWriter = ({ context, warn }: Pick<SummaryOptions, '
 export const createJobSummaryReporter = (options: SummaryOptions): SummaryReporter => {
   const { write, path } = createJobSummaryWriter(options);
   const submit = createCoalescingWriter(write);
-  const { podLines, cluster = null, others = [] } = options;
+  const { showsPodLogs, cluster = null, otherClusters = [] } = options;
   let rewrite = (): Promise<void> => Promise.resolve();
   const updateSummary = (subject: ReportSubject, extras: Pick<ReportOptions, 'journal' | 'pods'>): Promise<void> => {
     const now = options.now();
     rewrite = () =>
       submit(
-        renderJobSummary(subject, { ...extras, now, podLines, cluster, others, actionUrl: options.context.actionUrl }),
+        renderJobSummary(subject, {
+          ...extras,
+          now,
+          showsPodLogs,
+          cluster,
+          otherClusters,
+          actionUrl: options.context.actionUrl,
+        }),
       );
     return rewrite();
   };

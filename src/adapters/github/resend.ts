@@ -60,14 +60,14 @@ export const resendUnsentReports = async (unsent: UnsentReports, options: Resend
  * nothing failed.
  */
 const trySendReports = async (
-  { at, settings, clusterMarks, ended, conclusion }: UnsentReports,
+  { lastTriedAt, settings, clusterHashes, otherRolloutReports, conclusion }: UnsentReports,
   replies: Parameters<GitHubClient['call']>[],
   { token, context }: ResendOptions,
 ): Promise<GitHubProblem | null> => {
   const problems: GitHubProblem[] = [];
-  const waits = createGitHubTimeouts();
+  const timeouts = createGitHubTimeouts();
   const client = withGitHubErrorListener(
-    createGitHubClient({ token, apiUrl: context.apiUrl, waits }),
+    createGitHubClient({ token, apiUrl: context.apiUrl, timeouts }),
     (problem, [route]) => {
       // A failed read or a 404 alone is no reason to send the reports again. The reporters tolerate some failed reads,
       // and recreate a pull request comment that was deleted.
@@ -76,16 +76,16 @@ const trySendReports = async (
     },
   );
   const { all } = buildGitHubReporters({
-    client: withoutSupersededWrites(client, at),
+    client: withoutSupersededWrites(client, lastTriedAt),
     context,
     settings,
-    now: () => at,
+    now: () => lastTriedAt,
     warn: () => undefined,
-    clusterMark: async (namespace) => clusterMarks.get(namespace) ?? null,
+    clusterHash: async (namespace) => clusterHashes.get(namespace) ?? null,
   });
-  await waits.withShortTimeouts(async () => {
+  await timeouts.withShortTimeouts(async () => {
     for (const reporter of all.filter(({ name }) => name !== 'summary')) {
-      for (const report of ended) await reporter.report(...report);
+      for (const report of otherRolloutReports) await reporter.report(...report);
       if (conclusion !== null) await reporter.conclude(...conclusion);
     }
     for (const reply of replies.splice(0)) {

@@ -13,7 +13,7 @@ export interface CommentSignature {
   readonly cluster: string | null;
   readonly commit: string;
   /** A hash of the workflow and the event that triggered it. */
-  readonly flow: string;
+  readonly workflowHash: string;
 }
 
 export const createCommentSignature = (
@@ -22,11 +22,11 @@ export const createCommentSignature = (
 ): CommentSignature => ({
   cluster,
   commit: computeShortHash(sha ?? ''),
-  flow: computeShortHash(`${workflowUrl ?? ''} ${event}`),
+  workflowHash: computeShortHash(`${workflowUrl ?? ''} ${event}`),
 });
 
-export const formatCommentSignatureLines = ({ cluster, commit, flow }: CommentSignature): readonly string[] =>
-  cluster === null ? [] : [`<!-- canary-rollout-by:${cluster}/${commit}/${flow} -->`];
+export const formatCommentSignatureLines = ({ cluster, commit, workflowHash }: CommentSignature): readonly string[] =>
+  cluster === null ? [] : [`<!-- canary-rollout-by:${cluster}/${commit}/${workflowHash} -->`];
 
 const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f]{10})\/([0-9a-f]{10}) -->$/;
 
@@ -35,8 +35,10 @@ const SIGNATURE_LINE_PATTERN = /^<!-- canary-rollout-by:([0-9a-f]{10})\/([0-9a-f
  * version of the action.
  */
 export const parseCommentSignature = (body: string): CommentSignature | null => {
-  const [, cluster, commit, flow] = SIGNATURE_LINE_PATTERN.exec(body.split(/\r?\n/, 2)[1] ?? '') ?? [];
-  return cluster === undefined || commit === undefined || flow === undefined ? null : { cluster, commit, flow };
+  const [, cluster, commit, workflowHash] = SIGNATURE_LINE_PATTERN.exec(body.split(/\r?\n/, 2)[1] ?? '') ?? [];
+  return cluster === undefined || commit === undefined || workflowHash === undefined
+    ? null
+    : { cluster, commit, workflowHash };
 };
 
 interface SignedComment {
@@ -48,7 +50,7 @@ interface SignedComment {
  * cluster hashes are not compared, because a cluster that is recreated for each run gets a new hash each time.
  */
 const isCommentAboutEarlierCommit = (otherSignature: CommentSignature, ownSignature: CommentSignature): boolean =>
-  otherSignature.flow === ownSignature.flow && otherSignature.commit !== ownSignature.commit;
+  otherSignature.workflowHash === ownSignature.workflowHash && otherSignature.commit !== ownSignature.commit;
 
 /**
  * Selects the pull request comment that this run may edit, or returns null if the run must create one. A run that

@@ -39,7 +39,7 @@ export interface StatusReporterOptions extends UnnamedClusterHooks {
 type CommitState = 'pending' | 'success' | 'failure' | 'error';
 
 interface StatusUpdate {
-  readonly place: RunContext;
+  readonly runContext: RunContext;
   readonly target: ReportTarget;
   readonly status: { readonly state: CommitState; readonly description: string };
   /** True for this run's final update of the commit status. */
@@ -56,37 +56,42 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
   const claimStatusName = createCommitStatusNameChooser(options);
   let resolvedContext: RunContext | null = null;
   let lastWrittenKey = '';
-  const write = async ({ place, target, status, isLast }: StatusUpdate): Promise<void> => {
-    const key = JSON.stringify([place.sha, buildCommitStatusName(target), status]);
+  const write = async ({ runContext, target, status, isLast }: StatusUpdate): Promise<void> => {
+    const key = JSON.stringify([runContext.sha, buildCommitStatusName(target), status]);
     if (errors.isAccessDenied() || key === lastWrittenKey) return;
-    if (place === options.context) resolvedContext ??= await resolvePullRequestHead(client, place);
-    const { repository, sha, runUrl } = (place === options.context ? resolvedContext : null) ?? place;
+    if (runContext === options.context) resolvedContext ??= await resolvePullRequestHead(client, runContext);
+    const { repository, sha, runUrl } = (runContext === options.context ? resolvedContext : null) ?? runContext;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
-    const { context, mark, taken } = await claimStatusName(commit, target, isLast);
+    const { context, clusterHash, takenName } = await claimStatusName(commit, target, isLast);
     const response = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
       ...commit,
       ...status,
       context,
-      ...(runUrl === null ? {} : { target_url: appendClusterIdToUrl(runUrl, mark) }),
+      ...(runUrl === null ? {} : { target_url: appendClusterIdToUrl(runUrl, clusterHash) }),
     });
     if (!response.ok) return errors.recordProblem(response.problem);
     lastWrittenKey = key;
-    if (taken !== null)
-      await options.onOtherCluster({ kind: 'status', deployment: formatReportTargetName(target), taken, own: context });
+    if (takenName !== null)
+      await options.onOtherCluster({
+        kind: 'status',
+        deployment: formatReportTargetName(target),
+        taken: takenName,
+        own: context,
+      });
   };
   const getSubmitter = createWriterPerCommitStatus(write);
   const updateStatus = async (subject: ReportSubject): Promise<void> => {
     const state = toCommitState(subject);
-    const place = findRunContextForReport(subject, options.context);
-    if (state === null || place === null) return;
+    const runContext = findRunContextForReport(subject, options.context);
+    if (state === null || runContext === null) return;
     const target = resolveReportTarget(subject, options.target);
     const description = toCommitStatusDescription(
       formatCommitStatusDescription(subject, options.now(), options.target.cluster),
     );
     const isLast = subject.kind !== 'running';
-    await getSubmitter(`${place.sha} ${buildCommitStatusName(target)}`)({
-      place,
+    await getSubmitter(`${runContext.sha} ${buildCommitStatusName(target)}`)({
+      runContext,
       target,
       status: { state, description },
       isLast,
@@ -147,7 +152,7 @@ export interface CommitStatus {
   /** GitHub's id for the status. A newer status has a higher id. */
   readonly id: number;
   readonly context: string;
-  readonly standing: ClusterReleaseStatus;
+  readonly releaseStatus: ClusterReleaseStatus;
   readonly text: string;
   readonly runUrl: string | null;
   /** The time at which the status was created, in ISO 8601. */
@@ -158,8 +163,8 @@ export interface CommitStatus {
  * Stores the release's exact status in the fragment of the commit status's URL, where it does not change the link's
  * target. GitHub's four commit states are too coarse, and a commit status has no other field for this value.
  */
-export const appendReleaseStatusToRunUrl = (runUrl: string, standing: ClusterReleaseStatus): string =>
-  `${runUrl}#${standing}`;
+export const appendReleaseStatusToRunUrl = (runUrl: string, releaseStatus: ClusterReleaseStatus): string =>
+  `${runUrl}#${releaseStatus}`;
 
 /**
  * Infers the release's status from the state and the description, for a commit status whose URL has no status fragment.
@@ -177,7 +182,7 @@ export const parseCommitStatus = (status: unknown): CommitStatus => {
   return {
     id: getJsonNumber(status, 'id') ?? 0,
     context: getJsonString(status, 'context') ?? '',
-    standing:
+    releaseStatus:
       RELEASE_STATUSES_WORST_FIRST.find(
         (candidate) => candidate === fragment && RELEASE_STATUS_DISPLAY[candidate].state === state,
       ) ?? inferReleaseStatusFromCommitState(state, text),
@@ -256,9 +261,9 @@ const appendClusterIdToUrl = (runUrl: string, clusterId: string | null): string 
 interface StatusNameClaim {
   readonly context: string;
   /** The cluster hash to add to the status URL. Null if the cluster has a name or cannot be identified. */
-  readonly mark: string | null;
+  readonly clusterHash: string | null;
   /** The default commit status name, if another cluster already uses it. Null if this cluster uses the default name. */
-  readonly taken: string | null;
+  readonly takenName: string | null;
 }
 
 export interface CommitRef {
@@ -281,21 +286,21 @@ const INITIAL_LOOKUP_COUNT = 2;
  * To save GitHub API requests, only the first two updates and the final one (`isLast`) check for another cluster.
  */
 const createCommitStatusNameChooser = (
-  options: Pick<UnnamedClusterHooks, 'clusterMark'> & { readonly client: GitHubClient },
+  options: Pick<UnnamedClusterHooks, 'clusterHash'> & { readonly client: GitHubClient },
 ): ((commit: CommitRef, target: ReportTarget, isLast: boolean) => Promise<StatusNameClaim>) => {
   const claims = new Map<string, { readonly claim: StatusNameClaim; readonly lookupCount: number }>();
   return async (commit, target, isLast) => {
     const context = buildCommitStatusName(target);
     const key = `${commit.sha} ${context}`;
     const { claim, lookupCount } = claims.get(key) ?? { claim: null, lookupCount: 0 };
-    if (claim !== null && (claim.taken !== null || (lookupCount >= INITIAL_LOOKUP_COUNT && !isLast))) return claim;
+    if (claim !== null && (claim.takenName !== null || (lookupCount >= INITIAL_LOOKUP_COUNT && !isLast))) return claim;
     const isNamed = target.cluster !== undefined || target.namespace === null;
-    const mark = isNamed ? null : await options.clusterMark(target.namespace);
-    if (mark === null) return { context, mark, taken: null };
-    const isTaken = await isStatusOwnedByOtherCluster(options.client, commit, context, mark);
+    const clusterHash = isNamed ? null : await options.clusterHash(target.namespace);
+    if (clusterHash === null) return { context, clusterHash, takenName: null };
+    const isTaken = await isStatusOwnedByOtherCluster(options.client, commit, context, clusterHash);
     const newClaim = isTaken
-      ? { context: formatStatusNameWithCluster(target, `cluster ${mark}`), mark, taken: context }
-      : { context, mark, taken: null };
+      ? { context: formatStatusNameWithCluster(target, `cluster ${clusterHash}`), clusterHash, takenName: context }
+      : { context, clusterHash, takenName: null };
     claims.set(key, { claim: newClaim, lookupCount: lookupCount + 1 });
     return newClaim;
   };

@@ -2,23 +2,23 @@ import type { Ms } from '../../base/util/units.ts';
 
 export interface GitHubTimeLimits {
   /** The timeout of a background request, which does not block the job. */
-  readonly unawaitedMs: Ms;
+  readonly backgroundMs: Ms;
   /** The timeout of a request that blocks the job. GitHub takes two to three seconds when it is slow. */
-  readonly answerMs: Ms;
+  readonly blockingMs: Ms;
   /** The total time for which a job may be blocked without any response from GitHub. */
-  readonly silenceMs: Ms;
+  readonly totalBlockedMs: Ms;
   /**
-   * The part of `silenceMs` that is reserved for one more request, in case GitHub has recovered. Requests that were
-   * already running in the background time out this much earlier.
+   * The part of `totalBlockedMs` that is reserved for one more request, in case GitHub has recovered. Requests that
+   * were already running in the background time out this much earlier.
    */
-  readonly nextMs: Ms;
+  readonly reserveMs: Ms;
 }
 
 export const GITHUB_TIME_LIMITS: GitHubTimeLimits = {
-  unawaitedMs: 10_000,
-  answerMs: 3_500,
-  silenceMs: 4_500,
-  nextMs: 1_000,
+  backgroundMs: 10_000,
+  blockingMs: 3_500,
+  totalBlockedMs: 4_500,
+  reserveMs: 1_000,
 };
 
 /**
@@ -61,9 +61,9 @@ export const createGitHubTimeouts = (
     countedUntil = at;
   };
   const computeDeadline = ({ sentAt, wasSentInBackground }: PendingRequest): Ms => {
-    if (blockedCallerCount === 0) return sentAt + limits.unawaitedMs;
-    const remainingMs = limits.silenceMs - silentMs - (wasSentInBackground ? limits.nextMs : 0);
-    return Math.min(sentAt + limits.answerMs, countedUntil + remainingMs);
+    if (blockedCallerCount === 0) return sentAt + limits.backgroundMs;
+    const remainingMs = limits.totalBlockedMs - silentMs - (wasSentInBackground ? limits.reserveMs : 0);
+    return Math.min(sentAt + limits.blockingMs, countedUntil + remainingMs);
   };
   const scheduleTimeout = (request: PendingRequest): void => {
     clearTimeout(request.timer);

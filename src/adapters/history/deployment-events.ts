@@ -6,7 +6,7 @@ import type { Rollout } from '../../base/model/rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
-import { describeReleasedVersion, formatCohortOrMirrorSuffix } from '../../report/subject.ts';
+import { describeReleasedVersion, formatMatchOrMirrorSuffix } from '../../report/subject.ts';
 import type { ReleaseRecord } from './release-record.ts';
 
 export interface DeploymentEvent {
@@ -19,7 +19,12 @@ export interface DeploymentEvent {
 const formatBySuffix = (actor: string | null): string => (actor === null ? '' : ` by ${actor}`);
 
 export const listProgressEvents = (rollout: Rollout): readonly DeploymentEvent[] => {
-  const { plan, startedAt, steps, asked, committedAt, finishedAt } = rollout;
+  const {
+    plan,
+    record: { startedAt, steps, finishedAt },
+    control,
+    promotion: { committedAt },
+  } = rollout;
   const version = describeReleasedVersion(plan);
   const events: DeploymentEvent[] = [];
   const add = (at: Ms, reason: string, message: string): void => {
@@ -30,16 +35,16 @@ export const listProgressEvents = (rollout: Rollout): readonly DeploymentEvent[]
   add(startedAt, 'CanaryStarted', `Release of ${version} started${formatBySuffix(plan.run.actor)}${link}`);
   for (const [index, { weight, verifiedAt }] of steps.entries()) {
     if (verifiedAt === null) continue;
-    const traffic = `${formatWeight(weight)}${formatCohortOrMirrorSuffix(plan.steps[index] ?? {})}`;
+    const traffic = `${formatWeight(weight)}${formatMatchOrMirrorSuffix(plan.steps[index] ?? {})}`;
     const step = index < plan.steps.length ? ` (step ${index + 1} of ${plan.steps.length})` : '';
     add(verifiedAt, 'CanaryStep', `Canary weight is ${traffic}${step}`);
   }
-  for (const { at, name, by, refused } of asked)
-    if (refused === null) add(at, 'CanaryCommand', `Command ${name}${formatBySuffix(by)}`);
+  for (const { at, name, sender, rejection } of control.commands)
+    if (rejection === null) add(at, 'CanaryCommand', `Command ${name}${formatBySuffix(sender)}`);
   if (committedAt !== null) add(committedAt, 'CanaryPromoting', `Stable is being updated to ${version}`);
   if (rollout.phase === 'left' && finishedAt !== null)
     add(
-      rollout.paused?.since ?? committedAt ?? finishedAt,
+      rollout.control.paused?.since ?? committedAt ?? finishedAt,
       'CanaryPaused',
       'The rollout waits for resume, promote or abort',
     );

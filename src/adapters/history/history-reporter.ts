@@ -49,7 +49,7 @@ const listDeploymentReports = (
   if (outcome.kind !== 'finished') return [];
   const { rollout } = outcome;
   // Flagger and Argo Rollouts write their own Events. After a lost lock, the run that took over knows the outcome.
-  if (rollout.plan.engine !== undefined || rollout.reason?.code === 'lock-lost') return [];
+  if (rollout.plan.controller !== undefined || rollout.reason?.code === 'lock-lost') return [];
   const workload = findWorkloadAdapter({ workloads: WORKLOADS }, rollout.plan) ?? deploymentWorkload;
   return listMembers(rollout).map((member) => {
     const { namespace, deployment } = member.plan.target;

@@ -1,10 +1,10 @@
 // One entry of a Deployment's release history. Later versions read these fields, so they are never renamed.
 import { z } from 'zod';
-import { isRollbackPlan } from '../../base/model/application.ts';
 import { listMembers } from '../../base/model/group.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Infer } from '../../base/model/schema.ts';
+import { isRollbackPlan } from '../../base/model/whole-release.ts';
 import { isRollbackRelease } from '../../core/rollout/reconciler/last-release.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
@@ -53,11 +53,12 @@ export const buildReleaseRecords = (outcome: RunOutcome, currentRun: RunInfo): r
     const { deployment, images } = outcome.subject;
     const version = [...new Set(images.map(formatShortImageVersion))].join(', ');
     const sharedFields = buildSharedFields(currentRun, outcome.times.startedAt, outcome.times.finishedAt);
-    const isRollback = outcome.application !== undefined && isRollbackPlan(outcome.application);
+    const isRollback = outcome.wholeRelease !== undefined && isRollbackPlan(outcome.wholeRelease);
     return [{ id: outcome.rolloutId, deployment, version, images, isRollback, ...sharedFields }];
   }
-  if (outcome.kind !== 'finished' || outcome.rollout.finishedAt === null || status === 'paused') return [];
-  const { startedAt, finishedAt } = outcome.rollout;
+  if (outcome.kind !== 'finished' || status === 'paused') return [];
+  const { startedAt, finishedAt } = outcome.rollout.record;
+  if (finishedAt === null) return [];
   return listMembers(outcome.rollout).map(({ plan }) => ({
     id: plan.target.rolloutId,
     deployment: plan.target.deployment,

@@ -3,7 +3,10 @@
 import { formatQualifiedDeploymentName, type Notification, type ReleaseEvent } from '../../base/model/notification.ts';
 import type { NotificationTarget } from '../../base/ports/notification-target.ts';
 
-const buildCloudEvent = ({ facts }: Notification, { key, kind, at, text, calls, step }: ReleaseEvent): object => ({
+const buildCloudEvent = (
+  { facts }: Notification,
+  { key, kind, at, text, needsAttention, step }: ReleaseEvent,
+): object => ({
   specversion: '1.0',
   id: `${facts.id}-${key}`,
   source: `/canary-rollout/${encodeURI(formatQualifiedDeploymentName(facts))}`,
@@ -11,7 +14,7 @@ const buildCloudEvent = ({ facts }: Notification, { key, kind, at, text, calls, 
   subject: facts.id,
   time: new Date(at).toISOString(),
   datacontenttype: 'application/json',
-  data: { text, needsAttention: calls, step: step ?? null, rollout: facts },
+  data: { text, needsAttention: needsAttention, step: step ?? null, rollout: facts },
 });
 
 export const cloudEventsTarget: NotificationTarget = {
@@ -22,7 +25,7 @@ export const cloudEventsTarget: NotificationTarget = {
     if (url === undefined) return null;
     const options = { headers: extraHeaders, type: 'application/cloudevents+json; charset=utf-8' };
     return async (notification, outbox) => {
-      for (const event of notification.moments)
+      for (const event of notification.events)
         await outbox.sendOnce(event.key, () => outbox.post(url, buildCloudEvent(notification, event), options));
     };
   },

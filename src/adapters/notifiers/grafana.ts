@@ -56,7 +56,7 @@ export const grafanaTarget: NotificationTarget = {
     const url = appendUrlPath(address.replace(GRAFANA_URL_SUFFIX_PATTERN, ''), 'api/annotations');
     const headers = [['authorization', `Bearer ${token}`]] as const;
     return async (notification, outbox) => {
-      for (const event of notification.moments)
+      for (const event of notification.events)
         await outbox.sendOnce(event.key, async () => {
           const { id } = parseJsonObject(
             await outbox.post(url, buildGrafanaAnnotation(notification, event), { headers }),

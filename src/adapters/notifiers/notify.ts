@@ -1,5 +1,6 @@
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Http } from '../../base/ports/http.ts';
 import type { NotificationTarget, NotificationTargetContext, Notifier } from '../../base/ports/notification-target.ts';
@@ -28,11 +29,11 @@ interface NotifierOptions extends NotificationTargetContext {
 type GetDispatcher = (rollout: Rollout | null, id?: string) => NotificationDispatcher;
 
 /**
- * How long after a cancellation the action waits for notifications. `memos` is the limit before it saves the
+ * How long after a cancellation the action waits for notifications. `stateSave` is the limit before it saves the
  * notification state, and `lastWord` the limit for the final notification. GitHub kills a cancelled step after 10s, and
  * by then the lock must be released and the outputs written.
  */
-const CANCEL_GRACE_MS = { memos: 3_000, lastWord: 8_500 } as const;
+const CANCEL_GRACE_MS = { stateSave: 3_000, lastWord: 8_500 } as const;
 
 const createDelayedCancelSignal = ({ cancelled, clock }: NotifierOptions, delayMs: Ms): AbortSignal => {
   const controller = new AbortController();
@@ -49,13 +50,13 @@ const createNotificationDeliveryContext = (options: NotifierOptions): DeliveryCo
     if (!warnedKeys.has(key)) options.warn(text);
     warnedKeys.add(key);
   };
-  const receivers = NOTIFICATION_TARGETS.flatMap((target) => {
+  const targets = NOTIFICATION_TARGETS.flatMap((target) => {
     const notify = target.open({ ...options, warn: (text) => warnOnce(text, text) });
     return notify === null ? [] : [{ receiver: target, notify }];
   });
   const warnDeliveryFailed = ({ name, title }: NotificationTarget, why: string): void =>
     warnOnce(name, `Could not notify ${title}: ${why}. The release is not affected.`);
-  return { receivers, http: options.http, clock: options.clock, reportFailure: warnDeliveryFailed };
+  return { targets, http: options.http, clock: options.clock, reportFailure: warnDeliveryFailed };
 };
 
 /**
@@ -70,12 +71,12 @@ const withNotifierStateSaved = (
   ...store,
   save: async (rollout, signal) => {
     const dispatcher = getDispatcher(rollout);
-    const memos = dispatcher.memos();
-    const saveResult = await store.save({ ...rollout, memos }, signal);
+    const notifierState = dispatcher.notifierState();
+    const saveResult = await store.save(updateRollout(rollout, { record: { notifierState } }), signal);
     if (saveResult.kind !== 'saved' || !isTerminalPhase(rollout.phase)) return saveResult;
     await dispatcher.waitForDelivery(giveUpSignal);
-    if (toCanonicalJson(dispatcher.memos()) !== toCanonicalJson(memos))
-      await store.save({ ...rollout, memos: dispatcher.memos() }, signal);
+    if (toCanonicalJson(dispatcher.notifierState()) !== toCanonicalJson(notifierState))
+      await store.save(updateRollout(rollout, { record: { notifierState: dispatcher.notifierState() } }), signal);
     return saveResult;
   },
 });
@@ -100,10 +101,10 @@ const dispatchNotification = (subject: ReportSubject, options: NotifierOptions, 
  */
 export const createNotificationReporter = (options: NotifierOptions): (Reporter & Notifier) | null => {
   const deliveryContext = createNotificationDeliveryContext(options);
-  if (deliveryContext.receivers.length === 0) return null;
+  if (deliveryContext.targets.length === 0) return null;
   const jobStartedAt = options.clock.now();
   const [stateSaveDeadline, finalDeliveryDeadline] = [
-    createDelayedCancelSignal(options, CANCEL_GRACE_MS.memos),
+    createDelayedCancelSignal(options, CANCEL_GRACE_MS.stateSave),
     createDelayedCancelSignal(options, CANCEL_GRACE_MS.lastWord),
   ];
   const dispatchers = new Map<string, NotificationDispatcher>();
@@ -113,7 +114,11 @@ export const createNotificationReporter = (options: NotifierOptions): (Reporter 
   ): NotificationDispatcher => {
     const dispatcher =
       dispatchers.get(id) ??
-      createNotificationDispatcher(deliveryContext, rollout?.memos ?? {}, createReleaseTimeline(rollout, jobStartedAt));
+      createNotificationDispatcher(
+        deliveryContext,
+        rollout?.record.notifierState ?? {},
+        createReleaseTimeline(rollout, jobStartedAt),
+      );
     dispatchers.set(id, dispatcher);
     return dispatcher;
   };
@@ -122,8 +127,8 @@ export const createNotificationReporter = (options: NotifierOptions): (Reporter 
   return {
     name: 'notifications',
     onRolloutEvent: (rollout) => getDispatcher(rollout).recordActivities(listActiveTimelineSpans(rollout)),
-    withMemos: (store) => withNotifierStateSaved(store, getDispatcher, stateSaveDeadline),
-    memos: (rollout) => getDispatcher(rollout).memos(),
+    withNotifierState: (store) => withNotifierStateSaved(store, getDispatcher, stateSaveDeadline),
+    notifierState: (rollout) => getDispatcher(rollout).notifierState(),
     reportAndFlush: (rollout) =>
       report(rollout).then(
         () => getDispatcher(rollout).waitForDelivery(stateSaveDeadline),

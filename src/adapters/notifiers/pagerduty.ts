@@ -37,8 +37,8 @@ export const pagerDutyTarget: NotificationTarget = {
     if (key === undefined) return null;
     // PagerDuty's integration page shows the URL for alerts next to the URL for change events, so either is accepted.
     const url = `${address.replace(/(?:\/v2(?:\/change)?\/enqueue)?\/*$/, '')}/v2/change/enqueue`;
-    return async ({ facts, moments }, outbox) => {
-      for (const event of moments.filter((moment) => moment.kind === 'started' || isFinalOrHaltedEvent(moment)))
+    return async ({ facts, events }, outbox) => {
+      for (const event of events.filter((moment) => moment.kind === 'started' || isFinalOrHaltedEvent(moment)))
         await outbox.sendOnce(event.key, () =>
           outbox.post(url, { routing_key: key, ...buildPagerDutyChangeEvent(facts, event) }),
         );

@@ -50,8 +50,8 @@ const toSlackBlock = (block: NotificationBlock): object => {
 const MAX_BLOCKS = 50;
 
 const buildSlackPayload = (message: ChatMessage, mention: string | undefined): object =>
-  buildChatPayloadWithinSizeLimit(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, calls }) => {
-    const mentions = (calls ? (mention?.split(' ') ?? []) : []).flatMap((mentionId) => [
+  buildChatPayloadWithinSizeLimit(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, needsAttention }) => {
+    const mentions = (needsAttention ? (mention?.split(' ') ?? []) : []).flatMap((mentionId) => [
       toSlackTextElement(createTextSpan(' ')),
       toSlackMention(mentionId),
     ]);

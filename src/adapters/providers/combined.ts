@@ -80,7 +80,7 @@ const chooseProvidersBySampling = async (
     for (const [name, results] of Map.groupBy(batchResults, ({ query }) => query.metric)) {
       // A metric is assigned to the provider that has data for stable. The canary's data is used for that choice only
       // if there is no query for stable.
-      const stableResults = results.filter(({ query }) => query.arm === 'stable');
+      const stableResults = results.filter(({ query }) => query.version === 'stable');
       const hasMetric = (stableResults.length === 0 ? results : stableResults).some(({ sample }) =>
         hasCounterData(sample),
       );
@@ -94,7 +94,7 @@ const chooseProvidersBySampling = async (
 
 interface PodDiscoveryResult {
   readonly findings: readonly Finding[];
-  readonly notices: readonly Finding[];
+  readonly planNotes: readonly Finding[];
   /** The queries that cannot be answered by scraping pods directly. */
   readonly unassignedQueries: readonly BoundQuery[];
   /** The findings that explain why a metric cannot be scraped directly from pods, by metric name. */
@@ -162,10 +162,11 @@ const checkQueriesAndAssignProviders = async (
     });
   return {
     findings,
-    notices: [...podDiscovery.notices, ...(prometheusCheck?.notices ?? [])],
+    planNotes: [...podDiscovery.planNotes, ...(prometheusCheck?.planNotes ?? [])],
     scrapeIntervalMs: findLongestInterval([intervalMs, prometheusCheck?.scrapeIntervalMs ?? null]),
     ...(intervalMs === null ? {} : { counterIntervalMs: intervalMs }),
-    paceMs: intervalMs === null && prometheusCheck !== null ? prometheusCheck.paceMs : SCRAPE_ROUND_INTERVAL_MS,
+    minPollIntervalMs:
+      intervalMs === null && prometheusCheck !== null ? prometheusCheck.minPollIntervalMs : SCRAPE_ROUND_INTERVAL_MS,
   };
 };
 
@@ -181,7 +182,7 @@ const discoverMetricsOnPods = async (
   signal: AbortSignal,
 ): Promise<PodDiscoveryResult> => {
   const findings: Finding[] = [];
-  const notices: Finding[] = [];
+  const planNotes: Finding[] = [];
   const findingsByMissingMetric = new Map<string, readonly Finding[]>();
   const fallbackByMetric = new Map<string, FallbackPodSource>();
   const intervals: Ms[] = [];
@@ -200,7 +201,7 @@ const discoverMetricsOnPods = async (
       if (isUsable(metricDiscovery)) {
         providerByMetric.set(metric, source);
         findings.push(...metricDiscovery.findings);
-        notices.push(...(metricDiscovery.notices ?? []));
+        planNotes.push(...(metricDiscovery.planNotes ?? []));
       } else {
         findingsByMissingMetric.set(metric, [
           ...(findingsByMissingMetric.get(metric) ?? []),
@@ -217,7 +218,7 @@ const discoverMetricsOnPods = async (
     if (!isCounterQuery(query)) findingsByMissingMetric.set(query.metric, [buildNeedsPrometheusFinding(query)]);
   return {
     findings,
-    notices,
+    planNotes,
     unassignedQueries,
     findingsByMissingMetric,
     fallbackByMetric,
@@ -249,7 +250,7 @@ export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Cloc
     string,
     { readonly queriedAt: Ms; readonly query: string; readonly sample: Sample | undefined }
   >();
-  const toCacheKey = ({ metric, arm }: BoundQuery): string => JSON.stringify([metric, arm]);
+  const toCacheKey = ({ metric, version }: BoundQuery): string => JSON.stringify([metric, version]);
   return {
     ...source,
     sample: async (queries, from, to, signal) => {

@@ -1,7 +1,7 @@
 import { collectFindings, type Finding, type ReportFinding } from '../../base/findings/finding.ts';
 import type { Permission } from '../../base/kube/objects/objects.ts';
 import { buildServiceProxyPermission } from '../../base/kube/objects/rbac.ts';
-import type { PrometheusSpec, SourcesSpec } from '../../base/model/providers-spec.ts';
+import type { PrometheusSpec, ProvidersSpec } from '../../base/model/providers-spec.ts';
 import type { Authenticate } from '../../base/ports/auth.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Cluster } from '../../base/ports/cluster.ts';
@@ -36,12 +36,12 @@ export const listMetricsProviderPermissions = ({
   prometheus,
   scrape,
   scrapeRouter,
-  store,
-}: SourcesSpec): readonly Permission[] => {
+  provider,
+}: ProvidersSpec): readonly Permission[] => {
   const permissions: Permission[] = [];
   if (prometheus !== null) permissions.push(...listServiceProxyPermissions(prometheus, 'Prometheus'));
-  if (store !== undefined) permissions.push(...listServiceProxyPermissions(store, 'the metrics provider'));
-  if (store?.readsTargetGroups) permissions.push(LIST_TARGET_GROUP_BINDINGS_PERMISSION);
+  if (provider !== undefined) permissions.push(...listServiceProxyPermissions(provider, 'the metrics provider'));
+  if (provider?.readsTargetGroups) permissions.push(LIST_TARGET_GROUP_BINDINGS_PERMISSION);
   if (scrape !== null) permissions.push(buildListPodsPermission(), buildPodProxyPermission());
   if (scrapeRouter !== null) {
     const routerPermissions = [buildListPodsPermission(), buildPodProxyPermission(), buildGetServicePermission()];
@@ -87,7 +87,7 @@ const buildPodProxyPermission = (): Permission => ({
  * more than the action uses.
  */
 export const listMetricsProviderNotices = (
-  { scrape, scrapeRouter }: SourcesSpec,
+  { scrape, scrapeRouter }: ProvidersSpec,
   namespace: string,
 ): readonly Finding[] =>
   collectFindings((report) => {
@@ -110,11 +110,14 @@ export interface MetricsProviderOptions {
 }
 
 /** Creates the rollout's metrics provider. Returns null if none is configured. */
-export const createMetricsProvider = (sources: SourcesSpec, options: MetricsProviderOptions): MetricsProvider | null =>
+export const createMetricsProvider = (
+  sources: ProvidersSpec,
+  options: MetricsProviderOptions,
+): MetricsProvider | null =>
   routeQueriesToVendor(createPromqlProvider(sources, options), createConfiguredVendorProvider(sources, options));
 
 const createConfiguredVendorProvider = (
-  { store: spec }: SourcesSpec,
+  { provider: spec }: ProvidersSpec,
   options: MetricsProviderOptions,
 ): MetricsProvider | null => {
   const vendor = METRICS_VENDORS.find(({ name }) => name === spec?.name);
@@ -124,7 +127,7 @@ const createConfiguredVendorProvider = (
 };
 
 const createPromqlProvider = (
-  { prometheus, scrape, scrapeRouter }: SourcesSpec,
+  { prometheus, scrape, scrapeRouter }: ProvidersSpec,
   options: MetricsProviderOptions,
 ): MetricsProvider | null => {
   const prometheusProvider = prometheus === null ? null : createPrometheusProvider({ ...options, spec: prometheus });

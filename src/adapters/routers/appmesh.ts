@@ -87,16 +87,16 @@ const createWeightedTargetParser =
     const key = toCanonicalJson([virtualNodeARN ?? null, namespace, name ?? null, port ?? null]);
     if (name === undefined) {
       if (virtualNodeARN === undefined) return null;
-      return { role: 'foreign', name: virtualNodeARN, pair: '', key, identity: [] };
+      return { role: 'foreign', name: virtualNodeARN, pairKey: '', key, identityTests: [] };
     }
     return {
       // A VirtualNode is assumed to have the same name as its Service. A pod's sidecar proxy is configured from its
       // VirtualNode when the pod starts.
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: String(port ?? null),
+      pairKey: String(port ?? null),
       key,
-      identity: ['/virtualNodeRef/name', '/port'],
+      identityTests: ['/virtualNodeRef/name', '/port'],
     };
   };
 
@@ -150,8 +150,8 @@ const virtualRouterAdapter: RouteAdapter = {
   // App Mesh allows weights from 0 to 100
   // (https://docs.aws.amazon.com/app-mesh/latest/APIReference/API_WeightedTarget.html) and 10 targets in a route
   // (API_HttpRouteAction).
-  limits: { relative: { largest: 100, parts: 100 }, maxBackends: 10 },
-  zeroWeightEntry: true,
+  limits: { relative: { maxWeight: 100, weightTotal: 100 }, maxBackends: 10 },
+  allowsZeroWeight: true,
   parseRules: parseVirtualRouterRules,
   insert: (_rule, stable, { canary }, { canaryService }) => {
     const stableTarget: WeightedTarget = stable.fields;
@@ -159,7 +159,8 @@ const virtualRouterAdapter: RouteAdapter = {
     return [buildInsertAfterOperation(stable, cloneJsonWithChanges(stable.fields, { virtualNodeRef, weight: canary }))];
   },
   remove: buildRemoveBackendOperations,
-  rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/virtualNodeRef/name`, service)]),
+  rename: ({ pointer }, { service }) =>
+    service === null ? [] : [buildAddOperation(`${pointer}/virtualNodeRef/name`, service)],
   check: checkVirtualRouter,
   readStatus: verifyVirtualRouterStatus,
   listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {
@@ -228,7 +229,7 @@ export const appMeshRouter: TrafficRouter = createWeightedRouter({
   title: 'AWS App Mesh (end of support): VirtualRouter',
   dataPlanes: [APP_MESH_DATA_PLANE],
   adapters: [virtualRouterAdapter],
-  rung: 'V1',
+  verificationLevel: 'V1',
   // A weight travels from the controller through AWS to the proxies. No propagation time is published.
   settleMs: 30_000,
   permissions: [
@@ -247,5 +248,8 @@ export const appMeshRouter: TrafficRouter = createWeightedRouter({
     reportEndOfSupport(report);
     checkCanaryVirtualNode(cache, target, report);
   },
-  writes: ['`spec.routes[].*Route.action.weightedTargets[].weight`', 'an entry of `weightedTargets` for the canary'],
+  writtenFields: [
+    '`spec.routes[].*Route.action.weightedTargets[].weight`',
+    'an entry of `weightedTargets` for the canary',
+  ],
 });

@@ -30,7 +30,7 @@ const SERVICE_SPLITTER: SupportedRouteKind = {
   plural: 'servicesplitters',
   aliases: ['servicesplitter', 'servicesplitters', 'service-splitter'],
   versions: ['v1alpha1'],
-  yields: true,
+  isDetectedLast: true,
 };
 
 /**
@@ -79,9 +79,9 @@ const createConsulSplitParser =
         ? 'foreign'
         : classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: '',
+      pairKey: '',
       key: [name, split.serviceSubset, split.namespace, split.partition].join('/'),
-      identity: ['/service', '/serviceSubset'],
+      identityTests: ['/service', '/serviceSubset'],
     };
   };
 
@@ -215,8 +215,8 @@ const checkServiceSplitter: RouteCheck = (route, serviceNames, isRolloutStarted,
 const serviceSplitter: RouteAdapter = {
   kind: SERVICE_SPLITTER,
   limits: { sum: { total: 100, decimals: 2 }, maxBackends: null },
-  zeroWeightEntry: true,
-  noneIfAbsent: true,
+  allowsZeroWeight: true,
+  missingWeightIsZero: true,
   parseRules: parseServiceSplitterRules,
   ...createBackendListWriters('service', ({ text }) => text),
   check: checkServiceSplitter,
@@ -249,12 +249,12 @@ export const consulRouter: TrafficRouter = createWeightedRouter({
   title: 'Consul: ServiceSplitter',
   dataPlanes: [CONSUL_DATA_PLANE],
   adapters: [serviceSplitter],
-  unsplit: [serviceRouter],
+  unsplittableKinds: [serviceRouter],
   // A weight can only be confirmed as stored by the API server (level V0). Consul's `Synced` condition has no
   // generation, and there is no status for the proxies.
-  rung: 'V0',
+  verificationLevel: 'V0',
   // Consul pushes a change through its controller and servers to the proxies, and publishes no figure for how long that
   // takes.
   settleMs: 10_000,
-  writes: ['`spec.splits[].weight`', 'an entry of `spec.splits` for the canary'],
+  writtenFields: ['`spec.splits[].weight`', 'an entry of `spec.splits` for the canary'],
 });

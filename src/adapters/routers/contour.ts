@@ -2,10 +2,10 @@ import type { ReportFinding } from '../../base/findings/finding.ts';
 import { findStatusCondition } from '../../base/kube/objects/conditions.ts';
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
 import { formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
-import { findServiceForHeaderOrCookieRoute } from '../../base/model/cohort.ts';
-import { buildCookieHeaderRegex } from '../../base/model/cohort-text.ts';
 import { buildHeaderPatternRegex } from '../../base/model/header-pattern.ts';
-import type { Cohort, Verification } from '../../base/model/traffic.ts';
+import { buildCookieHeaderRegex } from '../../base/model/header-routing.ts';
+import { findServiceForHeaderOrCookieRoute } from '../../base/model/matched-users.ts';
+import type { HeaderRouting, Verification } from '../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../base/util/units.ts';
@@ -107,14 +107,14 @@ const listHeaderConditions = ({ conditions = [] }: HttpProxyRoute): readonly Hea
  * because Contour supports `regex` only since 1.26 (changelogs/CHANGELOG-v1.26.0.md). An older version would ignore a
  * lone `regex` condition, and send all users to the preview.
  */
-const buildPreviewMatchConditions = (cohort: Cohort): readonly MatchCondition[] => {
-  const { kind, name, value, pattern } = cohort;
+const buildPreviewMatchConditions = (headerRouting: HeaderRouting): readonly MatchCondition[] => {
+  const { kind, name, value, pattern } = headerRouting;
   if (pattern !== undefined) return [{ header: { name, regex: buildHeaderPatternRegex(pattern) } }];
   return kind === 'header'
     ? [{ header: { name, exact: value } }]
     : [
         { header: { name: 'Cookie', contains: `${name}=${value}` } },
-        { header: { name: 'Cookie', regex: buildCookieHeaderRegex(cohort) } },
+        { header: { name: 'Cookie', regex: buildCookieHeaderRegex(headerRouting) } },
       ];
 };
 
@@ -122,10 +122,16 @@ const buildPreviewMatchConditions = (cohort: Cohort): readonly MatchCondition[] 
  * Recognises a preview route in an HTTPProxy, whose routes have no name. It matches the preview's header or cookie, and
  * has a backend for the preview Service, which stays even at weight 0.
  */
-const isPreviewRoute = (route: HttpProxyRoute, targetService: string | null, cohort: Cohort | undefined): boolean => {
-  if (cohort === undefined || !listRouteServices(route).some(({ name }) => name === targetService)) return false;
+const isPreviewRoute = (
+  route: HttpProxyRoute,
+  targetService: string | null,
+  headerRouting: HeaderRouting | undefined,
+): boolean => {
+  if (headerRouting === undefined || !listRouteServices(route).some(({ name }) => name === targetService)) return false;
   const conditions = (route.conditions ?? []).map(toCanonicalJson);
-  return buildPreviewMatchConditions(cohort).some((condition) => conditions.includes(toCanonicalJson(condition)));
+  return buildPreviewMatchConditions(headerRouting).some((condition) =>
+    conditions.includes(toCanonicalJson(condition)),
+  );
 };
 
 /** Finds stable's backend in a route if it gets traffic. If no backend has a weight, Contour splits traffic evenly. */
@@ -139,11 +145,11 @@ const buildPreviewRoute = (
   route: HttpProxyRoute,
   entry: HttpProxyService,
   targetService: string,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
 ): Json =>
   cloneJsonWithChanges({
     ...route,
-    conditions: [...(route.conditions ?? []), ...buildPreviewMatchConditions(cohort)],
+    conditions: [...(route.conditions ?? []), ...buildPreviewMatchConditions(headerRouting)],
     services: [
       { ...expandServiceNamePlaceholder(entry), name: targetService, weight: 1 },
       { ...entry, weight: 0 },
@@ -216,7 +222,7 @@ const readPreviewRoute = (
   }
   return {
     service: entries.find(({ weight }) => weight > 0)?.name ?? '',
-    identity: entries.map(({ at, name }) => buildTestOperation(`${at}/name`, name)),
+    identityTests: entries.map(({ at, name }) => buildTestOperation(`${at}/name`, name)),
     pointAtService: (targetService) =>
       entries.map(({ at, name }) => buildAddOperation(`${at}/weight`, name === targetService ? 1 : 0)),
     remove: [buildRemoveOperation(pointer)],
@@ -235,22 +241,22 @@ const previewRules: PreviewRulesAdapter = {
   // Preview routes are added early and route to stable at first. Envoy may receive a route before the cluster that it
   // references, and returns 503 in the meantime (test/e2e/stack/README.md).
   isCreatedDisabled: true,
-  open: (object, service, targetService, cohort) => {
+  addRules: (object, service, targetService, headerRouting) => {
     const routes = listHttpProxyRoutes(object);
     const stableRoutes = routes.flatMap((route) => {
       const entry = findActiveStableBackend(route, service);
       return entry === null ? [] : [{ route, entry }];
     });
-    const cohortConditions = buildPreviewMatchConditions(cohort);
-    const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
-    const matchesOnCohortHeader = ({ route }: { readonly route: HttpProxyRoute }): boolean =>
+    const headerConditions = buildPreviewMatchConditions(headerRouting);
+    const header = headerRouting.kind === 'header' ? headerRouting.name : 'Cookie';
+    const matchesOnRoutingHeader = ({ route }: { readonly route: HttpProxyRoute }): boolean =>
       listHeaderConditions(route).some(({ name }) => name?.toLowerCase() === header.toLowerCase());
     if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
-    if (stableRoutes.some(matchesOnCohortHeader)) return problem(`its rules already match on the header ${header}`);
+    if (stableRoutes.some(matchesOnRoutingHeader)) return problem(`its rules already match on the header ${header}`);
     const conflictIndex = routes.findIndex(
       (otherRoute) =>
         findActiveStableBackend(otherRoute, service) === null &&
-        stableRoutes.some(({ route }) => wouldPreviewOverrideRoute(otherRoute, route, cohortConditions.length)),
+        stableRoutes.some(({ route }) => wouldPreviewOverrideRoute(otherRoute, route, headerConditions.length)),
     );
     if (conflictIndex >= 0)
       return problem(
@@ -258,19 +264,19 @@ const previewRules: PreviewRulesAdapter = {
       );
     return ok(
       stableRoutes.map(({ route, entry }) =>
-        buildAddOperation('/spec/routes/-', buildPreviewRoute(route, entry, targetService, cohort)),
+        buildAddOperation('/spec/routes/-', buildPreviewRoute(route, entry, targetService, headerRouting)),
       ),
     );
   },
-  address: (object, service) => {
+  findAddress: (object, service) => {
     const route = listHttpProxyRoutes(object).find((candidate) => findActiveStableBackend(candidate, service) !== null);
     const path = route?.conditions?.map(({ prefix, exact }) => prefix || exact).find(Boolean);
     return formatPublicAddress(getHttpProxySpec(object).virtualhost?.fqdn, path);
   },
-  listRules: (object, service, preview, cohort) => {
+  listRules: (object, service, preview, headerRouting) => {
     const rules: PreviewRule[] = [];
     for (const [index, route] of listHttpProxyRoutes(object).entries()) {
-      if (isPreviewRoute(route, preview, cohort)) rules.push(readPreviewRoute(route, index, service, preview));
+      if (isPreviewRoute(route, preview, headerRouting)) rules.push(readPreviewRoute(route, index, service, preview));
     }
     return rules;
   },
@@ -287,9 +293,9 @@ const createHttpProxyBackendParser =
     return {
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: toCanonicalJson([port ?? null, protocol ?? null]),
+      pairKey: toCanonicalJson([port ?? null, protocol ?? null]),
       key: toCanonicalJson([name, port ?? null]),
-      identity: ['/name', '/port'],
+      identityTests: ['/name', '/port'],
     };
   };
 
@@ -322,7 +328,8 @@ const parseHttpProxyRules: RouteAdapter['parseRules'] = (object, serviceNames) =
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const routeRules: RouteRule[] = [];
   for (const [index, route] of listHttpProxyRoutes(object).entries()) {
-    if (isPreviewRoute(route, findServiceForHeaderOrCookieRoute(serviceNames), serviceNames.preview?.cohort)) continue;
+    if (isPreviewRoute(route, findServiceForHeaderOrCookieRoute(serviceNames), serviceNames.preview?.headerRouting))
+      continue;
     const text = `spec.routes[${index}].services`;
     const services = isRecord(routes[index]) ? (route.services ?? []) : null;
     const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);
@@ -367,7 +374,7 @@ const verifyHttpProxyStatus: NonNullable<RouteAdapter['readStatus']> = (route): 
     return {
       kind: 'pending',
       waitingFor: `Contour to resolve the Services of ${name} (${formatConditionErrors(validCondition)})`,
-      taken: true,
+      areWeightsApplied: true,
     };
   return {
     kind: 'refused',
@@ -435,9 +442,9 @@ const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, 
 
 const httpProxyAdapter: RouteAdapter = {
   kind: HTTP_PROXY,
-  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  zeroWeightEntry: true,
-  noneIfAbsent: true,
+  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  allowsZeroWeight: true,
+  missingWeightIsZero: true,
   parseRules: parseHttpProxyRules,
   ...createBackendListWriters('name', ({ text }) => text),
   insert: insertCanaryBackend,
@@ -450,11 +457,11 @@ const contourWeightedRouter = createWeightedRouter({
   title: 'Contour: HTTPProxy',
   dataPlanes: [CONTOUR_DATA_PLANE],
   adapters: [httpProxyAdapter],
-  rung: 'V1',
+  verificationLevel: 'V1',
   // In the end-to-end tests, Contour applies a new weight 10 ms after the patch. One second allows for Envoy proxies
   // that lag behind.
   settleMs: 1000,
-  writes: [
+  writtenFields: [
     '`spec.routes[].services[].weight` and `spec.tcpproxy.services[].weight`',
     'a canary entry in the same list',
   ],

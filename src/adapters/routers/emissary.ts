@@ -2,8 +2,8 @@ import type { ReportFinding } from '../../base/findings/finding.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import { parseServiceHost, replaceServiceInHost } from '../../base/kube/objects/service-host.ts';
 import { buildLabelsForCanaryObject } from '../../base/kube/objects/tracking.ts';
-import { buildCohortHeaderCondition } from '../../base/model/cohort-text.ts';
-import type { Cohort } from '../../base/model/traffic.ts';
+import { toHeaderCondition } from '../../base/model/header-routing.ts';
+import type { HeaderRouting } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asCount, asRecord, asString, toCanonicalJson } from '../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../base/util/units.ts';
@@ -80,8 +80,8 @@ const formatAddressForService = ({ scheme, host, port }: MappingServiceAddress, 
  * Adds the preview's header or cookie match to a Mapping. A regex must match the whole header value, because Envoy uses
  * safe_regex.
  */
-const withPreviewHeaderMatch = (spec: MappingSpec, cohort: Cohort): MappingSpec => {
-  const { name, value, isRegex } = buildCohortHeaderCondition(cohort);
+const withPreviewHeaderMatch = (spec: MappingSpec, headerRouting: HeaderRouting): MappingSpec => {
+  const { name, value, isRegex } = toHeaderCondition(headerRouting);
   if (isRegex) return { ...spec, regex_headers: { ...asRecord(spec.regex_headers), [name]: value } };
   return { ...spec, headers: { ...asRecord(spec.headers), [name]: value } };
 };
@@ -141,18 +141,18 @@ const mayShareHost = (spec: MappingSpec, otherSpec: MappingSpec): boolean => {
 const previewRoute: PreviewRouteAdapter = {
   headerPatterns: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'Mapping',
-  copy: (object, _service, cohort) => {
+  copy: (object, _service, headerRouting) => {
     const { weight: _weight, stats_name, ...spec } = getMappingSpec(object);
-    const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
+    const header = headerRouting.kind === 'header' ? headerRouting.name : 'Cookie';
     if (hasHeaderCondition(spec, header)) return problem(`it already matches on the header ${header}`);
-    const sizeProblem = describeOversizedHeaderPattern(cohort, MAX_REGEX_PROGRAM_SIZE);
+    const sizeProblem = describeOversizedHeaderPattern(headerRouting, MAX_REGEX_PROGRAM_SIZE);
     if (sizeProblem !== null) return problem(sizeProblem);
     // The preview needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
     const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_preview` } : {};
-    const copy = cloneJsonWithChanges({ ...withPreviewHeaderMatch(spec, cohort), ...stats });
+    const copy = cloneJsonWithChanges({ ...withPreviewHeaderMatch(spec, headerRouting), ...stats });
     return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec: copy } });
   },
-  address: (object) => {
+  findAddress: (object) => {
     const spec = getMappingSpec(object);
     const isPattern = [spec.host_regex, spec.prefix_regex].includes(true);
     return isPattern ? null : formatPublicAddress(getMappingHost(spec), spec.prefix);
@@ -161,9 +161,9 @@ const previewRoute: PreviewRouteAdapter = {
    * Reports another Mapping with the same prefix that outranks the user's Mapping, but not the preview's copy of it.
    * That Mapping would lose the requests that also match the preview.
    */
-  describeObstacle: ({ object, siblings }, cohort) => {
+  describeObstacle: ({ object, siblings }, headerRouting) => {
     const spec = getMappingSpec(object);
-    const copy = withPreviewHeaderMatch(spec, cohort);
+    const copy = withPreviewHeaderMatch(spec, headerRouting);
     const conflictingMapping = siblings.find((sibling) => {
       const otherSpec = getMappingSpec(sibling);
       return (
@@ -202,7 +202,7 @@ const MAPPING: SupportedRouteKind = {
   plural: 'mappings',
   aliases: ['mapping', 'mappings', 'emissary'],
   // Mappings can also be defined in a Service annotation: https://github.com/emissary-ingress/emissary/issues/719
-  elsewhere:
+  notFoundHint:
     "a Mapping in a Service's getambassador.io/config annotation is not supported. Move it to a Mapping object",
   versions: ['v3alpha1', 'v2'],
 };
@@ -366,8 +366,8 @@ const checkMappingGroupConflict = (userRoute: UserRoute, report: ReportFinding):
  */
 const mappingAdapter: SiblingRouteAdapter = {
   kind: MAPPING,
-  parts: 100,
-  nameLimit: 253,
+  weightTotal: 100,
+  maxNameLength: 253,
   readsSiblings: true,
   findLocations: findMappingPathsToService,
   listBackends: (object) => [asString(getMappingSpec(object).service) ?? ''],
@@ -386,14 +386,14 @@ const mappingAdapter: SiblingRouteAdapter = {
       value: (getMappingSpec(object).ambassador_id ?? null) as Json,
     },
   ],
-  weightAt: WEIGHT_POINTER,
+  weightPointer: WEIGHT_POINTER,
   zeroWeight: 0,
   write: (share) => [[WEIGHT_POINTER, share / 100]],
   read: (object) => {
     const weight = asCount(getMappingSpec(object).weight);
     return weight === null ? null : weight * 100;
   },
-  field: 'spec.weight',
+  weightField: 'spec.weight',
   check: (userRoute, _target, isRolloutStarted, report) => {
     const reportGroupConflict = isRolloutStarted ? asRouteChangedWarnings(report) : report;
     checkStableMappingUnweighted(userRoute, reportGroupConflict);
@@ -425,11 +425,11 @@ const emissarySiblingRouter = createSiblingRouter({
   title: 'Emissary-ingress: Mapping',
   dataPlanes: [EMISSARY_DATA_PLANE],
   adapter: mappingAdapter,
-  unsplit: [tcpMapping],
+  unsplittableKinds: [tcpMapping],
   // Emissary takes a configuration snapshot every few seconds. Argo Rollouts waits 5s between setting weight 0 and
   // deleting the Mapping (ambassador.go).
   settleMs: 10_000,
-  writes: ["a copy of stable's Mapping (`checkout-canary`)", 'its `spec.weight`'],
+  writtenFields: ["a copy of stable's Mapping (`checkout-canary`)", 'its `spec.weight`'],
 });
 
 /** The router for Emissary-ingress (formerly Ambassador), which adds a second Mapping with a weight. */

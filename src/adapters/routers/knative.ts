@@ -143,7 +143,7 @@ const replaceStableAndCanaryEntries = (
 
 const planKnativeTraffic: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard, original) => {
   const route = readKnativeRoute(cache, target, original);
-  if (desiredTraffic.cohort !== null || desiredTraffic.mirror > 0)
+  if (desiredTraffic.headerRouting !== null || desiredTraffic.mirror > 0)
     return problem('header routing, cookie routing and mirroring cannot be set as weights');
   if (desiredTraffic.canary % 100 !== 0)
     return problem(`Knative does not support a weight of ${formatWeight(desiredTraffic.canary)}`);
@@ -163,7 +163,7 @@ const planKnativeTraffic: TrafficRouter['planTraffic'] = (cache, target, desired
   // The canary has no entry at 0%, because a revision that is not ready blocks the whole traffic list, whatever its
   // percentage (pkg/reconciler/route/traffic/traffic.go, addRevisionTarget). Stable keeps its entry, so that its
   // revision is not garbage collected.
-  const newEntries = [pinTrafficEntryToRevision(currentEntry, target.succeeds?.stable ?? '', TOTAL_PERCENT - percent)];
+  const newEntries = [pinTrafficEntryToRevision(currentEntry, target.revisions?.stable ?? '', TOTAL_PERCENT - percent)];
   if (percent !== 0) newEntries.push({ revisionName: target.canaryDeployment, latestRevision: false, percent });
   return ok([buildTrafficListPatch(route.value, guard, replaceStableAndCanaryEntries(route.value, newEntries))]);
 };
@@ -177,7 +177,7 @@ const buildRevisionNameTest = (index: number, name: string): PatchOperation =>
  */
 const buildRollbackOperations = (route: KnativeRoute, target: Target, canary: number): readonly PatchOperation[] => {
   const { stable, total } = route;
-  const { stable: name = '' } = target.succeeds ?? {};
+  const { stable: name = '' } = target.revisions ?? {};
   const setStablePercent = buildAddOperation(`${TRAFFIC_POINTER}/${stable}/percent`, total);
   return [
     buildRevisionNameTest(stable, name),
@@ -193,7 +193,7 @@ const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard
   const route = routeResult.value;
   const { entries, stable, canary, total, ref } = route;
   if (canary < 0 && !route.stableEntryServesCanary) return [];
-  const rollbackTokenTest = buildFencingTokenTest(ref, guard.wayBack);
+  const rollbackTokenTest = buildFencingTokenTest(ref, guard.rollbackPatch);
   const currentEntry = entries[stable < 0 ? canary : stable];
   if (currentEntry === undefined) return [];
   if (stable >= 0 && canary >= 0 && currentEntry.revision !== '')
@@ -201,7 +201,7 @@ const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard
   // The Knative traffic entries for stable and the canary were edited outside the rollout. The rollback therefore
   // replaces the whole `spec.traffic` list, provided that it has not changed since it was read.
   const list = replaceStableAndCanaryEntries(route, [
-    pinTrafficEntryToRevision(currentEntry, target.succeeds?.stable ?? '', total),
+    pinTrafficEntryToRevision(currentEntry, target.revisions?.stable ?? '', total),
   ]);
   return [
     buildJsonPatchRequest(ref, [
@@ -219,7 +219,7 @@ const planDeferredKnativeRollback: TrafficRouter['planDeferredRollback'] = (cach
   const canaryIndex = canary < 0 ? stable + 1 : canary;
   return [
     buildJsonPatchRequest(ref, [
-      buildFencingTokenTest(ref, guard.wayBack),
+      buildFencingTokenTest(ref, guard.rollbackPatch),
       ...buildRollbackOperations(route.value, target, canaryIndex),
     ]),
   ];
@@ -239,13 +239,14 @@ const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, orig
   const route = routeResult.value;
   const { entries, object, total } = route;
   const currentEntry = entries[route.stable < 0 ? route.canary : route.stable];
-  const isPromoted = readFencingToken(object, guard.wayBack) !== guard.wayBack.value && getCanaryPercent(route) > 0;
+  const isPromoted =
+    readFencingToken(object, guard.rollbackPatch) !== guard.rollbackPatch.value && getCanaryPercent(route) > 0;
   const isLatestRejected =
     getLatestReadyRevision(object) === target.canaryDeployment ||
-    isSameKnativeTemplate(getKnativeTemplate(object), target.succeeds?.released);
+    isSameKnativeTemplate(getKnativeTemplate(object), target.revisions?.released);
   if (currentEntry === undefined || (currentEntry.revision === '' && route.canary < 0)) return [];
   const originalEntry = findOriginalTrafficTarget(original, route.ref);
-  const name = isPromoted ? target.canaryDeployment : (target.succeeds?.stable ?? '');
+  const name = isPromoted ? target.canaryDeployment : (target.revisions?.stable ?? '');
   const canUseOriginalEntry =
     originalEntry !== null &&
     (originalEntry.revision === '' ? isPromoted || !isLatestRejected : originalEntry.revision === name);
@@ -276,8 +277,8 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target, report: 
     return;
   }
   const name = first.revision === '' ? getLatestReadyRevision(object) : first.revision;
-  if (name !== target.succeeds?.stable) {
-    const text = ` now routes to ${name || 'no ready revision'}, but stable was ${target.succeeds?.stable} when the run started`;
+  if (name !== target.revisions?.stable) {
+    const text = ` now routes to ${name || 'no ready revision'}, but stable was ${target.revisions?.stable} when the run started`;
     report('knative-traffic-moving', { ...aboutRoute(route, text), advice: 'Retry the rollout.' });
     return;
   }
@@ -343,7 +344,7 @@ const verifyKnativeTraffic: TrafficRouter['verify'] = (cache, target, desiredTra
     return createPendingVerification(
       `the status of ${formatObjectRef(ref)} to report ${formatWeight(desiredTraffic.canary)} (currently ${reportedPercent}%)`,
     );
-  return { kind: 'reached', rung: 'V2' };
+  return { kind: 'reached', level: 'V2' };
 };
 
 /**
@@ -356,18 +357,18 @@ export const knativeRouter: TrafficRouter = {
   dataPlanes: [KNATIVE_DATA_PLANE],
   kinds: [KNATIVE_ROUTE_KIND],
   workload: 'knative',
-  abilities: {
-    unit: 'requests',
+  capabilities: {
+    splitUnit: 'requests',
     granularity: 100,
-    rung: 'V2',
+    verificationLevel: 'V2',
     settleMs: 5_000,
-    zeroWeightEntry: false,
-    allTraffic: true,
-    header: false,
-    cookie: false,
-    mirror: false,
+    allowsZeroWeight: false,
+    supportsAllTraffic: true,
+    supportsHeader: false,
+    supportsCookie: false,
+    supportsMirror: false,
   },
-  writes: ['`spec.traffic`', '`spec.template`, with the new images'],
+  writtenFields: ['`spec.traffic`', '`spec.template`, with the new images'],
   permissions: listRouteKindPermissions([KNATIVE_ROUTE_KIND]),
   selectRoutes: () => [],
   routesToService: () => null,

@@ -3,8 +3,8 @@ import { buildAddOperation } from '../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import type { ServiceHost } from '../../base/kube/objects/service-host.ts';
 import { buildLabelsForCanaryObject } from '../../base/kube/objects/tracking.ts';
-import { buildCohortHeaderCondition } from '../../base/model/cohort-text.ts';
-import type { Cohort } from '../../base/model/traffic.ts';
+import { toHeaderCondition } from '../../base/model/header-routing.ts';
+import type { HeaderRouting } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, asString, toCanonicalJson } from '../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../base/util/units.ts';
@@ -127,14 +127,14 @@ const resolveMeshServiceRef = (
 };
 
 /** Kuma requires header names in lower case (api/common/v1alpha1/header.go, HeaderName). */
-const buildKumaPreviewHeaderMatch = (cohort: Cohort): KumaHeaderMatch => {
-  const { name, value, isRegex } = buildCohortHeaderCondition(cohort);
+const buildKumaPreviewHeaderMatch = (headerRouting: HeaderRouting): KumaHeaderMatch => {
+  const { name, value, isRegex } = toHeaderCondition(headerRouting);
   return { type: isRegex ? 'RegularExpression' : 'Exact', name: name.toLowerCase(), value };
 };
 
 interface LocatedRule {
   readonly text: string;
-  readonly at: string;
+  readonly pointer: string;
   readonly destination: KumaDestination;
   readonly rule: KumaRule;
 }
@@ -151,7 +151,7 @@ const listPolicyRulesWithPaths = (object: KubeObject): readonly LocatedRule[] | 
     for (const [ruleIndex, rule] of rules.entries()) {
       locatedRules.push({
         text: `spec.to[${destinationIndex}].rules[${ruleIndex}]`,
-        at: `/spec/to/${destinationIndex}/rules/${ruleIndex}`,
+        pointer: `/spec/to/${destinationIndex}/rules/${ruleIndex}`,
         destination,
         rule: asRecord(rule),
       });
@@ -202,9 +202,9 @@ const previewRoute: PreviewRouteAdapter = {
   // A regex becomes Envoy's full RE2 match (pkg/plugins/policies/meshhttproute/xds).
   headerPatterns: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'MeshHTTPRoute',
-  copy: (object, service, cohort) => {
+  copy: (object, service, headerRouting) => {
     const namespace = object.metadata.namespace ?? '';
-    const condition = buildKumaPreviewHeaderMatch(cohort);
+    const condition = buildKumaPreviewHeaderMatch(headerRouting);
     const spec = getMeshRouteSpec(object);
     const routesToStable = (rule: KumaRule): boolean => listActiveRefsToService(rule, service, namespace).length > 0;
 
@@ -232,7 +232,7 @@ const previewRoute: PreviewRouteAdapter = {
   },
   listServiceFields: (copy) => {
     const fields: ServiceNameField[] = [];
-    for (const { at, rule } of listPolicyRulesWithPaths(copy) ?? []) {
+    for (const { pointer: at, rule } of listPolicyRulesWithPaths(copy) ?? []) {
       for (const [index, backendRef] of listBackendRefs(rule).entries()) {
         const serviceRef = resolveMeshServiceRef(backendRef, copy.metadata.namespace ?? '');
         if (serviceRef === null) continue;
@@ -256,14 +256,14 @@ const createKumaBackendRefParser =
     return {
       role: classifyBackendService(serviceRef, serviceNames),
       name: serviceRef?.name ?? backendRef.name ?? backendRef.kind ?? '?',
-      pair: toCanonicalJson([
+      pairKey: toCanonicalJson([
         backendRef.port ?? null,
         backendRef.sectionName ?? null,
         tagPort ?? null,
         { ...backendRef.labels, [DISPLAY_NAME_LABEL]: null },
       ]),
       key: toCanonicalJson(rest),
-      identity: serviceRef === null ? ['/port'] : [`/${serviceRef.field}`, '/port'],
+      identityTests: serviceRef === null ? ['/port'] : [`/${serviceRef.field}`, '/port'],
     };
   };
 
@@ -271,10 +271,10 @@ const parseKumaRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) =
   const locatedRules = listPolicyRulesWithPaths(object);
   if (locatedRules === null) return problem('spec.to is not a list of destinations with a list of rules each');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return parseRouteRules(locatedRules, ({ text, at, destination, rule }, index) => {
+  return parseRouteRules(locatedRules, ({ text, pointer, destination, rule }, index) => {
     const backends = parseBackendList(
       listBackendRefs(rule),
-      `${at}/default/backendRefs`,
+      `${pointer}/default/backendRefs`,
       createKumaBackendRefParser(namespace, serviceNames),
     );
     if (backends === null) return `${text}.default.backendRefs is not a list of backends with integer weights`;
@@ -370,8 +370,8 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   // Envoy rejects a route whose weights add up to more than 4294967295. With each weight capped at 100,000,000, even
   // dozens of backends stay below that.
-  limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
-  zeroWeightEntry: true,
+  limits: { relative: { maxWeight: 100_000_000, weightTotal: 1000 }, maxBackends: null },
+  allowsZeroWeight: true,
   parseRules: parseKumaRouteRules,
   routesOutsideRules: (object, serviceNames) =>
     listStableRulesWithoutBackendRefs(object, serviceNames).length > 0 || null,
@@ -384,10 +384,10 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
     return [buildInsertAfterOperation(stable, cloneJsonWithChanges(entry, { weight: canary }))];
   },
   remove: buildRemoveBackendOperations,
-  rename: ({ at, fields }, { namespace, service }) => {
+  rename: ({ pointer, fields }, { namespace, service }) => {
     const serviceRef = resolveMeshServiceRef(fields, namespace);
     if (serviceRef === null || service === null) return [];
-    return [buildAddOperation(`${at}/${serviceRef.field}`, serviceRef.valueForService(service))];
+    return [buildAddOperation(`${pointer}/${serviceRef.field}`, serviceRef.valueForService(service))];
   },
   check: checkKumaRoute,
   listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {
@@ -405,9 +405,9 @@ const kumaWeightedRouter = createWeightedRouter({
     createKumaRouteKind('MeshTCPRoute', 'meshtcproutes'),
   ].map(createKumaRouteAdapter),
   // A Kuma policy has no status for the proxies. Confirming a weight would need the DataplaneInsights of all callers.
-  rung: 'V0',
+  verificationLevel: 'V0',
   settleMs: 15_000,
-  writes: [
+  writtenFields: [
     '`spec.to[].rules[].default.backendRefs[].weight`',
     'an entry of `spec.to[].rules[].default.backendRefs` for the canary',
   ],

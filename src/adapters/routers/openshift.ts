@@ -231,7 +231,7 @@ const createOpenShiftBackendParser =
     if (name === null) return null;
     const isService = !entry.kind || entry.kind === 'Service';
     const role = classifyBackendService(isService ? { name, namespace } : null, serviceNames);
-    return { role, name, pair: '', key: name, identity: ['/name'] };
+    return { role, name, pairKey: '', key: name, identityTests: ['/name'] };
   };
 
 const TO_POINTER = '/spec/to';
@@ -254,8 +254,13 @@ const parseRouteBackends = (
   // `spec.to` is a single backend that was parsed as a list of one, so the index is removed from its JSON Pointers.
   const primaryBackends = primaryEntries.map((backend) => {
     const stripListIndex = (path: string): string => path.replace(`${TO_POINTER}/0`, TO_POINTER);
-    const identity = backend.identity.map((test) => ({ ...test, path: stripListIndex(test.path) }));
-    return { ...backend, at: stripListIndex(backend.at), weightAt: stripListIndex(backend.weightAt), identity };
+    const identityTests = backend.identityTests.map((test) => ({ ...test, path: stripListIndex(test.path) }));
+    return {
+      ...backend,
+      pointer: stripListIndex(backend.pointer),
+      weightPointer: stripListIndex(backend.weightPointer),
+      identityTests,
+    };
   });
   return [...primaryBackends, ...alternates];
 };
@@ -289,8 +294,8 @@ const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, 
  * server does not keep an empty one. The patch tests that the list is empty before removing it, so it fails if another
  * backend was added in the meantime.
  */
-const removeAlternateBackend = (object: KubeObject, { at }: Backend): readonly PatchOperation[] => {
-  const operations = [buildRemoveOperation(at)];
+const removeAlternateBackend = (object: KubeObject, { pointer }: Backend): readonly PatchOperation[] => {
+  const operations = [buildRemoveOperation(pointer)];
   if (getOpenShiftRouteSpec(object).alternateBackends?.length === 1) {
     operations.push(buildTestOperation(ALTERNATES_POINTER, []), buildRemoveOperation(ALTERNATES_POINTER));
   }
@@ -302,7 +307,7 @@ const removeAlternateBackend = (object: KubeObject, { at }: Backend): readonly P
  * removed, stable takes its place there with their combined weight.
  */
 const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, object) => {
-  if (backend.at !== TO_POINTER) return removeAlternateBackend(object, backend);
+  if (backend.pointer !== TO_POINTER) return removeAlternateBackend(object, backend);
   const stable = backends.find(({ role }) => role === 'stable');
   if (stable === undefined) return [];
   return [
@@ -313,19 +318,19 @@ const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, objec
 
 const openshiftRouteAdapter: RouteAdapter = {
   kind: OPENSHIFT_ROUTE,
-  limits: { relative: { largest: 256, parts: 100 }, maxBackends: 4 },
+  limits: { relative: { maxWeight: 256, weightTotal: 100 }, maxBackends: 4 },
   // The canary backend is removed at weight 0, because HAProxy would keep sending it the clients that have its cookie.
-  zeroWeightEntry: false,
+  allowsZeroWeight: false,
   parseRules: parseOpenShiftRouteRules,
   insert: insertCanaryBackend,
   remove: removeRouteBackend,
-  rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/name`, service)]),
+  rename: ({ pointer }, { service }) => (service === null ? [] : [buildAddOperation(`${pointer}/name`, service)]),
   check: checkOpenShiftRoute,
   readStatus: verifyRouteAdmission,
   listWrittenFields: ({ backends }, { service, canaryService }, isScaled) => {
     const canaryField = `spec.alternateBackends[${canaryService}]`;
     if (isScaled) return [canaryField, 'spec.to.weight', 'spec.alternateBackends[].weight'];
-    const isStablePrimary = backends.some(({ role, at }) => role === 'stable' && at === TO_POINTER);
+    const isStablePrimary = backends.some(({ role, pointer }) => role === 'stable' && pointer === TO_POINTER);
     return [canaryField, isStablePrimary ? 'spec.to.weight' : `spec.alternateBackends[${service}].weight`];
   },
 };
@@ -337,10 +342,10 @@ export const openshiftRouter: TrafficRouter = createWeightedRouter({
   dataPlanes: [OPENSHIFT_DATA_PLANE],
   adapters: [openshiftRouteAdapter],
   // The `Admitted` condition has no generation. It shows that the Route is served, but not with which weight.
-  rung: 'V0',
+  verificationLevel: 'V0',
   // An OpenShift router reloads at most every 5s (RELOAD_INTERVAL), and a cluster may have several routers.
   settleMs: 15_000,
-  writes: [
+  writtenFields: [
     '`spec.to.weight`',
     '`spec.alternateBackends[].weight`',
     'an entry of `spec.alternateBackends` for the canary',

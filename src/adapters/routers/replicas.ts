@@ -113,7 +113,7 @@ const buildScaleCanaryPatch = (
 };
 
 const planCanaryReplicas: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard, original) => {
-  if (desiredTraffic.cohort !== null || desiredTraffic.mirror !== 0)
+  if (desiredTraffic.headerRouting !== null || desiredTraffic.mirror !== 0)
     return problem('`route: replicas` does not support header routing, cookie routing or mirroring');
   const stableReplicas = computeBaselineStableReplicas(cache, target, original);
   if (stableReplicas === 0)
@@ -167,7 +167,7 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
   );
   const replicas = countDesiredCanaryPods(target, canary);
   if (desiredReplicas === 0 && canary !== null && isExistingCanaryOnOriginalImages(target, canary))
-    return { kind: 'reached', rung: 'V2' };
+    return { kind: 'reached', level: 'V2' };
   if (replicas !== desiredReplicas)
     return createPendingVerification(
       `${formatObjectRef(canaryRef)} to have ${desiredReplicas} replicas (currently ${replicas})`,
@@ -183,15 +183,15 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
     return createPendingVerification(`${desiredReplicas} ready canary pods (currently ${readyReplicas})`);
 
   const slicesRef = buildEndpointSlicesRef(target);
-  if (slicesRef === null) return { kind: 'reached', rung: 'V2' };
+  if (slicesRef === null) return { kind: 'reached', level: 'V2' };
   // If the poll did not read the EndpointSlices, only the Deployment's status confirms the change.
-  if (!cache.lists.has(toCacheKey(slicesRef))) return { kind: 'reached', rung: 'V1' };
+  if (!cache.lists.has(toCacheKey(slicesRef))) return { kind: 'reached', level: 'V1' };
   const endpoints = countReadyEndpointPods(getCachedList(cache, slicesRef), target).canary;
   if (endpoints !== desiredReplicas)
     return createPendingVerification(
       `${desiredReplicas} canary endpoints in Service ${target.service} (currently ${endpoints})`,
     );
-  return { kind: 'reached', rung: 'V2' };
+  return { kind: 'reached', level: 'V2' };
 };
 
 /** Warns about Service settings that make the canary's share of traffic differ from its share of pods. */
@@ -243,19 +243,19 @@ export const replicasRouter: TrafficRouter = {
   name: 'replicas',
   title: 'Pod count: plain Services, and workers without a Service',
   kinds: [],
-  abilities: {
-    unit: 'pods',
+  capabilities: {
+    splitUnit: 'pods',
     granularity: 1,
-    rung: 'V2',
+    verificationLevel: 'V2',
     // Kube-proxy applies EndpointSlice changes within a second, which is its default minimum sync period.
     settleMs: 2000,
-    zeroWeightEntry: false,
-    allTraffic: false,
-    header: false,
-    cookie: false,
-    mirror: false,
+    allowsZeroWeight: false,
+    supportsAllTraffic: false,
+    supportsHeader: false,
+    supportsCookie: false,
+    supportsMirror: false,
   },
-  writes: ['`spec.replicas` of the canary Deployment'],
+  writtenFields: ['`spec.replicas` of the canary Deployment'],
   permissions: [
     { group: 'apps', resource: 'deployments', verbs: ['get', 'patch'], why: 'scale the canary' },
     {
@@ -289,11 +289,11 @@ export const replicasRouter: TrafficRouter = {
   planRollback: (cache, target, guard) => {
     const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
     if (canary === null || countDesiredCanaryPods(target, canary) === 0) return [];
-    return [buildScaleCanaryPatch(canary, target, 0, guard.wayBack)];
+    return [buildScaleCanaryPatch(canary, target, 0, guard.rollbackPatch)];
   },
   planDeferredRollback: (cache, target, guard) => {
     const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
-    return canary === null ? [] : [buildScaleCanaryPatch(canary, target, 0, guard.wayBack)];
+    return canary === null ? [] : [buildScaleCanaryPatch(canary, target, 0, guard.rollbackPatch)];
   },
   restore: () => [],
   verify: verifyCanaryReplicas,

@@ -85,7 +85,7 @@ const readSelectedVersion = (cache: ObjectCache, target: Target): Result<Version
 };
 
 const planSelectorSwitch: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard) => {
-  if (desiredTraffic.cohort !== null || desiredTraffic.mirror > 0)
+  if (desiredTraffic.headerRouting !== null || desiredTraffic.mirror > 0)
     return problem('`route: selector` does not support header routing, cookie routing or mirroring');
   if (desiredTraffic.canary !== 0 && desiredTraffic.canary !== ALL_TRAFFIC)
     return problem('`route: selector` only has weights 0 and 100');
@@ -133,7 +133,7 @@ const verifySelectorSwitch: TrafficRouter['verify'] = (cache, target, desiredTra
     return createPendingVerification(`Service ${target.service} to select the ${desiredVersion} pods`);
   const { canary, others } = countReadyEndpointPods(getCachedList(cache, buildEndpointSlicesRef(target)), target);
   const isDone = desiredVersion === 'stable' ? canary === 0 : canary > 0 && others === 0;
-  if (isDone) return { kind: 'reached', rung: 'V1' };
+  if (isDone) return { kind: 'reached', level: 'V1' };
   return createPendingVerification(
     `the endpoints of Service ${target.service} to switch (${canary} canary, ${others} stable)`,
   );
@@ -204,19 +204,19 @@ export const selectorRouter: TrafficRouter = {
   name: 'selector',
   title: "Blue-green: the Service's selector",
   kinds: [],
-  abilities: {
-    unit: 'requests',
+  capabilities: {
+    splitUnit: 'requests',
     granularity: ALL_TRAFFIC,
-    rung: 'V1',
+    verificationLevel: 'V1',
     // Kube-proxy applies EndpointSlice changes within a second.
     settleMs: 2000,
-    zeroWeightEntry: false,
-    allTraffic: true,
-    header: false,
-    cookie: false,
-    mirror: false,
+    allowsZeroWeight: false,
+    supportsAllTraffic: true,
+    supportsHeader: false,
+    supportsCookie: false,
+    supportsMirror: false,
   },
-  writes: ['the keys of `spec.selector` in which the versions differ'],
+  writtenFields: ['the keys of `spec.selector` in which the versions differ'],
   permissions: [
     { group: '', resource: 'services', verbs: ['get', 'patch'], why: "switch the Service's selector" },
     {
@@ -238,9 +238,9 @@ export const selectorRouter: TrafficRouter = {
   },
   planTraffic: planSelectorSwitch,
   planRollback: (cache, target, guard) =>
-    isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.wayBack)] : [],
+    isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.rollbackPatch)] : [],
   planDeferredRollback: (cache, target, guard) =>
-    readServiceSelector(cache, target) === null ? [] : [buildSwitchToStablePatch(target, guard.wayBack)],
+    readServiceSelector(cache, target) === null ? [] : [buildSwitchToStablePatch(target, guard.rollbackPatch)],
   restore: (cache, target, _original, guard) =>
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.holder)] : [],
   verify: verifySelectorSwitch,

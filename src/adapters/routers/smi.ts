@@ -44,9 +44,9 @@ const createTrafficSplitBackendParser =
     return {
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: '',
+      pairKey: '',
       key: name,
-      identity: ['/service'],
+      identityTests: ['/service'],
     };
   };
 
@@ -100,9 +100,9 @@ const checkTrafficSplit: RouteCheck = (route, { service }, isRolloutStarted, rep
  */
 const trafficSplitAdapter: RouteAdapter = {
   kind: TRAFFIC_SPLIT,
-  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  zeroWeightEntry: true,
-  noneIfAbsent: true,
+  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  allowsZeroWeight: true,
+  missingWeightIsZero: true,
   parseRules: parseTrafficSplitRules,
   ...createBackendListWriters('service', () => 'spec.backends'),
   check: checkTrafficSplit,
@@ -118,7 +118,7 @@ export const smiRouter: TrafficRouter = createWeightedRouter({
   dataPlanes: [LINKERD_SMI_DATA_PLANE],
   adapters: [trafficSplitAdapter],
   // A TrafficSplit has no status that could confirm a weight.
-  rung: 'V0',
+  verificationLevel: 'V0',
   settleMs: 10_000,
-  writes: ['`spec.backends[].weight`', 'an entry of `spec.backends` for the canary'],
+  writtenFields: ['`spec.backends[].weight`', 'an entry of `spec.backends` for the canary'],
 });

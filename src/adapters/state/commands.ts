@@ -65,8 +65,8 @@ async function* streamPendingCommands(
   let lastRaw: string | null = null;
   for await (const object of followObjectChanges({ ...channel, clock, signal })) {
     const pendingCommand = object === null ? null : readCommandAnnotation(object);
-    if (pendingCommand?.raw === lastRaw) continue;
-    lastRaw = pendingCommand?.raw ?? null;
+    if (pendingCommand?.annotationValue === lastRaw) continue;
+    lastRaw = pendingCommand?.annotationValue ?? null;
     if (pendingCommand === null) continue;
     let received = await receivePendingCommand(channel, object, signal);
     while (isRetryableResult(received) && !signal.aborted) {
@@ -78,7 +78,7 @@ async function* streamPendingCommands(
     let command: RolloutCommand | null = pendingCommand;
     if (received.kind === 'ok') command = received.value;
     if (received.kind === 'missing') command = null;
-    lastRaw = command?.raw ?? null;
+    lastRaw = command?.annotationValue ?? null;
     if (command !== null) yield command;
   }
 }
@@ -134,15 +134,15 @@ const receivePendingCommand = (
       ...pendingCommand,
       id: (pendingCommand.id ?? `by-hand-${resourceVersion}`).replaceAll(/\s/gu, '_'),
     };
-    const raw = formatCommandAcknowledgement(command);
+    const annotationValue = formatCommandAcknowledgement(command);
     const operations: PatchOperation[] = [
       { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
-      { op: 'add', path: buildAnnotationPointer(COMMAND_ANNOTATION), value: raw },
+      { op: 'add', path: buildAnnotationPointer(COMMAND_ANNOTATION), value: annotationValue },
     ];
     for (const key of [COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION]) {
       if (annotations?.[key] !== undefined) operations.push({ op: 'remove', path: buildAnnotationPointer(key) });
     }
-    return { operations, done: { ...command, raw } };
+    return { operations, done: { ...command, annotationValue } };
   };
   return patchWithConflictRetry(channel, planPatch, signal, cachedObject);
 };
@@ -150,17 +150,17 @@ const receivePendingCommand = (
 /** Writes a command to the state ConfigMap's annotations, overwriting any pending one. */
 const writePendingCommand = (
   channel: ConfigMapAccess,
-  command: Omit<RolloutCommand, 'raw'>,
+  command: Omit<RolloutCommand, 'annotationValue'>,
   signal: AbortSignal,
 ): Promise<CallResult<RolloutCommand>> => {
-  const by = sanitizeAnnotationText(command.by);
+  const sender = sanitizeAnnotationText(command.sender);
   const id = sanitizeAnnotationText(command.id);
   const desiredAnnotations = {
     [COMMAND_ANNOTATION]: formatCommandAnnotation(command),
-    [COMMAND_BY_ANNOTATION]: by,
+    [COMMAND_BY_ANNOTATION]: sender,
     [COMMAND_ID_ANNOTATION]: id,
   };
-  const done = { ...command, by, id, raw: joinCommandTextAndId(formatCommandAnnotation(command), id) };
+  const done = { ...command, sender, id, annotationValue: joinCommandTextAndId(formatCommandAnnotation(command), id) };
   const planPatch = ({ metadata: { uid, annotations } }: KubeObject): PlannedPatch<RolloutCommand> => {
     const operations: PatchOperation[] = [{ op: 'test', path: '/metadata/uid', value: uid ?? '' }];
     if (annotations === undefined) operations.push({ op: 'add', path: '/metadata/annotations', value: {} });
@@ -179,14 +179,15 @@ const writePendingCommand = (
 /** Removes a command's annotations in one patch, unless they hold a different command by now. */
 const removeCommandAnnotations = (
   channel: ConfigMapAccess,
-  { raw, id }: RolloutCommand,
+  { annotationValue, id }: RolloutCommand,
   signal: AbortSignal,
 ): Promise<CallResult<null>> => {
   const planPatch = (configMap: KubeObject): PlannedPatch<null> => {
     const pendingCommand = readCommandAnnotation(configMap);
     // The command's id is compared as well as its text. A job's own command is never stored in the annotations, and
     // must not remove a user's pending command that has the same text.
-    if (pendingCommand?.raw !== raw || pendingCommand.id !== id) return { operations: [], done: null };
+    if (pendingCommand?.annotationValue !== annotationValue || pendingCommand.id !== id)
+      return { operations: [], done: null };
     const operations: PatchOperation[] = [];
     for (const key of COMMAND_ANNOTATIONS) {
       const value = configMap.metadata.annotations?.[key];

@@ -1,19 +1,22 @@
-// The saved form of a release of several Deployments. It has `schemaVersion` 2, so that an earlier version of the action
-// refuses it, instead of ending one member and deleting the state of the others.
+// The saved form of a release of several Deployments.
+
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
-import { MAX_GROUP_SIZE } from '../../base/model/application.ts';
+import { pickNotifierState } from '../../base/model/controller-note.ts';
 import { getStateOwner } from '../../base/model/group.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { objectNameSchema } from '../../base/model/schema.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
+import { MAX_GROUP_SIZE } from '../../base/model/whole-release.ts';
 import type { LockHolder, SavedRollout } from '../../base/ports/state-store.ts';
+import { GROUP_STATE_VERSION } from '../../base/stored/rollout.ts';
 import { parseJson } from '../../base/util/shape.ts';
 import { combineMembers } from '../../core/rollout/machine/group/view.ts';
 import type { StateBounds } from './saved-rollout.ts';
 import { deserialiseRollout, MAX_STATE_BYTES, serialiseRollout } from './saved-rollout.ts';
 
 const groupStateSchema = z.object({
-  schemaVersion: z.literal(2),
+  schemaVersion: z.literal(GROUP_STATE_VERSION),
   /** The Deployment whose ConfigMap this is. */
   deployment: objectNameSchema,
   /** The Deployment whose ConfigMap has the state. Set in the ConfigMaps of all other Deployments of the release. */
@@ -23,14 +26,16 @@ const groupStateSchema = z.object({
 });
 
 export const serialiseReservation = (deployment: string, owner: string): string =>
-  JSON.stringify({ schemaVersion: 2, deployment, owner });
+  JSON.stringify({ schemaVersion: GROUP_STATE_VERSION, deployment, owner });
 
 export const serialiseState = (rollout: Rollout, holder: LockHolder): string => {
-  const { members, memos } = rollout;
+  const { members, record } = rollout;
   if (members === undefined) return serialiseRollout(rollout, holder);
-  const lines = members.map((member) => serialiseRollout({ ...member, ...(memos && { memos }) }, holder));
+  const lines = members.map((member) =>
+    serialiseRollout(updateRollout(member, { record: pickNotifierState(record) }), holder),
+  );
   return JSON.stringify({
-    schemaVersion: 2,
+    schemaVersion: GROUP_STATE_VERSION,
     deployment: getStateOwner(rollout.plan.target),
     members: gzipSync(lines.join('\n'), { level: 1 }).toString('base64'),
   });

@@ -3,22 +3,16 @@ import { withEnvValuesHashed } from '../../base/kube/objects/env-digests.ts';
 import type { ResourceKind } from '../../base/kube/objects/objects.ts';
 import { formatObjectRef, getApiGroup, SERVICE } from '../../base/kube/objects/objects.ts';
 import { getStateOwner, listNamedDeployments } from '../../base/model/group.ts';
-import { type EvidenceStream, type MetricState, type Rollout, rolloutSchema } from '../../base/model/rollout.ts';
+import type { MetricState, Rollout } from '../../base/model/rollout.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { SavedRollout } from '../../base/ports/state-store.ts';
+import { parseStoredRollout, toStoredRollout } from '../../base/stored/rollout.ts';
 import { asRecord, parseJson } from '../../base/util/shape.ts';
-import { withoutRecentScrapes } from '../../core/analysis/comparison/comparing.ts';
-import { NO_PENDING_SHARE } from '../../core/analysis/metric-state.ts';
-import { finaliseOpenDispersionWindows } from '../../core/analysis/service/overdispersion.ts';
+import type { Json } from '../../base/util/units.ts';
+import { prepareMetricForSaving } from '../../core/analysis/saving.ts';
 
 /** The size limit of the saved state, which is half of a ConfigMap's limit. */
 export const MAX_STATE_BYTES = 512 * 1024;
-
-/**
- * The `schemaVersion` under which a rollout with a header pattern is saved, so that an earlier version of the action
- * refuses it. That version would drop the pattern, and then not recognise its rule in a Contour HTTPProxy. Version 2 is
- * a release of several Deployments.
- */
-const HEADER_PATTERN_STATE_VERSION = 3;
 
 type ParsedRollout = Exclude<SavedRollout, { kind: 'reserved' }>;
 
@@ -48,44 +42,40 @@ export const serialiseRollout = (
   rollout: Rollout,
   holder: { readonly id: string; readonly runUrl: string | null },
 ): string => {
-  const { plan, ...rest } = rollout;
-  const bounded = {
-    ...rest,
-    schemaVersion:
-      plan.target.preview?.cohort.pattern === undefined ? rest.schemaVersion : HEADER_PATTERN_STATE_VERSION,
-    holder,
-    open: [],
-    metrics: rest.metrics.map(withoutRecentScrapes).map((metric) => ({
-      ...metric,
-      streams: metric.streams.map(prepareMetricEvidenceForSaving),
-      cursors: {},
-      lives: {},
-      doubts: [],
-      unshared: NO_PENDING_SHARE,
-    })),
-    asked: keepNewestCommands(rest.asked),
-    warnings: rest.warnings.slice(-MAX_LIST_ENTRIES),
-    ...(rest.findings === undefined ? {} : { findings: rest.findings.slice(-MAX_LIST_ENTRIES) }),
-    unwatched: rest.unwatched.slice(-MAX_LIST_ENTRIES),
-    ...(rest.workflows === undefined ? {} : { workflows: rest.workflows.slice(-MAX_LIST_ENTRIES) }),
-  };
-  const stepCount = rest.steps.length;
-  const { application, template } = plan.target;
+  const { plan, analysis, checks, control, record } = rollout;
+  const { wholeRelease, template } = plan.target;
   const savedTemplate =
-    application === undefined || template === null ? template : withEnvValuesHashed(asRecord(template));
-  const planText = JSON.stringify({ ...plan, target: { ...plan.target, template: savedTemplate } });
+    wholeRelease === undefined || template === null ? template : withEnvValuesHashed(asRecord(template));
+  const bounded = updateRollout(rollout, {
+    plan: { ...plan, target: { ...plan.target, template: savedTemplate as Json } },
+    analysis: {
+      metrics: analysis.metrics.map(prepareMetricForSaving),
+      unanalysedPeriods: analysis.unanalysedPeriods.slice(-MAX_LIST_ENTRIES),
+    },
+    checks: checks.workflows === undefined ? {} : { workflows: checks.workflows.slice(-MAX_LIST_ENTRIES) },
+    control: { commands: keepNewestCommands(control.commands) },
+    record: {
+      warnings: record.warnings.slice(-MAX_LIST_ENTRIES),
+      ...(record.findings && { findings: record.findings.slice(-MAX_LIST_ENTRIES) }),
+    },
+    effects: { pending: [] },
+  });
+  const serialiseWithout = (strip: (metric: MetricState) => MetricState): string =>
+    serialiseRollout(updateRollout(rollout, { analysis: { metrics: analysis.metrics.map(strip) } }), holder);
+  const stepCount = record.steps.length;
   let state = '';
   for (const strippedSteps of [0, Math.floor(stepCount / 2), Math.max(0, stepCount - 1), stepCount]) {
-    const steps = rest.steps.map((step, index) => (index < strippedSteps ? { ...step, metrics: [] } : step));
-    state = `${JSON.stringify({ ...bounded, steps }, truncateLongStrings).slice(0, -1)},"plan":${planText}}`;
+    const steps = record.steps.map((step, index) => (index < strippedSteps ? { ...step, metrics: [] } : step));
+    const { plan: storedPlan, ...rest } = toStoredRollout(updateRollout(bounded, { record: { steps } }));
+    const restText = JSON.stringify({ ...rest, holder }, truncateLongStrings);
+    state = `${restText.slice(0, -1)},"plan":${JSON.stringify(storedPlan)}}`;
     if (Buffer.byteLength(state) <= MAX_STATE_BYTES) return state;
-    if (rest.metrics.some(({ timeline }) => timeline !== undefined))
-      return serialiseRollout({ ...rollout, metrics: rest.metrics.map(withoutTimeline) }, holder);
+    if (analysis.metrics.some(({ timeline }) => timeline !== undefined)) return serialiseWithout(withoutTimeline);
   }
-  const hasRoutes = rest.metrics.some(
+  const hasRoutes = analysis.metrics.some(
     ({ counts, responses, latency }) => (counts ?? responses ?? latency) !== undefined,
   );
-  return hasRoutes ? serialiseRollout({ ...rollout, metrics: rest.metrics.map(withoutPerRouteCounts) }, holder) : state;
+  return hasRoutes ? serialiseWithout(withoutPerRouteCounts) : state;
 };
 
 const withoutTimeline = ({ timeline: _timeline, ...metric }: MetricState): MetricState => metric;
@@ -97,9 +87,6 @@ const withoutPerRouteCounts = ({
   ...metric
 }: MetricState): MetricState => metric;
 
-const prepareMetricEvidenceForSaving = (stream: EvidenceStream): EvidenceStream =>
-  stream.clumps === undefined ? stream : { ...stream, clumps: finaliseOpenDispersionWindows(stream.clumps) };
-
 const truncateLongStrings = (_key: string, value: unknown): unknown =>
   typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : value;
 
@@ -107,9 +94,9 @@ const truncateLongStrings = (_key: string, value: unknown): unknown =>
  * Limits the list of saved commands, dropping first the oldest ones whose annotations have been removed. A command
  * whose annotation is still in the cluster must stay in the list, or it would be applied again.
  */
-const keepNewestCommands = (commands: Rollout['asked']): Rollout['asked'] => {
+const keepNewestCommands = (commands: Rollout['control']['commands']): Rollout['control']['commands'] => {
   const surplus = Math.max(0, commands.length - MAX_LIST_ENTRIES);
-  const droppedCommands = new Set(commands.filter(({ acknowledged }) => acknowledged).slice(0, surplus));
+  const droppedCommands = new Set(commands.filter(({ isAcknowledged }) => isAcknowledged).slice(0, surplus));
   return commands.filter((command) => !droppedCommands.has(command)).slice(-MAX_LIST_ENTRIES);
 };
 
@@ -123,32 +110,10 @@ export const deserialiseRollout = (text: string | undefined, bounds: StateBounds
   const content = parseJson(text);
   if (typeof content !== 'object' || content === null)
     return buildUnreadableStateResult('the state is not a JSON object');
-  const version = 'schemaVersion' in content ? content.schemaVersion : undefined;
-  const hasHeaderPattern = version === HEADER_PATTERN_STATE_VERSION;
-  if (typeof version === 'number' && version > 1 && !hasHeaderPattern) {
-    return buildUnreadableStateResult(`it was written by a newer version of this action (state version ${version})`);
-  }
-  const parsed = parseRolloutState(hasHeaderPattern ? { ...content, schemaVersion: 1 } : content);
-  if (parsed === null) return buildUnreadableStateResult('the state is nested too deeply');
-  if (!parsed.success) {
-    const issues = parsed.error.issues
-      .slice(0, 3)
-      .map((issue) => `${issue.path.join('.') || 'state'}: ${issue.message}`);
-    return buildUnreadableStateResult(`the state is invalid (${issues.join('; ')})`);
-  }
-  const rollout: Rollout = parsed.data;
-  const violation = findWhySavedStateIsNotAllowed(rollout, bounds);
-  return violation === null ? { kind: 'rollout', rollout } : buildUnreadableStateResult(violation);
-};
-
-/** Validates the state against its schema. Returns null if it is nested too deeply for the parser. */
-const parseRolloutState = (content: object): ReturnType<typeof rolloutSchema.safeParse> | null => {
-  try {
-    return rolloutSchema.safeParse(content);
-  } catch (error) {
-    if (error instanceof RangeError) return null;
-    throw error;
-  }
+  const parsed = parseStoredRollout(asRecord(content));
+  if (!parsed.ok) return buildUnreadableStateResult(parsed.problem);
+  const violation = findWhySavedStateIsNotAllowed(parsed.value, bounds);
+  return violation === null ? { kind: 'rollout', rollout: parsed.value } : buildUnreadableStateResult(violation);
 };
 
 const buildUnreadableStateResult = (why: string): ParsedRollout => ({ kind: 'unreadable', why });
@@ -157,7 +122,10 @@ const buildUnreadableStateResult = (why: string): ParsedRollout => ({ kind: 'unr
  * Returns a message if the state refers to objects that this rollout may not touch, or does not match its own plan.
  * Returns null otherwise.
  */
-const findWhySavedStateIsNotAllowed = ({ plan, step, metrics }: Rollout, bounds: StateBounds): string | null => {
+const findWhySavedStateIsNotAllowed = (
+  { plan, step, analysis: { metrics } }: Rollout,
+  bounds: StateBounds,
+): string | null => {
   const { target } = plan;
   if (
     target.namespace !== bounds.namespace ||
@@ -173,12 +141,12 @@ const findWhySavedStateIsNotAllowed = ({ plan, step, metrics }: Rollout, bounds:
       !routeKinds.some((kind) => isSameGroupAndKind(kind, ref)),
   );
   if (route !== undefined) return `the state lists ${route.kind} ${route.namespace}/${route.name} as a route`;
-  const unexpectedObject = (target.made ?? []).find(
+  const unexpectedObject = (target.routerObjects ?? []).find(
     (ref) => !bounds.routeKinds.some((kind) => getApiGroup(kind) === getApiGroup(ref)),
   );
   if (unexpectedObject !== undefined) return `the state lists ${formatObjectRef(unexpectedObject)} as a router object`;
-  const { autoscaler, hpa, companions, made = [] } = target;
-  const otherRefs = [autoscaler?.ref, hpa?.ref, ...companions.map(({ ref }) => ref), ...made];
+  const { autoscaler, hpa, copiedResources, routerObjects = [] } = target;
+  const otherRefs = [autoscaler?.ref, hpa?.ref, ...copiedResources.map(({ ref }) => ref), ...routerObjects];
   const foreignRef = otherRefs.find((ref) => ref !== undefined && ref.namespace !== bounds.namespace);
   if (foreignRef !== undefined) return `the state lists ${formatObjectRef(foreignRef)}, which is in another namespace`;
   if (step >= plan.steps.length) return 'the state refers to a step that is not in its plan';

@@ -150,11 +150,11 @@ const toLockHolderInfo = (
   lease: KubeObject,
   saved: SavedRollout | null,
 ): (AcquireLockResult & { kind: 'held' }) | null => {
-  const by = getLeaseHolder(lease);
-  if (by === null) return null;
+  const holder = getLeaseHolder(lease);
+  if (holder === null) return null;
   return {
     kind: 'held',
-    by,
+    holder,
     runUrl: lease.metadata.annotations?.[LOCK_RUN_URL_ANNOTATION] ?? null,
     since: getLeaseAcquireTime(lease),
     step: saved?.kind === 'rollout' ? describeRolloutPosition(saved.rollout) : null,
@@ -376,10 +376,10 @@ type ConfigMapData = Readonly<Record<string, string>>;
  * For a halted rollout the value is `halted`, which has no time limit. A person must act then, and there may be no
  * stable to return to.
  */
-const buildWatchdogHoldData = ({ phase, paused, plan, finishedAt }: Rollout): ConfigMapData => {
+const buildWatchdogHoldData = ({ phase, control: { paused }, plan, record }: Rollout): ConfigMapData => {
   if (phase === 'halted') return { hold: 'halted' };
   if (phase !== 'left' || paused === null) return {};
-  const remainingMs = paused.since + plan.conduct.holdMs - (finishedAt ?? paused.since);
+  const remainingMs = paused.since + plan.policy.holdMs - (record.finishedAt ?? paused.since);
   return { hold: String(Math.max(0, Math.ceil(remainingMs / 1000))) };
 };
 

@@ -7,13 +7,13 @@ import {
   MAX_MANIFEST_MIB,
   measureSizeWithAliasesExpanded,
 } from '../../base/kube/manifests/read.ts';
-import type { ManifestFiles } from '../../base/ports/application.ts';
+import type { ManifestFiles } from '../../base/ports/whole-release.ts';
 
 /** The folders from which manifests may be read. */
 export interface ManifestRoots {
   readonly workspace: string;
   /** The job's temporary folder (`runner.temp`), or null if there is none. */
-  readonly temporary: string | null;
+  readonly tempFolder: string | null;
   /** Absolute paths that the user typed on the command line. These paths may be outside the workspace. */
   readonly namedPaths?: readonly string[];
 }
@@ -73,7 +73,7 @@ const readManifestFiles = (workspace: string, paths: readonly string[]): Manifes
 };
 
 export const findManifestFiles = (
-  { workspace, temporary, namedPaths = [] }: ManifestRoots,
+  { workspace, tempFolder, namedPaths = [] }: ManifestRoots,
   path: string,
 ): ManifestFiles => {
   const fullPath = resolve(workspace, path);
@@ -83,7 +83,7 @@ export const findManifestFiles = (
   if (matches.length === 0)
     return rejectManifestPath('does not exist. Check the path, and add a checkout step before this one');
   const files = [...new Set(matches.sort().flatMap(listManifestFiles))];
-  const roots = [workspace, temporary, ...namedPaths];
+  const roots = [workspace, tempFolder, ...namedPaths];
   if ([...matches, ...files].some((file) => existsSync(file) && !roots.some((root) => isPathInsideFolder(root, file))))
     return rejectManifestPath('is outside the workspace and `runner.temp`');
   const kustomization = existsSync(fullPath) ? findKustomizationFolder(fullPath) : null;

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { PrivateFolder } from '../../base/ports/application.ts';
+import type { PrivateFolder } from '../../base/ports/whole-release.ts';
 
 export interface FolderFiles extends Omit<PrivateFolder, 'run'> {
   /**

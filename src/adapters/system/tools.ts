@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { PrivateFolder, Program, ProgramResult, RunOptions, Tools } from '../../base/ports/application.ts';
 import type { EnvironmentVariables } from '../../base/ports/host.ts';
+import type { PrivateFolder, Program, ProgramResult, RunOptions, Tools } from '../../base/ports/whole-release.ts';
 import { findManifestFiles, MAX_MANIFEST_MIB, type ManifestRoots } from './manifest-files.ts';
 import { type FolderFiles, openPrivateFolder } from './private-folder.ts';
 
@@ -100,7 +100,7 @@ const runProgram = (
 
 export const createLocalTools = (options: ToolsOptions): Tools => {
   const withFolder = async <Value>(use: (folder: PrivateFolder) => Promise<Value>): Promise<Value> => {
-    const folder = openPrivateFolder(options.temporary);
+    const folder = openPrivateFolder(options.tempFolder);
     const run: Tools['run'] = (program, args, runOptions) => runProgram(options, folder, program, args, runOptions);
     try {
       return await use({ ...folder, run });

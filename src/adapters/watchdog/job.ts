@@ -87,11 +87,11 @@ const formatQualifiedResource = (ref: ObjectRef): string => {
 const buildFencingTokenJsonPath = (kind: string, key: string): string =>
   `{.metadata.${getFencingTokenField(kind)}.${key.replaceAll('.', '\\.')}}`;
 
-const buildWatchdogScriptArguments = ({ returns, guard, plan }: WatchdogOrders): readonly string[] =>
-  returns.flatMap(({ ref, body }) => [
+const buildWatchdogScriptArguments = ({ rollbackPatches, guard, plan }: WatchdogOrders): readonly string[] =>
+  rollbackPatches.flatMap(({ ref, body }) => [
     formatQualifiedResource(ref),
     ref.namespace === plan.target.namespace ? ref.name : `${ref.namespace}/${ref.name}`,
-    buildFencingTokenJsonPath(ref.kind, guard.wayBack.key),
+    buildFencingTokenJsonPath(ref.kind, guard.rollbackPatch.key),
     toGoEscapedJson(body),
   ]);
 
@@ -100,7 +100,7 @@ const buildWatchdogSelectorFallbackEnv = (
   { guard }: WatchdogOrders,
 ): Readonly<Record<string, string>> => ({
   LAST_NAME: request?.ref.name ?? '',
-  LAST_MARK: request === null ? '' : buildFencingTokenJsonPath(request.ref.kind, guard.wayBack.key),
+  LAST_MARK: request === null ? '' : buildFencingTokenJsonPath(request.ref.kind, guard.rollbackPatch.key),
   LAST_PATCH: request === null ? '' : toGoEscapedJson(request.body),
 });
 
@@ -112,7 +112,7 @@ const buildWatchdogScriptEnv = (
   NAMESPACE: orders.plan.target.namespace,
   STORE: buildStateObjectName(getStateOwner(orders.plan.target)),
   STATE: stateUid,
-  ROLLOUT: orders.guard.wayBack.value,
+  ROLLOUT: orders.guard.rollbackPatch.value,
   AFTER: String(toWholeSeconds(afterMs)),
   EVERY: String(POLL_INTERVAL_SECONDS),
   ...buildWatchdogSelectorFallbackEnv(orders.lastResort, orders),
@@ -163,8 +163,8 @@ const buildWatchdogPodSpec = (orders: WatchdogOrders, stateUid: string, spec: Wa
   volumes: [{ name: 'home', emptyDir: { sizeLimit: '64Mi' } }],
 });
 
-const getWatchdogLifetimeSeconds = ({ timings, conduct }: Plan): number =>
-  toWholeSeconds(timings.timeoutMs) + toWholeSeconds(conduct.holdMs) + EXTRA_LIFETIME_SECONDS;
+const getWatchdogLifetimeSeconds = ({ timings, policy }: Plan): number =>
+  toWholeSeconds(timings.timeoutMs) + toWholeSeconds(policy.holdMs) + EXTRA_LIFETIME_SECONDS;
 
 /**
  * Builds the watchdog Job of a rollout. It has none of stable's or the canary's labels, so that no Service selects it.

@@ -21,12 +21,12 @@ import { buildWatchdogName } from './job.ts';
 const listRollbackPatchTargets = ({
   namespace,
   routes,
-  made = [],
+  routerObjects = [],
   canaryService,
   canaryDeployment,
 }: Target): readonly ObjectRef[] => {
   if (routes.length === 0) return [createObjectRef(DEPLOYMENT, namespace, canaryDeployment)];
-  const refs = [...routes, ...made];
+  const refs = [...routes, ...routerObjects];
   if (canaryService !== null) refs.push(createObjectRef(SERVICE, namespace, canaryService));
   return refs;
 };

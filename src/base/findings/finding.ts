@@ -39,7 +39,7 @@ export interface Finding {
   /** The Kubernetes object or input that the finding is about, such as `Deployment shop/checkout` or `metrics[1]`. */
   readonly where: string;
   /** The position in the inputs or config file. Set only for findings about the configuration. */
-  readonly at?: Position;
+  readonly position?: Position;
   /** Instructions for fixing the problem, which may include a snippet to paste, such as a Role. */
   readonly advice: string | null;
   /**
@@ -59,12 +59,12 @@ export interface Finding {
    * Set if the problem is temporary. With `soon`, the problem will certainly clear up. With `perhaps`, it may clear up,
    * for example once new pods have started.
    */
-  readonly passes?: 'soon' | 'perhaps';
+  readonly clearsUp?: 'soon' | 'perhaps';
   /**
    * The objects that send traffic to stable's pods and bypass the weighted route. If there are any, the canary never
    * gets all traffic.
    */
-  readonly beside?: readonly string[];
+  readonly bypassingObjects?: readonly string[];
   /** Set if the finding is about a route's own session affinity, which the rollout and its analysis must allow for. */
   readonly routeAffinity?: RouteAffinity;
 }

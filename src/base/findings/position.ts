@@ -2,9 +2,9 @@
 import type { RuleId } from './catalog/index.ts';
 import { createFinding, type Finding, type Position, withRuleId } from './finding.ts';
 
-export type ConfigFinding = Finding & { readonly rule: RuleId; readonly at: Position };
+export type ConfigFinding = Finding & { readonly rule: RuleId; readonly position: Position };
 
-export const hasConfigPosition = (candidate: Finding): candidate is ConfigFinding => candidate.at !== undefined;
+export const hasConfigPosition = (candidate: Finding): candidate is ConfigFinding => candidate.position !== undefined;
 
 /** Formats a position as `.github/canary.yml:14:9`, or as just the input's name if it has no line. */
 export const formatConfigPosition = ({ file, line, column }: Position): string => {
@@ -12,10 +12,10 @@ export const formatConfigPosition = ({ file, line, column }: Position): string =
   return column === null ? `${file}:${line}` : `${file}:${line}:${column}`;
 };
 
-export const createConfigFinding = (rule: RuleId, at: Position, message: string): ConfigFinding => ({
-  ...createFinding(rule, { where: formatConfigPosition(at), message }),
+export const createConfigFinding = (rule: RuleId, position: Position, message: string): ConfigFinding => ({
+  ...createFinding(rule, { where: formatConfigPosition(position), message }),
   rule,
-  at,
+  position,
 });
 
 /** Returns a position without line or column, for a finding about a whole input or a missing input. */
@@ -33,8 +33,8 @@ const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
  * Formats a finding as `.github/canary.yml:14:9: message [rule-id]`, or as `message [rule-id]` if it has no position.
  * The caller must escape a leading `::` in the path or input name, because it would start a workflow command.
  */
-export const formatFindingWithPosition = ({ at, message, rule }: Finding): string =>
+export const formatFindingWithPosition = ({ position, message, rule }: Finding): string =>
   withRuleId(
-    at === undefined ? message : `${formatConfigPosition(at)}: ${message}`.replace(CONTROL_CHARACTERS, ' '),
+    position === undefined ? message : `${formatConfigPosition(position)}: ${message}`.replace(CONTROL_CHARACTERS, ' '),
     rule,
   );

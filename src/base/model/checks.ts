@@ -14,7 +14,7 @@ export const plannedCheckSchema = z.object({
   /** Text that the response body must contain. */
   body: textSchema.nullable(),
   /** The time limit for the response to one attempt of the smoke test. */
-  withinMs: durationSchema,
+  timeoutMs: durationSchema,
 });
 
 /**
@@ -52,7 +52,7 @@ export const plannedWorkflowSchema = z.object({
    * The time limit from requesting the check until it ends. Time in a queue counts. Time lost to GitHub's rate limit or
    * to a takeover does not.
    */
-  withinMs: durationSchema,
+  timeoutMs: durationSchema,
   /**
    * When the workflow or Job check runs. With `start`, it runs once before the canary gets user traffic. With
    * `weights`, it also runs at each weight. With `route: replicas`, the first run is at the first step.
@@ -106,7 +106,7 @@ export const requestedCheckSchema = z.object({
    * When the workflow or Job check was requested. After a takeover by another workflow job, this time moves forward by
    * the gap in polling. The gap then does not count towards the check's time limit.
    */
-  askedAt: instantSchema,
+  requestedAt: instantSchema,
   /** When the check reached its final state, or null until then. */
   endedAt: instantSchema.nullable(),
   /**
@@ -126,7 +126,7 @@ export const requestedCheckSchema = z.object({
    */
   why: textSchema.nullable(),
   /** The earliest time at which the check is polled again. */
-  nextAt: instantSchema,
+  nextPollAt: instantSchema,
   /**
    * The time for which GitHub's rate limit kept the check from being started or polled, plus a grace period for each
    * delay. It does not count towards the check's `within` limit.

@@ -14,7 +14,7 @@ export interface RolloutCommand {
    * The login of the user who sent the command. It is null if the sender is unknown, as for a kubectl command without
    * the `command-by` annotation. The text is untrusted.
    */
-  readonly by: string | null;
+  readonly sender: string | null;
   /**
    * Distinguishes two otherwise identical commands. It is null for a hand-written annotation, until a job receives the
    * command and gives it a `by-hand-…` id.
@@ -25,7 +25,7 @@ export interface RolloutCommand {
    * the annotation's value, followed by the value of `command-id` if that annotation exists. A command that was never
    * an annotation has its name here.
    */
-  readonly raw: string;
+  readonly annotationValue: string;
 }
 
 /**
@@ -35,9 +35,9 @@ export interface RolloutCommand {
 export interface RecordedCommand extends RolloutCommand {
   readonly at: Ms;
   /** Why the command was rejected, or null if it was applied. */
-  readonly refused: string | null;
+  readonly rejection: string | null;
   /** True once the command's annotation has been removed. Always true for a Flagger or Argo Rollouts release. */
-  readonly acknowledged: boolean;
+  readonly isAcknowledged: boolean;
 }
 
 const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
@@ -54,15 +54,15 @@ export const appendWorkflowStepToCommandId = (id: string, run: RunAttempt): stri
 
 /** True if an earlier attempt of this workflow step sent the command, and the command was applied. */
 export const wasCommandSentByEarlierAttempt = (
-  { asked }: { readonly asked: readonly RecordedCommand[] },
+  commands: readonly RecordedCommand[],
   name: CommandName,
   run: RunAttempt,
 ): boolean =>
-  asked.some((command) => {
+  commands.some((command) => {
     const [, step, attempt] = command.id?.split('.') ?? [];
     return (
       command.name === name &&
-      command.refused === null &&
+      command.rejection === null &&
       step === getWorkflowStepKey(run) &&
       Number(attempt) < (run.attempt ?? 1)
     );

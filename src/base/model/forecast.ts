@@ -5,11 +5,11 @@ import type { BasisPoints, Ms } from '../util/units.ts';
 /** Estimates from stable's history how often a plan would raise a false alarm, and which regressions it can detect. */
 export interface Forecast {
   /** How far back stable's metrics were queried. */
-  readonly askedMs: Ms;
+  readonly historyMs: Ms;
   /** A forecast for each metric that is analysed with the sequential statistical test, in the plan's order. */
   readonly metrics: readonly MetricForecast[];
   /** The A/A backtest, or null if no metric has any history. */
-  readonly placebo: Backtest | null;
+  readonly backtest: Backtest | null;
   /**
    * Suggested changes to the plan. They are computed only for the first metric that can fail the rollout and has
    * historical data for stable.
@@ -25,7 +25,7 @@ export type MetricForecast = { readonly name: string; readonly dryRun: boolean }
        * none of a latency histogram's bucket boundaries is analysed. `error`: the query failed, and `message` is the
        * provider's untrusted text.
        */
-      readonly why:
+      readonly unavailableReason:
         | { readonly kind: 'empty' | 'idle' | 'bounds' }
         | { readonly kind: 'error'; readonly message: string };
     }
@@ -35,33 +35,37 @@ export type MetricForecast = { readonly name: string; readonly dryRun: boolean }
 export interface MetricPowerAnalysis {
   readonly kind: 'known';
   /** The dispersion factor: the approximate number of failures in one burst. */
-  readonly phi: number;
+  readonly dispersion: number;
   readonly tolerance: number;
   /** The time between the first and the last sample of the history. */
-  readonly ms: Ms;
+  readonly durationMs: Ms;
   readonly requests: number;
   readonly requestsPerSecond: number;
   /**
    * Stable's failure rates before the rollout. An error metric has one rate, whose `bound` is null. A latency metric
    * has one rate per analysed histogram bucket boundary (in `unit`), and counts slower requests as failures.
    */
-  readonly rates: readonly HistoricalFailureRate[];
+  readonly failureRates: readonly HistoricalFailureRate[];
   readonly unit: string | null;
   /**
    * For each step, how long the analysis needs to detect a regression that begins with that step. Only detections
    * before the step ends count.
    */
-  readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Detection[] }[];
+  readonly steps: readonly {
+    readonly weight: BasisPoints;
+    readonly durationMs: Ms;
+    readonly sights: readonly Detection[];
+  }[];
   /**
    * How long the analysis needs to detect a regression that exists from the first step on. Only detections before the
    * last step ends count.
    */
-  readonly whole: readonly Detection[];
+  readonly detections: readonly Detection[];
   /**
    * The time and the number of requests until a canary that fails every request is detected. It is null if the plan
    * would not detect even that.
    */
-  readonly cost: TotalFailureCost | null;
+  readonly totalFailureCost: TotalFailureCost | null;
 }
 
 export interface HistoricalFailureRate {
@@ -76,25 +80,25 @@ export type RegressionFactor = number | 'all';
 
 /** How soon the canary analysis detects a regression of a given size. */
 export interface Detection {
-  readonly worse: RegressionFactor;
+  readonly regressionFactor: RegressionFactor;
   /**
    * The median time from the regression's first request to its detection. It is null if fewer than half of such
    * releases are detected in the time available.
    */
-  readonly ms: Ms | null;
+  readonly medianMs: Ms | null;
   /** True if 9 of 10 such regressions are detected in the time available (90% power). */
-  readonly isSure: boolean;
+  readonly isReliable: boolean;
 }
 
 /** The time and the number of canary requests until a release that fails every request is detected. */
 export interface TotalFailureCost {
-  readonly ms: Ms;
+  readonly detectionMs: Ms;
   readonly requests: number;
   /**
    * The number of requests that fail before a completely broken canary is detected, if the next scrape comes as late as
    * possible.
    */
-  readonly mostRequests: number;
+  readonly maxRequests: number;
 }
 
 /** The result of the A/A backtest, which replays stable's history as if one of its pods were the canary. */
@@ -119,7 +123,7 @@ export type Backtest =
       readonly releases: number;
       readonly rolledBack: number;
       /** The number of A/A runs in which a suspicious metric extended a step, without a rollback. */
-      readonly held: number;
+      readonly heldCount: number;
       /** For each metric, the number of A/A runs in which it failed. Dry-run metrics are included. */
       readonly byMetric: Readonly<Record<string, number>>;
       /**
@@ -132,37 +136,37 @@ export type Backtest =
 export type BacktestRemedy = { readonly rolledBack: number } & (
   | { readonly kind: 'strict' }
   | { readonly kind: 'floor'; readonly metric: string; readonly floor: number }
-  /** Suggests analysing the metric on the assumption that its failures come in bursts of `phi` requests. */
-  | { readonly kind: 'phi'; readonly metric: string; readonly phi: number }
+  /** Suggests analysing the metric on the assumption that its failures come in bursts of `dispersion` requests. */
+  | { readonly kind: 'dispersion'; readonly metric: string; readonly dispersion: number }
 );
 
 /** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
 export type ForecastAdvice =
   /**
-   * Suggests a different first weight. `now` and `better` give the time and requests needed to detect a canary that
-   * fails every request. `now` is for the current weight, and `better` for the suggested one.
+   * Suggests a different first weight. `now` and `improved` give the time and requests needed to detect a canary that
+   * fails every request. `now` is for the current weight, and `improved` for the suggested one.
    */
   | {
       readonly kind: 'first-weight';
       readonly weight: BasisPoints;
       readonly now: TotalFailureCost;
-      readonly better: TotalFailureCost;
+      readonly improved: TotalFailureCost;
     }
   /**
-   * Suggests multiplying every step's interval by `times`. `now` is the smallest regression that is currently detected
-   * with 90% power, or null if there is none. `better` is the same figure after the change.
+   * Suggests multiplying every step's interval by `factor`. `now` is the smallest regression that is currently detected
+   * with 90% power, or null if there is none. `improved` is the same figure after the change.
    */
   | {
       readonly kind: 'interval';
-      readonly times: number;
+      readonly factor: number;
       readonly firstMs: Ms;
       readonly now: number | null;
-      readonly better: number;
+      readonly improved: number;
     }
   /**
-   * Traffic is so low that no reasonable step interval would detect a canary that fails `worse` times as often as
-   * stable.
+   * Traffic is so low that no reasonable step interval would detect a canary that fails `regressionFactor` times as
+   * often as stable.
    */
   | { readonly kind: 'little-traffic'; readonly worse: number }
   /** Suggests scraping the pods directly every second, so that a canary that fails every request is detected sooner. */
-  | { readonly kind: 'sooner'; readonly now: TotalFailureCost; readonly better: TotalFailureCost };
+  | { readonly kind: 'sooner'; readonly now: TotalFailureCost; readonly improved: TotalFailureCost };

@@ -20,8 +20,8 @@ export const listMembers = (rollout: Rollout): readonly Rollout[] => rollout.mem
 export const getLeadMember = (rollout: Rollout): Rollout => rollout.members?.[0] ?? rollout;
 
 /** True if this member was ready to go on at its last poll, and another was not. */
-export const isWaitingForGroup = ({ stage, lookedAt }: Rollout): boolean =>
-  stage.waitedForGroupAt !== undefined && stage.waitedForGroupAt >= lookedAt;
+export const isWaitingForGroup = ({ stage, effects }: Rollout): boolean =>
+  stage.waitedForGroupAt !== undefined && stage.waitedForGroupAt >= effects.polledAt;
 
 /**
  * Merges the members' messages. A message that all members have appears once, and any other is passed to `withName`,

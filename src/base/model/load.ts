@@ -37,7 +37,7 @@ const plannedRequestSchema = z.object({
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
   status: countSchema.nullable(),
   /** The time limit for the response to one generated request. */
-  withinMs: durationSchema.max(30_000),
+  timeoutMs: durationSchema.max(30_000),
   /** The minimum size of the response body in bytes. If null, the size is compared with stable's responses. */
   minSize: countSchema.nullable(),
   /** True if the canary's latency for this request is compared with stable's. */
@@ -112,9 +112,9 @@ export interface UnsentLoadRequest {
 export interface LoadResult {
   /** The index of the request in the plan's `load.requests`. */
   readonly request: number;
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   readonly response: LoadResponse;
-  readonly ms: Ms;
+  readonly latencyMs: Ms;
   /**
    * How long the canary pod had been receiving this job's generated requests when this one was sent. With `load-url`,
    * the canary counts as one pod. It is always infinite for stable.
@@ -132,7 +132,7 @@ export interface LoadRound {
   /**
    * Why some generated requests could not be sent, or why the round's results were discarded. Null if neither happened.
    */
-  readonly trouble: string | null;
+  readonly problem: string | null;
 }
 
 /**
@@ -144,7 +144,7 @@ export interface GeneratedRequest {
   /** The time at which the pod's response to the generated request arrived. */
   readonly at: Ms;
   /** The response's sequence number among those that this process received from the pod, starting at 1. */
-  readonly nth: number;
+  readonly sequenceNumber: number;
   readonly path: string;
   readonly status: number;
 }
@@ -168,9 +168,9 @@ const requestStateSchema = z.object({
   /** The statistical evidence that the canary's response bodies are too small more often than stable's. */
   size: evidenceSchema,
   /** The latencies in ms of stable's latest successful responses. */
-  times: recentValuesSchema,
+  stableLatencies: recentValuesSchema,
   /** The body sizes in bytes of stable's latest successful responses. */
-  sizes: recentValuesSchema,
+  stableSizes: recentValuesSchema,
   /** The canary's most recent error, such as `status 404`. */
   lastError: textSchema.nullable(),
 });
@@ -189,12 +189,12 @@ export const loadStateSchema = z.object({
    * After the canary has looked worse than stable on generated requests, the rollout waits for more responses until
    * `rounds` reaches this number. That wait extends a stage by at most a minute.
    */
-  suspectUntil: countSchema,
+  suspectUntilRound: countSchema,
   /**
    * Why the latest round of generated requests could not be analysed. Null if it was analysed, or was skipped because
    * the canary's pods were still warming up.
    */
-  trouble: textSchema.nullable(),
+  problem: textSchema.nullable(),
   /** How the canary failed on generated requests (errors, latency or response size), or null if it has not failed. */
   failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: textSchema }).nullable(),
 });

@@ -42,11 +42,11 @@ export const logsStateSchema = z.object({
   total: buildPerVersionSchema(logCountsSchema),
   evidence: evidenceSchema,
   /** When the last read began that raised the evidence score, or 0 if none did. */
-  risenAt: instantSchema,
+  evidenceRoseAt: instantSchema,
   /** Since when and why the logs cannot be read. Null if the last read succeeded. */
   noData: z.object({ since: instantSchema, why: textSchema }).nullable(),
   /** When and why a dry run would first have rolled the release back, or null if it would not have. */
-  wouldHave: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
+  dryRunFailure: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
 });
 export type LogsState = Infer<typeof logsStateSchema>;
 

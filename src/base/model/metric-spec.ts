@@ -28,7 +28,7 @@ const commonMetricSchema = z.object({
    * The metrics provider that evaluates this metric in its own query language, and reports it in fixed time buckets, as
    * CloudWatch does. Unset for all other metrics.
    */
-  store: plannedProviderSchema.exactOptional(),
+  provider: plannedProviderSchema.exactOptional(),
 });
 
 /** A ratio that is used as a threshold. It excludes 0 and 1, at which the log-likelihood ratio would be infinite. */
@@ -121,7 +121,7 @@ const measuredMetricSchema = commonMetricSchema.extend({
    * The time between two measurements. It is ignored for a provider that reports in time buckets, where each bucket is
    * one measurement.
    */
-  everyMs: pollIntervalSchema,
+  intervalMs: pollIntervalSchema,
 });
 
 export const metricSpecSchema = widenSchemaType<MetricSpec>(
@@ -142,13 +142,13 @@ export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
    * The preset's additional checks, such as `client-errors` or `per-route`, that the user turned off. Unset if all are
    * on.
    */
-  readonly off?: readonly Signal[];
+  readonly disabledChecks?: readonly Signal[];
 }
 
 /** A `query` metric: a PromQL expression with placeholders that returns one number. At least one threshold is set. */
 export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
   /** The thresholds that the user wrote with a unit, such as `99%`, for display in the plan. */
-  readonly written?: { readonly min?: string; readonly max?: string };
+  readonly writtenThresholds?: { readonly min?: string; readonly max?: string };
   /**
    * Suspected mistakes in the query or its thresholds, which only stable's data can confirm. Pre-flight tests them
    * against that data, and then removes this field.

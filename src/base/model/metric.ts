@@ -18,8 +18,8 @@ import { metricTimelineSchema } from './timeline.ts';
 
 // Types and schemas for the state of one metric's canary analysis.
 
-// The saved state of the sequential test, which src/core/analysis updates. The "subject" is the version under test, normally
-// the canary. The "reference" is the version that it is compared with.
+// The saved state of the sequential test, which src/core/analysis updates. The "subject" is the version under test,
+// normally the canary. The "reference" is the version that it is compared with.
 
 const requestCountsSchema = z.object({ requests: countSchema, failures: countSchema });
 /**
@@ -48,7 +48,7 @@ const evidenceStartSchema = z.object({
   /** The index of the step since which this statistical evidence of a regression has been accumulated. */
   step: countSchema,
   /** The log-likelihood ratios, one for each regression size that the sequential test considers. */
-  logs: logRatiosSchema,
+  logRatios: logRatiosSchema,
   /** The requests and failures of the version under test (normally the canary) since the start of `step`. */
   subject: requestCountsSchema,
   /** The requests and failures of the reference version (normally stable) since the start of `step`. */
@@ -83,7 +83,7 @@ export const evidenceSchema = z.object({
    * The log-likelihood ratios against the hypothesis "the version under test fails at least N times as often", one for
    * each tested multiple N.
    */
-  safe: logRatiosSchema,
+  upperBoundLogRatios: logRatiosSchema,
   /**
    * The total requests and failures of the version under test (normally the canary) that the statistical test has
    * counted.
@@ -118,14 +118,14 @@ export type DispersionSums = Infer<typeof dispersionSumsSchema>;
 
 const dispersionViewSchema = z.object({
   /** The sums for estimating how bursty failures are. They cover the fixed-length time windows that have ended. */
-  split: dispersionSumsSchema,
+  sums: dispersionSumsSchema,
   /**
-   * Failures are counted in fixed-length time windows, and `block` is the index of the current one. `open` holds that
-   * window's requests and failures so far, by pod or by shorter window. These counts are added to `split` before the
-   * state is saved.
+   * Failures are counted in fixed-length time windows, and `windowIndex` is the index of the current one.
+   * `currentWindow` holds that window's requests and failures so far, by pod or by shorter window. These counts are
+   * added to `sums` before the state is saved.
    */
-  block: z.number(),
-  open: widenSchemaType<readonly (readonly [key: string, tally: RequestCounts])[]>(z.tuple([])),
+  windowIndex: z.number(),
+  currentWindow: widenSchemaType<readonly (readonly [key: string, tally: RequestCounts])[]>(z.tuple([])),
 });
 export type DispersionView = Infer<typeof dispersionViewSchema>;
 
@@ -134,12 +134,12 @@ const overdispersionSchema = z.object({
    * The current dispersion factor. The log-likelihood ratios are divided by it, to allow for failures that come in
    * bursts.
    */
-  phi: z.number().min(1),
+  dispersion: z.number().min(1),
   /**
    * The failures of the reference version (normally stable), grouped in several ways to estimate how bursty they are.
    * They are grouped by pod or by time, in short or long time windows.
    */
-  views: z.array(dispersionViewSchema).max(10),
+  groupings: z.array(dispersionViewSchema).max(10),
   /**
    * `failures` counts the failed requests of the version under test (normally the canary). `bursts` counts the pod
    * scrapes that showed at least one failure. Their ratio is the mean burst size.
@@ -149,7 +149,7 @@ const overdispersionSchema = z.object({
 });
 /**
  * An estimate of how bursty a metric's failures are. If stable has too little data from before the rollout, the
- * estimate is made during the steps. See test/bench/judgement.md for the method and its numbers.
+ * estimate is made during the steps. See test/bench/analysis.md for the method and its numbers.
  */
 export type Overdispersion = Infer<typeof overdispersionSchema>;
 
@@ -164,7 +164,7 @@ export const verdictSchema = z.object({
    * The likelihood ratio against the version under test. With `held` or `failed`, it can be the combined score of all
    * metrics. Null with `pending` or `ignored`, and if the test that decided does not compute one.
    */
-  odds: z.number().nullable(),
+  evidenceScore: z.number().nullable(),
   /** A short explanation of the verdict, with the measured numbers. */
   explanation: textSchema,
   /**
@@ -207,7 +207,7 @@ const streamSchema = z.object({
   /**
    * The burstiness of failures, as learnt during the rollout. If unset, the dispersion factor from the plan applies.
    */
-  clumps: overdispersionSchema.exactOptional(),
+  overdispersion: overdispersionSchema.exactOptional(),
 });
 /**
  * The counts and statistical evidence for one kind of bad request: failed requests, or requests slower than one latency
@@ -217,7 +217,7 @@ export type EvidenceStream = Infer<typeof streamSchema>;
 
 /** Records that a counter decreased, while it is still unknown whether the pod restarted. */
 export interface SuspectedCounterReset {
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   readonly pod: string;
   readonly since: Ms;
 }
@@ -241,7 +241,7 @@ const stepResponsesSchema = z.object({
   canary: routeCountsSchema,
   stable: routeCountsSchema,
   /** The number of requests that the canary should have received, given its weight and stable's request count. */
-  due: countSchema,
+  expectedRequests: countSchema,
 });
 /** The responses of both versions over the same period of one step. */
 export type StepResponses = Infer<typeof stepResponsesSchema>;
@@ -258,28 +258,32 @@ const trafficCountsSchema = z.object({
   until: instantSchema,
   steps: z.array(stepTrafficSchema).max(100),
   /**
-   * The period since the canary last served users. `ms` is its length. `due` is the number of requests that the canary
-   * should have received at its weight. `answered` counts the stray requests, such as probes, that it did serve.
+   * The period since the canary last served users. `ms` is its length. `expectedRequests` is the number of requests
+   * that the canary should have received at its weight. `answered` counts the stray requests, such as probes, that it
+   * did serve.
    */
-  silence: z.object({ ms: elapsedSchema, due: countSchema, answered: countSchema }),
+  silence: z.object({ ms: elapsedSchema, expectedRequests: countSchema, answered: countSchema }),
 });
 export type TrafficCounts = Infer<typeof trafficCountsSchema>;
 
 const latencyProfilesSchema = z.object({
   /**
    * The request counts by latency, with exponential decay so that recent requests count more. They were last updated at
-   * `at`.
+   * `updatedAt`.
    */
   recent: routeCountsSchema,
-  at: instantSchema,
+  updatedAt: instantSchema,
   /** The request counts by latency, without the short warm-up of new pods (30 seconds and 20 requests per pod). */
-  started: routeCountsSchema,
+  afterShortWarmUp: routeCountsSchema,
   /** The request counts by latency, without the long warm-up of new pods (normally two minutes). */
-  warm: routeCountsSchema,
-  /** The request counts by latency that `started` leaves out. Unset if an earlier version of the action saved them. */
-  cold: routeCountsSchema.exactOptional(),
+  afterLongWarmUp: routeCountsSchema,
+  /**
+   * The request counts by latency that `afterShortWarmUp` leaves out. Unset if an earlier version of the action saved
+   * them.
+   */
+  duringShortWarmUp: routeCountsSchema.exactOptional(),
   /** The request counts by latency from pods that have had twice the warm-up of the last promoted release. */
-  overdue: routeCountsSchema.exactOptional(),
+  afterDoubleWarmUp: routeCountsSchema.exactOptional(),
   /** For each HTTP route, the logarithm of the evidence score that the mean latency is higher. */
   meanLogOdds: routeCountsSchema.exactOptional(),
 });
@@ -312,7 +316,7 @@ const uncountedErrorsSchema = z.object({
    * The failures that the metric's `failures` selector counted while the 5xx responses in `errors` were counted. It
    * applies if that selector reads a different Prometheus metric than `requests`.
    */
-  counted: countSchema,
+  countedFailures: countSchema,
   /** The timestamp of the newest sample that was read. */
   until: instantSchema,
 });
@@ -322,7 +326,7 @@ export type UncountedErrors = Infer<typeof uncountedErrorsSchema>;
 export const metricStateSchema = z.object({
   name: textSchema,
   /** The earliest time at which the metric is queried again. */
-  nextAt: instantSchema,
+  nextQueryAt: instantSchema,
   /**
    * The sequential tests that run for this metric, each with its counts. An error metric has one, and a latency metric
    * has one for each analysed histogram bucket boundary. A `query` metric has none.
@@ -334,17 +338,17 @@ export const metricStateSchema = z.object({
    * The pods whose counters decreased. Each stays here until a poll of the pods shows whether it restarted. The list is
    * always saved empty.
    */
-  doubts: widenSchemaType<readonly SuspectedCounterReset[]>(z.tuple([])),
+  suspectedResets: widenSchemaType<readonly SuspectedCounterReset[]>(z.tuple([])),
   /**
    * The version under test. It is the canary until automatic rollback is no longer available, and then the updated
    * stable. The field changes at the metric's next query. For a `query` metric it stays `canary`.
    */
-  subject: z.enum(['stable', 'canary']),
+  versionUnderTest: z.enum(['stable', 'canary']),
   /**
    * When the metric would first have rolled the release back, and why. It is recorded for a dry-run metric, and for
    * every metric if the whole analysis is a dry run. Null if there was no such failure.
    */
-  wouldHave: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
+  dryRunFailure: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
   /**
    * Each version's requests and failures in the current step. For a latency metric, failures are the requests slower
    * than its first bound. A `query` metric does not use them.
@@ -372,14 +376,14 @@ export const metricStateSchema = z.object({
    * counters have dropped. They are added once both versions are counted over the same period, and discarded if the gap
    * cannot be filled. This field is not saved.
    */
-  unshared: widenSchemaType<PendingShareCounts>(
+  pendingShare: widenSchemaType<PendingShareCounts>(
     z.object({ stable: z.literal(0), canary: z.literal(0), scrapes: z.literal(0) }),
   ),
   /**
    * The number of consecutive scrapes, since the weight was verified, that showed no request on any canary pod. A
    * `query` metric sets it only during the drain: to the number that confirms the drain, or to 0.
    */
-  quietScrapes: countSchema,
+  idleScrapes: countSchema,
   /**
    * When the metrics provider last returned usable data for this metric, or null if it never has. With a provider that
    * reports in time buckets, it is also set while the first bucket at a weight is incomplete.
@@ -389,25 +393,25 @@ export const metricStateSchema = z.object({
    * For a metrics provider that reports in fixed time buckets, the end of the newest bucket that was read for each
    * version.
    */
-  toldUntil: buildPerVersionSchema(instantSchema).exactOptional(),
+  bucketsReadUntil: buildPerVersionSchema(instantSchema).exactOptional(),
   /** For a `query` metric, each version's last value. */
   value: buildPerVersionSchema(z.number().nullable()),
   /** For a `query` metric, the number of measurements in this step. */
   measurements: countSchema,
   /** For a `query` metric, the number of failed measurements in this step. */
-  failed: countSchema,
+  failedInStep: countSchema,
   /**
    * For a `query` metric, the number of failed measurements over all steps. It is reset after a mirroring or `match`
    * step, and when `promote` retries stable's update.
    */
-  failedInAll: countSchema,
+  failedInRollout: countSchema,
   /**
    * Since when the metric has had no usable data, or null if it has data. Missing data of the reference version also
    * counts if the metric needs it. A new weight clears the field.
    */
   noDataSince: instantSchema.nullable(),
   /** Why the metric has no usable data, or null if it has data. */
-  noDataWhy: textSchema.nullable(),
+  noDataReason: textSchema.nullable(),
   /** The metric's latest verdict. */
   verdict: verdictSchema,
   /**
@@ -440,9 +444,9 @@ export const metricStateSchema = z.object({
    * The sums of each pod's counters at its last direct scrape, which Prometheus may not have caught up with. The key is
    * the version and pod.
    */
-  countedAhead: z.record(z.string().max(300), requestCountsSchema).exactOptional(),
+  directScrapeSums: z.record(z.string().max(300), requestCountsSchema).exactOptional(),
   /** The 5xx responses that a user-written `failures` selector misses, counted from the first such response on. */
-  uncounted: buildPerVersionSchema(uncountedErrorsSchema).exactOptional(),
+  uncountedErrors: buildPerVersionSchema(uncountedErrorsSchema).exactOptional(),
   /**
    * The responses of both versions in each of the last 10 steps, except for a step at 100%. Only a preset's error
    * metric records them. The field is not saved if the state would be too large.
@@ -476,11 +480,11 @@ export const metricStateSchema = z.object({
    */
   cursors: z.record(z.string(), z.tuple([instantSchema, z.number()])),
   /**
-   * For each pod, a fingerprint that changes when a container restarts (`VersionStatus.lives`). It dates from the first
-   * read of the pod's counters, or from their last confirmed reset. The key is the version and pod. This field is not
-   * saved.
+   * For each pod, a fingerprint that changes when a container restarts (`VersionStatus.restartFingerprints`). It dates
+   * from the first read of the pod's counters, or from their last confirmed reset. The key is the version and pod. This
+   * field is not saved.
    */
-  lives: z.record(z.string(), z.string()),
+  restartFingerprints: z.record(z.string(), z.string()),
 });
 
 export interface MetricState extends Infer<typeof metricStateSchema> {
@@ -511,18 +515,18 @@ export type ComparisonState = Pick<MetricState, 'streams' | 'responses' | 'laten
 
 export interface RecentReadings {
   /**
-   * Both versions' scrapes from the last 45 seconds, or the last four `counterMs` if that is longer. Older scrapes are
-   * kept while an entry of `open` needs them.
+   * Both versions' scrapes from the last 45 seconds, or the last four `counterIntervalMs` if that is longer. Older
+   * scrapes are kept while an entry of `openReadings` needs them.
    */
   readonly readings: Readonly<Record<VersionRole, readonly ScrapeReading[]>>;
-  readonly open: readonly OpenReading[];
+  readonly openReadings: readonly OpenReading[];
   /**
    * The scrapes of the version under test (normally the canary) for whose period the other version has no scrape yet.
-   * They are a subset of `open`.
+   * They are a subset of `openReadings`.
    */
   readonly uncovered: readonly ScrapeReading[];
   /**
-   * The comparison of canary and stable without the provisional scrapes in `open`, which still await the other
+   * The comparison of canary and stable without the provisional scrapes in `openReadings`, which still await the other
    * version's data. Null while those scrapes contribute nothing.
    */
   readonly settled: ComparisonState | null;

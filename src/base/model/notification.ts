@@ -9,7 +9,7 @@ export interface Notification {
   readonly headline: NotificationLine;
   readonly blocks: readonly NotificationBlock[];
   /** The release's events, oldest first. */
-  readonly moments: readonly ReleaseEvent[];
+  readonly events: readonly ReleaseEvent[];
   readonly at: Ms;
 }
 
@@ -69,7 +69,7 @@ export interface ReleaseEvent {
    * True if the event needs attention: a rollback, an abort, a halt, a pending approval, or a pause caused by a
    * cancelled run. False for a rollout that was superseded.
    */
-  readonly calls: boolean;
+  readonly needsAttention: boolean;
   /** For a `step` event, the step's number (starting at 1) and its weight in percent. */
   readonly step?: { readonly number: number; readonly weight: number };
 }
@@ -78,19 +78,19 @@ export interface ReleaseEvent {
 export interface Activity {
   readonly name: string;
   /** The name of the parent activity, or null for a top-level activity. */
-  readonly within: string | null;
+  readonly parent: string | null;
   /** The step's index, if the activity is a step. */
   readonly step?: number;
 }
 
 /**
  * A finished phase, step or other part of a release's timeline. Its start time and its parent's start time
- * (`withinFrom`) distinguish it from other parts with the same name.
+ * (`parentFrom`) distinguish it from other parts with the same name.
  */
 export interface TimelineSpan extends Activity {
   readonly from: Ms;
   readonly to: Ms;
-  readonly withinFrom: Ms | null;
+  readonly parentFrom: Ms | null;
 }
 
 /** The notification inputs that were set and passed validation, keyed by input name. */
@@ -109,7 +109,7 @@ export const isFinalReleaseEvent = ({ kind }: ReleaseEvent): boolean =>
 export const isFinalOrHaltedEvent = (event: ReleaseEvent): boolean =>
   isFinalReleaseEvent(event) || event.kind === 'halted';
 
-export const getReleaseStartTime = ({ moments, at }: Notification): Ms => moments[0]?.at ?? at;
+export const getReleaseStartTime = ({ events, at }: Notification): Ms => events[0]?.at ?? at;
 
 /** Formats a Deployment's location as `shop/checkout`, or with its cluster as `eu-west/shop/checkout`. */
 export const formatQualifiedDeploymentName = ({ cluster, namespace, deployment }: ReleaseFacts): string =>

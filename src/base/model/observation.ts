@@ -54,7 +54,7 @@ const versionStatusSchema = z.object({
    * The hash of the pod template without the annotations and variables that `kubectl rollout restart` and Reloader add.
    * Unset if the template has none.
    */
-  version: textSchema.exactOptional(),
+  restartFreeHash: textSchema.exactOptional(),
   /**
    * True if stable's Deployment has the new version that this rollout releases. It is set for the canary only on
    * Knative, where it means that the Service's template is the released one.
@@ -65,7 +65,7 @@ const versionStatusSchema = z.object({
   /**
    * Groups of image ids that a node lists as the same image. Unset if there are none, or if the nodes were not read.
    */
-  aliases: z.array(z.array(textSchema)).max(1000).exactOptional(),
+  imageIdAliases: z.array(z.array(textSchema)).max(1000).exactOptional(),
   /**
    * Describes why pods are missing or not ready, from their states or the workload's conditions. Null if all are ready,
    * or if no cause is known.
@@ -75,12 +75,12 @@ const versionStatusSchema = z.object({
    * The Kubernetes reason why the canary's pods fail to start, such as `ImagePullBackOff`. Unset if they are ready or
    * still starting normally. Never set for stable.
    */
-  failure: textSchema.exactOptional(),
+  startFailure: textSchema.exactOptional(),
   /**
    * For each pod name, a fingerprint that changes when a container restarts. It consists of the pod's uid, restart
    * counts and start times. The field is null if this poll did not read pods.
    */
-  lives: z.record(z.string().max(253), textSchema).nullable(),
+  restartFingerprints: z.record(z.string().max(253), textSchema).nullable(),
 });
 export type VersionStatus = Infer<typeof versionStatusSchema>;
 
@@ -95,7 +95,7 @@ export const observationSchema = z.object({
   /** When the first read of this poll was sent. */
   at: instantSchema,
   /** The desired traffic split at the time of this poll. */
-  asked: trafficSchema,
+  desiredTraffic: trafficSchema,
   /**
    * The traffic split that the route currently has. It is null if the route cannot be interpreted, and `trafficProblem`
    * then explains why.
@@ -105,14 +105,14 @@ export const observationSchema = z.object({
   trafficProblem: textSchema.nullable(),
   /**
    * Another client that wrote the rollout's route fields after this action did. It is a known tool's name, or else the
-   * field manager, which is untrusted text. Null if there is none, or if `asWanted` is true.
+   * field manager, which is untrusted text. Null if there is none, or if `hasDesiredTraffic` is true.
    */
   changedBy: textSchema.nullable(),
   /**
    * True if the route already has the desired traffic split, so that applying it would write nothing. During a
    * rollback, a missing canary backend counts as weight 0.
    */
-  asWanted: z.boolean(),
+  hasDesiredTraffic: z.boolean(),
   /** How far the router has confirmed the desired traffic split. */
   verification: verificationSchema.nullable(),
   /**
@@ -121,7 +121,7 @@ export const observationSchema = z.object({
    */
   progress: progressSchema.nullable(),
   /** True if the route's fields are as they were before the rollout. */
-  restored: z.boolean(),
+  isRouteRestored: z.boolean(),
   /** The status of stable's workload, or null if it does not exist. */
   stable: versionStatusSchema.nullable(),
   /** The status of the canary's workload, or null if it does not exist. */

@@ -1,11 +1,11 @@
 import type { Finding } from '../findings/finding.ts';
 import type { Ms } from '../util/units.ts';
-import type { PlannedApplication } from './application.ts';
 import type { Forecast } from './forecast.ts';
 import type { Plan } from './plan.ts';
 import type { PodDiagnostics } from './pod-diagnostics.ts';
 import type { Reason } from './reason.ts';
 import type { Rollout } from './rollout.ts';
+import type { PlannedWholeRelease } from './whole-release.ts';
 
 export type ReleaseStatus =
   | 'promoted'
@@ -26,7 +26,7 @@ export type RunOutcome =
       readonly reason: Reason;
       readonly findings: readonly Finding[];
       readonly subject: ReleaseSubject | null;
-      readonly searched?: SearchScope;
+      readonly searchScope?: SearchScope;
     }
   | {
       readonly kind: 'unchanged';
@@ -45,15 +45,15 @@ export type RunOutcome =
       readonly reason: Reason;
       readonly rollouts: readonly RolloutEntry[];
       readonly failed: boolean;
-      readonly searched?: SearchScope;
+      readonly searchScope?: SearchScope;
     }
   | { readonly kind: 'planned'; readonly reason: Reason; readonly details: PlanDetails }
   | FirstRelease
   /**
-   * This job's part of the rollout is over: it was promoted, rolled back, halted or left for a later job. `signs` has
-   * the pods' resource usage and logged errors for the report.
+   * This job's part of the rollout is over: it was promoted, rolled back, halted or left for a later job. `diagnostics`
+   * has the pods' resource usage and logged errors for the report.
    */
-  | { readonly kind: 'finished'; readonly rollout: Rollout; readonly signs?: PodDiagnostics };
+  | { readonly kind: 'finished'; readonly rollout: Rollout; readonly diagnostics?: PodDiagnostics };
 
 /**
  * The outcome of a release without a canary. Either the Deployment did not exist yet, or the release does not change
@@ -62,7 +62,7 @@ export type RunOutcome =
 export interface FirstRelease {
   readonly kind: 'first-release';
   /**
-   * The result of the release. With `rolled-back` or `aborted`, the new Deployment was deleted again. If `application`
+   * The result of the release. With `rolled-back` or `aborted`, the new Deployment was deleted again. If `wholeRelease`
    * is set, they mean instead that the release stopped before it changed an existing object. `halted` needs manual
    * action, and the Deployment may or may not exist.
    */
@@ -79,7 +79,7 @@ export interface FirstRelease {
    * Set if a release with the `helm`, `apply` or `followers` input runs without a canary. It need not be the first
    * release.
    */
-  readonly application?: PlannedApplication;
+  readonly wholeRelease?: PlannedWholeRelease;
 }
 
 /** A rollout in progress, as the `status` and `sweep` commands list it. */
@@ -134,9 +134,9 @@ export interface PlanDetails {
   readonly durationMs: number;
   /**
    * The objects that the rollout would write, with the action and the affected fields. The other objects of a `helm`,
-   * `apply` or `followers` release are in `plan.target.application` instead.
+   * `apply` or `followers` release are in `plan.target.wholeRelease` instead.
    */
-  readonly touches: readonly {
+  readonly writtenObjects: readonly {
     readonly object: string;
     readonly action: 'create' | 'patch' | 'update' | 'delete';
     readonly fields: readonly string[];
@@ -151,7 +151,7 @@ export interface PlanDetails {
    * The forecast of false alarms and detectable regressions, from stable's metrics before the rollout. It is null if no
    * metric uses the sequential test, with `route: selector`, and under Flagger or Argo Rollouts.
    */
-  readonly foresight: Forecast | null;
+  readonly forecast: Forecast | null;
 }
 
 /**

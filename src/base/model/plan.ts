@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
 import { configChangesSchema } from './config-changes.ts';
-import type { PlannedController } from './external.ts';
+import type { PlannedController } from './controller.ts';
 import { plannedLoadSchema } from './load.ts';
 import { logsSpecSchema } from './logs.ts';
 import { metricSpecSchema } from './metric-spec.ts';
@@ -27,7 +27,7 @@ import { capabilitiesSchema } from './traffic.ts';
 
 const plannedStepSchema = z.object({
   /** The weight that the user configured. */
-  asked: basisPointsSchema,
+  configuredWeight: basisPointsSchema,
   /** The nearest weight that the router supports, which is the one that is set. */
   weight: basisPointsSchema,
   /** How long the weight is held and analysed, excluding waits. */
@@ -80,7 +80,7 @@ const runSchema = z.object({
   /** The `environment` input. Unset if the user set none. */
   environment: textSchema.exactOptional(),
   /** True if the run that ends the rollout must record on GitHub which version is then deployed. */
-  isRecorded: flagSchema,
+  recordsDeployment: flagSchema,
   /** `order`, `attempt` and `step` identify the workflow run, its attempt and its step. See `RunAttempt`. */
   order: z.object({ workflow: textSchema, number: countSchema, trigger: textSchema }).exactOptional(),
   attempt: countSchema.exactOptional(),
@@ -95,7 +95,7 @@ const timingsSchema = z.object({
    * The time limit for pods to become ready. For stable's rolling update, it is multiplied by stable's replica count.
    * It also limits other waits, such as the canary's removal.
    */
-  readyMs: durationSchema,
+  readyTimeoutMs: durationSchema,
   /**
    * How long the canary is left to drain if no metric confirms the drain sooner. `settleMs` applies if it is longer.
    */
@@ -104,26 +104,26 @@ const timingsSchema = z.object({
    * How long a metric may lack data before the rollout fails. A metric that is set to fail without data uses
    * `minWindowMs` instead. This is also the total time for which suspect metrics may hold the weight.
    */
-  noDataMs: durationSchema,
+  noDataTimeoutMs: durationSchema,
   /** The time limit for the router to confirm a new weight. */
-  verifyMs: durationSchema,
+  verifyTimeoutMs: durationSchema,
   /** How long the data plane may need to apply a route change that the router does not confirm. */
   settleMs: durationSchema,
   /**
    * How long the rollout waits between adding the canary's backend to the route and setting the first weight. The wait
    * shows whether a GitOps controller reverts the change. It is at least `settleMs`.
    */
-  standMs: durationSchema,
+  revertWaitMs: durationSchema,
   /**
    * The interval at which the request counters get a new sample. It is the scrape interval, unless the counters come
    * from a faster source.
    */
-  counterMs: pollIntervalSchema,
+  counterIntervalMs: pollIntervalSchema,
   /**
    * The planned time between two queries of the metrics that count requests. It is capped at 5s when used, and queries
    * can be more frequent after a weight change. A provider that reports in time buckets has its own schedule.
    */
-  sampleMs: pollIntervalSchema,
+  queryIntervalMs: pollIntervalSchema,
   /**
    * Four scrape intervals, which is the window of a metrics query before the first step. Despite the name, a window can
    * be shorter. During a step, it grows with the time at the current weight, up to this value or the step's interval,
@@ -131,18 +131,18 @@ const timingsSchema = z.object({
    */
   minWindowMs: durationSchema,
   /** The minimum time for which each weight after the last step is analysed: full load, and the return to stable. */
-  returnMs: durationSchema,
+  finalHoldMs: durationSchema,
   /**
    * The time between two polls of the cluster during a step. It is chosen so that polling stays within the action's
    * limit of API requests per minute.
    */
-  observeMs: pollIntervalSchema,
+  pollIntervalMs: pollIntervalSchema,
 });
 export type Timings = Infer<typeof timingsSchema>;
 
 const historySchema = z.object({
   /** The time span that stable's samples from before the rollout cover. */
-  ms: durationSchema,
+  durationMs: durationSchema,
   requestsPerSecond: countSchema,
   failureRatio: ratioSchema,
 });
@@ -151,13 +151,13 @@ export type StableHistory = Infer<typeof historySchema>;
 const calibrationSchema = z.object({
   /**
    * True if stable had too little data from before the rollout to estimate how bursty its failures are. The dispersion
-   * factor `phi` is then a lower bound, and the estimate is refined during the steps.
+   * factor `dispersion` is then a lower bound, and the estimate is refined during the steps.
    */
-  learns: flagSchema,
+  learnsDispersion: flagSchema,
   /**
    * The dispersion factor: the approximate number of failures in one burst. The log-likelihood ratio is divided by it.
    */
-  phi: z.number().min(1).max(1e6),
+  dispersion: z.number().min(1).max(1e6),
   /** The factor by which the canary's failure rate may exceed stable's. */
   tolerance: z.number().min(1).max(1e6),
   /**
@@ -165,12 +165,12 @@ const calibrationSchema = z.object({
    * order, except that the user's `bound` comes first. The list is empty for an error metric, and for a latency metric
    * that cannot be analysed.
    */
-  bounds: z.array(z.number().finite()).max(50),
+  latencyBounds: z.array(z.number().finite()).max(50),
   /**
    * This metric's weighting in the combined statistical evidence of all metrics that can fail the rollout. It is 1 for
    * a dry-run metric, which is scored on its own.
    */
-  part: ratioSchema,
+  evidenceShare: ratioSchema,
   /**
    * Stable's request rate and error rate before the rollout, or null if there was no history. For a latency metric,
    * `failureRatio` is the share of requests slower than its first bound.
@@ -180,7 +180,9 @@ const calibrationSchema = z.object({
    * For a preset's error metric, stable's requests in the last `ms` before the rollout. `dispersion` is the variance of
    * its requests per minute, as a multiple of what chance explains. Unset without enough history.
    */
-  traffic: z.object({ requests: countSchema, ms: durationSchema, dispersion: z.number().min(1) }).exactOptional(),
+  traffic: z
+    .object({ requests: countSchema, durationMs: durationSchema, dispersion: z.number().min(1) })
+    .exactOptional(),
 });
 export type Calibration = Infer<typeof calibrationSchema>;
 
@@ -199,7 +201,7 @@ const analysisSchema = z.object({
    * True if a step may end with fewer than `minRequests` canary requests when traffic is low. The total over all steps
    * must then reach that number before the last step ends. If unset, each step waits for that many requests.
    */
-  carriesOver: flagSchema,
+  carriesRequestsOver: flagSchema,
   /**
    * Before promotion, the statistical evidence must rule out that the canary is this many times worse than stable. Null
    * if promotion has no such requirement.
@@ -225,10 +227,10 @@ const analysisSchema = z.object({
  */
 export type PlannedAnalysis = Infer<typeof analysisSchema>;
 
-const directScrapeSchema = z.object({ metrics: z.array(textSchema).max(1000), how: textSchema });
+const directScrapeSchema = z.object({ metrics: z.array(textSchema).max(1000), explanation: textSchema });
 /**
  * The metrics that the action scrapes directly from the pods by default, in addition to querying the metrics provider.
- * `how` is a clause that describes the pods' metrics endpoint, or explains why no metric is scraped.
+ * `explanation` is a clause that describes the pods' metrics endpoint, or explains why no metric is scraped.
  */
 export type DirectScrape = Infer<typeof directScrapeSchema>;
 
@@ -241,7 +243,7 @@ export const planSchema = z.object({
   /** The workflow run that started the rollout. */
   run: runSchema,
   /** The features and limits of the router. */
-  abilities: capabilitiesSchema,
+  capabilities: capabilitiesSchema,
   steps: z.array(plannedStepSchema).min(1).max(1000),
   /** The metrics to analyse, with presets expanded. */
   metrics: z.array(metricSpecSchema).max(1000),
@@ -258,7 +260,7 @@ export const planSchema = z.object({
    * The hash of stable's pod template at the start, without restart annotations. A different hash means that another
    * client changed stable.
    */
-  stableTemplate: textSchema,
+  stableTemplateHash: textSchema,
   /**
    * The uids of the existing objects that the rollout locks, such as stable and the routes, keyed by the object's
    * reference. They are saved, but nothing reads them.
@@ -270,14 +272,14 @@ export const planSchema = z.object({
    */
   fieldOwners: fieldOwnersSchema.exactOptional(),
   /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
-  original: jsonSchema,
+  originalRoutes: jsonSchema,
   timings: timingsSchema,
   /** The settings of the canary analysis. */
-  judgement: analysisSchema,
+  analysis: analysisSchema,
   /** The measurements from the last promoted release. Unset for the first release. */
-  profile: serviceProfileSchema.exactOptional(),
+  serviceProfile: serviceProfileSchema.exactOptional(),
   /** How the rollout handles pauses, approvals, cancellation and a failed canary. */
-  conduct: policySchema,
+  policy: policySchema,
   /** The watchdog's settings, or null if no watchdog is configured. */
   watchdog: watchdogSchema.nullable(),
   /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
@@ -286,12 +288,12 @@ export const planSchema = z.object({
    * The metrics that the action scrapes directly from the pods by default, in addition to querying the metrics
    * provider. Unset if the user set the `scrape` input, or if no metric counts requests in Prometheus.
    */
-  ahead: directScrapeSchema.exactOptional(),
+  directScrape: directScrapeSchema.exactOptional(),
   /**
    * Up to 20 objects that send traffic to stable's pods without passing through the route, such as `Ingress
    * shop/checkout`.
    */
-  beside: z.array(textSchema).max(100),
+  bypassingObjects: z.array(textSchema).max(100),
   /** The smoke tests that the canary must pass before it gets users, and at each weight. Unset if there are none. */
   smoke: z.array(plannedCheckSchema).max(100).exactOptional(),
   /** The requests that the action generates for both versions. Unset if `load` is not configured. */
@@ -312,10 +314,10 @@ export interface Plan extends Infer<typeof planSchema> {
    * The controller (Flagger or Argo Rollouts) that runs the release. Unset if this action runs it. This field is not
    * saved.
    */
-  readonly engine?: PlannedController;
+  readonly controller?: PlannedController;
   /**
-   * True if the Helm chart contains the route or the autoscaler. Pre-flight checks need it before `application` is set.
-   * It is then removed, and `application.helm.ownsRoute` takes its place.
+   * True if the Helm chart contains the route or the autoscaler. Pre-flight checks need it before `wholeRelease` is
+   * set. It is then removed, and `wholeRelease.helm.runsLast` takes its place.
    */
-  readonly yieldsToHelm?: true;
+  readonly helmOwnsRoute?: true;
 }

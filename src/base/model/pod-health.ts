@@ -16,12 +16,12 @@ export const PODS_METRIC_NAME = 'pods';
 export const MAX_TRACKED_PODS = 200;
 
 /** A pod's readiness and container restarts, as the kubelet reports them. */
-export interface PodHealth extends Omit<TrackedPod, 'restarted' | 'isDown'> {
+export interface PodHealth extends Omit<TrackedPod, 'restartsSinceReady' | 'isCountedUnready'> {
   /**
    * Why each container last terminated, such as `OOMKilled` or `exit code 2`. It is '' for a container that never
    * terminated. The text is untrusted.
    */
-  readonly ends: readonly string[];
+  readonly terminationReasons: readonly string[];
   readonly createdAt: Ms;
   /** The OOM kills that the pod's status still shows. */
   readonly oomKills: readonly OomKill[];
@@ -113,10 +113,10 @@ export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[]
       return {
         name: metadata.name,
         restarts: containers.map((container) => Math.max(0, container.restartCount ?? 0)),
-        ends: containers.map(describeLastTermination),
+        terminationReasons: containers.map(describeLastTermination),
         createdAt: parseTimestamp(metadata.creationTimestamp),
         oomKills: listOomKills(pod),
         isReady: isConditionTrue(readyCondition),
-        changed: (asString(readyCondition?.['lastTransitionTime']) ?? '').slice(0, 40),
+        readinessChangedAt: (asString(readyCondition?.['lastTransitionTime']) ?? '').slice(0, 40),
       };
     });

@@ -21,9 +21,9 @@ export const countCanaryPodsForWeight = (weight: BasisPoints, stablePods: number
  */
 export interface ReplicaStep {
   /** The weight that the user configured. If several steps were merged, it is the last of their weights. */
-  readonly asked: BasisPoints;
+  readonly configuredWeight: BasisPoints;
   /** The earlier weights that need the same number of pods. Their steps are merged into this one. */
-  readonly merged: readonly BasisPoints[];
+  readonly mergedWeights: readonly BasisPoints[];
   readonly weight: BasisPoints;
   readonly canaryReplicas: number;
 }
@@ -46,10 +46,10 @@ export const toReplicaSteps = (
     const lastStep = steps.at(-1);
     const stepToMerge = lastStep?.canaryReplicas === canaryReplicas ? lastStep : null;
     if (stepToMerge !== null) steps.pop();
-    const merged = stepToMerge === null ? [] : [...stepToMerge.merged, stepToMerge.asked];
+    const mergedWeights = stepToMerge === null ? [] : [...stepToMerge.mergedWeights, stepToMerge.configuredWeight];
     steps.push({
-      asked: configuredWeight,
-      merged,
+      configuredWeight,
+      mergedWeights,
       weight: computeCanaryShareOfPods(canaryReplicas, stablePods),
       canaryReplicas,
     });

@@ -11,14 +11,14 @@ const trackedPodSchema = z.object({
    * When the pod's readiness last changed, as the condition's `lastTransitionTime`, or '' if it has none. A new value
    * reveals that the pod was unready between two polls.
    */
-  changed: textSchema,
+  readinessChangedAt: textSchema,
   /** The number of restarts since the pod was first seen ready. Containers that restart together count once. */
-  restarted: countSchema,
+  restartsSinceReady: countSchema,
   /**
    * True if the pod's current loss of readiness has been counted as a readiness failure. If a restart follows, that
    * count is taken back, so that one crash is not counted twice.
    */
-  isDown: z.boolean(),
+  isCountedUnready: z.boolean(),
 });
 /** A pod's readiness and restart counts when the pods were last read. Tracking starts once the pod is seen ready. */
 export type TrackedPod = Infer<typeof trackedPodSchema>;
@@ -36,7 +36,7 @@ const podFailureCountsSchema = z.object({
    */
   unready: countSchema,
   /** The termination reason of the last counted restart, such as `OOMKilled`. It is '' if there is none. */
-  end: textSchema,
+  lastTerminationReason: textSchema,
 });
 /** The restarts and readiness failures of one version's pods during the rollout. */
 export type PodFailureCounts = Infer<typeof podFailureCountsSchema>;
@@ -61,14 +61,14 @@ export const podsStateSchema = z.object({
    * True if the number of ready canary pods has changed since the pods were last read, so that the next poll must read
    * them again.
    */
-  isDue: z.boolean(),
+  needsRead: z.boolean(),
   stable: podFailureCountsSchema,
   canary: podFailureCountsSchema,
   /** The statistical evidence that the canary's pods restart or become unready more often than stable's. */
   evidence: evidenceSchema,
   /**
-   * One OOM kill for each container name: the canary's during the rollout, and stable's since a day before it. The field
-   * is absent if there was none.
+   * One OOM kill for each container name: the canary's during the rollout, and stable's since a day before it. The
+   * field is absent if there was none.
    */
   oomKills: z.object({ stable: oomKillsSchema, canary: oomKillsSchema }).exactOptional(),
 });

@@ -24,7 +24,7 @@ export interface ProviderSetting {
    * The pattern that the setting's value must match. The value may be inserted unescaped into a URL or a query, so the
    * pattern must not allow characters that would change their structure.
    */
-  readonly form: RegExp;
+  readonly pattern: RegExp;
   /** The default value. If unset, the setting is required. A default of '' makes it optional. */
   readonly default?: string;
 }
@@ -38,10 +38,10 @@ export interface ProviderKind extends TimeBuckets {
   readonly name: string;
   readonly title: string;
   /** The provider's finest resolution. A time bucket's length must be a multiple of it. */
-  readonly finestMs: Ms;
+  readonly minBucketMs: Ms;
   /**
    * The only bucket lengths below a minute that the provider accepts. Longer buckets must then be whole minutes. If
-   * unset, any multiple of `finestMs` works.
+   * unset, any multiple of `minBucketMs` works.
    */
   readonly shortBucketsMs?: readonly Ms[];
   readonly language: QueryLanguage;
@@ -53,7 +53,7 @@ export interface ProviderKind extends TimeBuckets {
    * True if the provider can be queried with GET requests alone, and can therefore be reached through the API server's
    * service proxy.
    */
-  readonly inCluster?: true;
+  readonly supportsServiceProxy?: true;
   /** The names of the HTTP headers that the user must supply, such as an API key in `store-headers`. */
   readonly headers?: readonly string[];
   /**
@@ -66,9 +66,9 @@ export interface ProviderKind extends TimeBuckets {
     readonly resource?: string;
   };
   /** The maximum number of queries in one request. */
-  readonly perRequest: number;
+  readonly queriesPerRequest: number;
   /** Returns true for a query that must be sent in a request of its own. */
-  readonly isAlone?: (query: ProviderQuery) => boolean;
+  readonly needsOwnRequest?: (query: ProviderQuery) => boolean;
   /**
    * Returns a definite error in a query as the user wrote it, together with a fix. Returns null if there is none. It
    * also runs on every poll, to reject an unsafe query from an edited state ConfigMap.
@@ -82,12 +82,12 @@ export interface ProviderKind extends TimeBuckets {
 
 /** Groups the queries of one poll into as few requests as the metrics provider allows. */
 export const batchProviderQueries = <Query extends ProviderQuery>(
-  { perRequest, isAlone = () => false }: ProviderKind,
+  { queriesPerRequest, needsOwnRequest = () => false }: ProviderKind,
   queries: readonly Query[],
 ): readonly (readonly Query[])[] => {
-  const batchableQueries = queries.filter((query) => !isAlone(query));
-  const batches = Array.from({ length: Math.ceil(batchableQueries.length / perRequest) }, (_, index) =>
-    batchableQueries.slice(index * perRequest, (index + 1) * perRequest),
+  const batchableQueries = queries.filter((query) => !needsOwnRequest(query));
+  const batches = Array.from({ length: Math.ceil(batchableQueries.length / queriesPerRequest) }, (_, index) =>
+    batchableQueries.slice(index * queriesPerRequest, (index + 1) * queriesPerRequest),
   );
-  return [...batches, ...queries.filter(isAlone).map((query) => [query])];
+  return [...batches, ...queries.filter(needsOwnRequest).map((query) => [query])];
 };

@@ -6,7 +6,7 @@ import type { WebSpec } from './endpoint.ts';
  * The sources of a rollout's metrics. All may be unset even if there are metrics. For example, the External Metrics API
  * needs no source, and a command on an existing rollout may lack the inputs.
  */
-export interface SourcesSpec {
+export interface ProvidersSpec {
   readonly prometheus: PrometheusSpec | null;
   /**
    * How to scrape the metrics endpoints of the application's pods directly. It is null if `scrape` is unset or off. If
@@ -24,7 +24,7 @@ export interface SourcesSpec {
    * A metrics provider, such as CloudWatch, that reports request counts in fixed time buckets instead of cumulative
    * counters. Unset if none is configured.
    */
-  readonly store?: ProviderSpec;
+  readonly provider?: ProviderSpec;
   readonly web?: WebSpec;
 }
 

@@ -17,29 +17,29 @@ export interface QueryLanguage {
      * inside one of the query's own regular expressions. Its last capture group is that expression's text up to the
      * placeholder.
      */
-    readonly within: RegExp;
+    readonly patternContext: RegExp;
     /**
      * True if the query language anchors regular expressions itself, so that they must match the whole value. Otherwise
      * the action adds `^` if a placeholder starts the expression or an alternative, and `$` if it ends one.
      */
-    readonly isWhole: boolean;
+    readonly isAnchored: boolean;
     readonly example: string;
   };
   /**
    * Formats the regular expression of `{{pods}}` for use outside of quotes. If unset, the placeholder must be quoted or
    * inside one of the query's regular expressions.
    */
-  readonly barePods?: (expression: string) => string;
+  readonly formatUnquotedPods?: (expression: string) => string;
   /**
    * Matches the query text before a placeholder if the placeholder is used in a substring search. There, stable's name
    * `checkout` would also find `checkout-canary`.
    */
-  readonly partly?: RegExp;
+  readonly substringContext?: RegExp;
   /**
    * Matches the query text before a `{{…}}` that is the query language's own template syntax, as in LogQL's
    * `line_format`. Quoted strings in that text have been replaced with `_` characters.
    */
-  readonly templates?: RegExp;
+  readonly templateContext?: RegExp;
   /** True if the language supports the `{{target-group}}` placeholder. */
   readonly hasTargetGroups?: true;
 }
@@ -56,9 +56,13 @@ export const blankQuotedStrings = (text: string, quotes: string): string => {
   return text.replace(new RegExp(stringPatterns.join('|'), 'gs'), (match) => '_'.repeat(match.length));
 };
 
-const isInQueryLanguageTemplate = ({ quotes, templates }: QueryLanguage, text: string, offset: number): boolean => {
+const isInQueryLanguageTemplate = (
+  { quotes, templateContext }: QueryLanguage,
+  text: string,
+  offset: number,
+): boolean => {
   const blanked = blankQuotedStrings(text, quotes);
-  return blanked[offset] === '_' && templates?.test(blanked.slice(0, offset)) === true;
+  return blanked[offset] === '_' && templateContext?.test(blanked.slice(0, offset)) === true;
 };
 
 /**
@@ -100,7 +104,7 @@ const getPlaceholderContext = (
   before: text.slice(0, from),
   after: text.slice(to),
   isQuoted: blankQuotedStrings(text, quotes)[from] === '_',
-  pattern: pattern?.within.exec(text.slice(0, from))?.at(-1) ?? null,
+  pattern: pattern?.patternContext.exec(text.slice(0, from))?.at(-1) ?? null,
 });
 
 const LEADING_WILDCARD_PATTERN = /^[-_]?[*%]/;
@@ -133,7 +137,7 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
       !isQuoted && language.formatUnquoted === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name);
     return lacksQuotes ? `${placeholderText} must be quoted` : null;
   }
-  if (!isQuoted && language.barePods !== undefined) return null;
+  if (!isQuoted && language.formatUnquotedPods !== undefined) return null;
   if (language.pattern === undefined)
     return `${placeholderText} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
   if (isQuoted && !LITERAL_COMPARISON_PATTERN.test(before)) return null;
@@ -158,7 +162,7 @@ export const findPlaceholderWarning = (language: QueryLanguage, text: string, us
   }
   const isPrefix =
     LEADING_WILDCARD_PATTERN.test(after) ||
-    (language.partly?.test(before) === true && !NAME_DELIMITER_PATTERN.test(after));
+    (language.substringContext?.test(before) === true && !NAME_DELIMITER_PATTERN.test(after));
   const matchesPartOfName = pattern === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after);
   if (!matchesPartOfName) return null;
   const alternative = language.pattern === undefined ? '' : `, or write ${example}`;
@@ -180,12 +184,12 @@ const formatPlaceholderValue = (
   value: string,
 ): string => {
   if (context.pattern === null) {
-    const formatUnquoted = name === 'pods' ? language.barePods : language.formatUnquoted;
+    const formatUnquoted = name === 'pods' ? language.formatUnquotedPods : language.formatUnquoted;
     if (context.isQuoted) return name === 'pods' ? `(${value})` : value;
     return formatUnquoted?.(value) ?? value;
   }
   const expression = name === 'pods' ? `(${value})` : value.replaceAll('.', '[.]');
-  if (language.pattern?.isWhole === true) return expression;
+  if (language.pattern?.isAnchored === true) return expression;
   const isFirst = /^(?:.*\|)?\(*$/s.test(context.pattern);
   const isLast = /^\)*(?:[|"'`]|\/(?:$|[\s)]))/.test(context.after);
   return `${isFirst ? '^' : ''}${expression}${isLast ? '$' : ''}`;

@@ -2,8 +2,8 @@ import type { Ms } from '../util/units.ts';
 
 /**
  * Request counts by HTTP route, with keys of the form `KIND ROUTE`. The kind is `requests`, `failed`, an HTTP status
- * (such as `503`, `5xx` or `0`), a gRPC code, `sum` (the total latency) or `>BOUND` (requests slower than a histogram bound). The
- * route is untrusted text. It is '' if the series have no route label, and `(other)` for routes beyond
+ * (such as `503`, `5xx` or `0`), a gRPC code, `sum` (the total latency) or `>BOUND` (requests slower than a histogram
+ * bound). The route is untrusted text. It is '' if the series have no route label, and `(other)` for routes beyond
  * `MAX_NAMED_ROUTES`.
  *
  * The analysis reuses this type with other kinds, for latency profiles and symptoms.

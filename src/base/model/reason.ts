@@ -98,7 +98,9 @@ export const reasonSchema = z.object({
   isRevert: flagSchema,
   /** Set if the cause is another Deployment of the same release. */
   deployment: textSchema.exactOptional(),
-  /** Set with `deployment` if the cause is a migration, Helm or another object, for which that Deployment only reports. */
+  /**
+   * Set with `deployment` if the cause is a migration, Helm or another object, for which that Deployment only reports.
+   */
   isReleaseWide: flagSchema,
 });
 /** A reason code, together with the sentence that is shown to the user. */

@@ -21,9 +21,9 @@ export const doubtSchema = symptomSchema.extend({
    * The symptom's level in the whole service if the new version is not its cause. A level is a count per request. For
    * `unanswered`, it is the number of responses per millisecond.
    */
-  degraded: countSchema,
+  degradedLevel: countSchema,
   /** The level to which the service returns at weight 0 if the new version is the cause. */
-  healthy: countSchema,
+  healthyLevel: countSchema,
   /** How much of the symptom's count makes one independent event. Unset means 1. */
   eventSize: z.number().positive().exactOptional(),
 });

@@ -2,13 +2,13 @@
 import { z } from 'zod';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import { isRecord } from '../util/shape.ts';
-import { applicationRefSchema, type ReleaseRecord } from './application.ts';
+import { type ReleaseRecord, releasedRefSchema } from './whole-release.ts';
 
 const objectSchema = z.custom<KubeObject>((value) => isRecord(value) && isRecord(value['metadata']));
 
 export const replacedObjectsSchema = z.array(
   z.object({
-    ref: applicationRefSchema,
+    ref: releasedRefSchema,
     /** The object as it was live just before the write. Null if the release created it. */
     before: objectSchema.nullable(),
     /** The object as the write was to leave it. Null if the release created or deleted it. */

@@ -1,7 +1,6 @@
 // The events that the reconciler passes to the state machine.
 
 import type { Json, Ms } from '../util/units.ts';
-import type { ApplicationProgress } from './application.ts';
 import type { SmokeOutcome, WorkflowOutcome } from './checks.ts';
 import type { RolloutCommand } from './command.ts';
 import type { LoadRound } from './load.ts';
@@ -9,22 +8,23 @@ import type { LogsReading } from './logs.ts';
 import type { Observation } from './observation.ts';
 import type { Reason, ReasonCode } from './reason.ts';
 import type { Sample } from './sample.ts';
+import type { WholeReleaseProgress } from './whole-release.ts';
 
 /**
  * The result of running some of a release's tasks, such as a Helm upgrade or a migration. The remaining tasks run once
  * this progress has been saved.
  */
-export interface ApplicationAdvance {
-  readonly progress: ApplicationProgress;
+export interface WholeReleaseAdvance {
+  readonly progress: WholeReleaseProgress;
   readonly waitingFor: string | null;
   /** Stable's pod template, as Helm wrote it. */
   readonly template?: Json;
   /** Why stable cannot be updated. If set, the promotion is undone. */
-  readonly undoes?: Reason;
+  readonly undoReason?: Reason;
 }
 
 export type WriteOutcome =
-  | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: ApplicationAdvance }
+  | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: WholeReleaseAdvance }
   /**
    * The write was rejected. `final` is true if a retry cannot help. Examples are an invalid request, a missing RBAC
    * permission, or an object that has lost the rollout's ownership annotation. A rollback retries even a final
@@ -48,7 +48,7 @@ export type RolloutEvent = { readonly now: Ms } & (
   | { readonly kind: 'woke'; readonly effect: number }
   | { readonly kind: 'commanded'; readonly command: RolloutCommand }
   | { readonly kind: 'acknowledged'; readonly effect: number; readonly done: boolean }
-  | { readonly kind: 'cancel-requested'; readonly wayBackSent: boolean }
+  | { readonly kind: 'cancel-requested'; readonly rollbackSent: boolean }
   /** The number of ready canary pods has just dropped. */
   | { readonly kind: 'pods-lost' }
   /** Another Deployment of the same release had an event. */

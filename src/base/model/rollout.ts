@@ -1,9 +1,8 @@
 import { z } from 'zod';
 import type { Ms } from '../util/units.ts';
-import { type ApplicationStep, applicationProgressSchema } from './application.ts';
 import { requestedCheckSchema } from './checks.ts';
 import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
-import type { FollowedReleaseState } from './external.ts';
+import type { ControllerState } from './controller.ts';
 import { loadStateSchema } from './load.ts';
 import { logsStateSchema } from './logs.ts';
 import {
@@ -44,6 +43,7 @@ import { serviceProfileSchema } from './service-profile.ts';
 import { STAGE_NAMES, type StageName } from './stages.ts';
 import { weightChangesSchema } from './timeline.ts';
 import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
+import { type WholeReleaseStep, wholeReleaseProgressSchema } from './whole-release.ts';
 
 // Types and schemas for the state of a rollout, and for the effects of its state machine.
 
@@ -70,13 +70,8 @@ export type TerminalPhase = Exclude<Phase, OpenPhase>;
 /** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
 export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
-/** In these stages, earlier versions returned traffic to stable before Helm had updated it. */
-const removedStageSchema = z
-  .enum(['yield-traffic', 'yield-route', 'yield-autoscaler'])
-  .transform((): StageName => 'update-stable');
-
 const stageSchema = z.object({
-  name: z.enum(STAGE_NAMES).or(removedStageSchema),
+  name: z.enum(STAGE_NAMES),
   /** When the stage began. */
   since: instantSchema,
   /** Whether this stage's write has succeeded yet, and when. */
@@ -88,16 +83,16 @@ const stageSchema = z.object({
    * True if the last poll of the cluster started after this stage began, and after the stage's write got a response.
    * This is tracked by the order of events, not by comparing timestamps.
    */
-  isSeen: z.boolean().default(false),
+  wasPolled: z.boolean().default(false),
   /** How often the stage's write has failed or had to be repeated. */
   attempts: countSchema,
   /**
    * The last error of the stage's write, or of a poll, a save or sending the smoke tests. While a task such as a
    * migration is waiting, it says what the task is waiting for.
    */
-  trouble: textSchema.nullable(),
-  /** The reason code of the error in `trouble`, or null if it has none. */
-  troubleCode: reasonCodeSchema.nullable(),
+  problem: textSchema.nullable(),
+  /** The reason code of the error in `problem`, or null if it has none. */
+  problemCode: reasonCodeSchema.nullable(),
   /**
    * The earliest time for the next attempt of the stage's write or smoke tests, or `RETRY_NEVER`. It also delays saves,
    * except while a rollback returns traffic.
@@ -161,8 +156,8 @@ export type WriteIntent =
   /** Starts the watchdog Job, which returns traffic to stable if the runner dies. */
   | { readonly kind: 'watchdog' }
   | { readonly kind: 'workload'; readonly stage: WorkloadStage }
-  | { readonly kind: 'application'; readonly step: ApplicationStep }
-  | { readonly kind: 'traffic'; readonly want: Traffic }
+  | { readonly kind: 'whole-release'; readonly step: WholeReleaseStep }
+  | { readonly kind: 'traffic'; readonly desired: Traffic }
   | { readonly kind: 'way-back' }
   | { readonly kind: 'last-resort' }
   /**
@@ -183,6 +178,7 @@ export type Wait = Infer<typeof waitSchema>;
 
 // --- the rollout ------------------------------------------------------------
 
+/** The `result` output and CloudEvents publish these fields under their names. */
 const stepMetricSchema = z.object({
   name: textSchema,
   verdict: verdictSchema.shape.kind,
@@ -231,53 +227,40 @@ export type StepRecord = Infer<typeof stepRecordSchema>;
 
 const trafficStateSchema = z.object({
   /** The desired traffic split. Changing it is how the state machine shifts traffic. */
-  wanted: trafficSchema,
+  desired: trafficSchema,
   /** The traffic split that was last verified. */
   verified: trafficSchema.nullable(),
   /** How far the last verified traffic split was confirmed, such as by the route's status or by metrics. */
-  rung: verificationLevelSchema.nullable(),
+  verificationLevel: verificationLevelSchema.nullable(),
   /** When the canary could first receive a user's request, or null if it never could. */
-  firstAt: instantSchema.nullable(),
+  firstTrafficAt: instantSchema.nullable(),
   /** When the rollback patch, which returns traffic to stable, was first sent. */
-  wayBackSentAt: instantSchema.nullable(),
+  rollbackSentAt: instantSchema.nullable(),
   /**
    * When the patch that returns traffic to stable succeeded. With `route: replicas`, this is later replaced by the time
    * at which the canary's pods were gone.
    */
-  wayBackDoneAt: instantSchema.nullable(),
+  rollbackDoneAt: instantSchema.nullable(),
   /** How often the rollback patch was rejected. */
-  wayBackRefusals: countSchema,
+  rollbackRejections: countSchema,
 });
 
 const recordedCommandSchema = widenSchemaType<RecordedCommand>(
   z.object({
     name: z.enum(ROLLOUT_COMMANDS),
     rolloutId: textSchema.nullable(),
-    by: textSchema.nullable(),
+    sender: textSchema.nullable(),
     id: textSchema.nullable(),
-    raw: textSchema,
+    annotationValue: textSchema,
     at: instantSchema,
-    refused: textSchema.nullable(),
-    acknowledged: z.boolean(),
+    rejection: textSchema.nullable(),
+    isAcknowledged: z.boolean(),
   }),
 );
 
-export const rolloutSchema = z.object({
-  schemaVersion: z.literal(1),
-  plan: widenSchemaType<Plan>(planSchema),
-  phase: phaseSchema,
-  stage: stageSchema,
-  /** The index of the current or most recent step, or -1 before the first step. */
-  step: z.number().int().min(-1),
-  traffic: trafficStateSchema,
+const analysisStateSchema = z.object({
   /** The state of each metric's analysis, in the order of the plan's metrics. */
   metrics: z.array(widenSchemaType<MetricState>(metricStateSchema)).max(1000),
-  /** The records of the steps that have started. */
-  steps: z.array(stepRecordSchema).max(1000),
-  /** The canary's verified weights, oldest first, for the report's charts. Earlier versions did not record them. */
-  weightChanges: weightChangesSchema.exactOptional(),
-  /** The reasons why the rollout is waiting at the moment. */
-  waits: z.array(waitSchema).max(1000),
   /**
    * The total time by which steps were extended because the canary's metrics looked worse than stable's, without
    * failing. Once it reaches `no-data-timeout`, the sequential test stops holding steps.
@@ -285,52 +268,44 @@ export const rolloutSchema = z.object({
   suspectedMs: elapsedSchema,
   /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
   suspectedUntil: instantSchema,
-  /** True once the canary has had all traffic. A rollback from then on is reported as one at 100%. */
-  hadAllTraffic: flagSchema,
   /** The times that the weight was set to 0 to recheck a finding, oldest first. Unset if there were none. */
   rechecks: z.array(recheckSchema).max(100).exactOptional(),
   /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */
-  profile: serviceProfileSchema.exactOptional(),
-  /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
-  reason: reasonSchema.nullable(),
-  /** The result of the last successful poll of the cluster, or null if this job has not polled yet. */
-  observation: widenSchemaType<Observation>(observationSchema).nullable(),
-  /**
-   * When the last poll of the cluster finished, whether or not it succeeded. It is set to 0 to force a poll at once.
-   */
-  lookedAt: instantSchema,
-  /**
-   * When automatic rollback was given up, by requesting the removal of the annotations that the rollback patch
-   * requires. From then on, traffic is never returned automatically to a version without ready endpoints. It is reset
-   * to null if the last check before that removal finds that stable cannot be updated.
-   */
-  committedAt: instantSchema.nullable(),
-  startedAt: instantSchema,
-  /** When the rollout ended, halted or was left paused. It is null while a job runs the rollout. */
-  finishedAt: instantSchema.nullable(),
-  warnings: z.array(textSchema).max(1000),
+  serviceProfile: serviceProfileSchema.exactOptional(),
   /** True once the warning about decreasing counters has been added, so that it appears only once. */
-  countersFell: z.literal(true).exactOptional(),
+  hasWarnedOfCounterDrop: z.literal(true).exactOptional(),
   /**
-   * True once the route has been restored a second time, because the canary's backend reappeared in it. There is no
-   * third attempt.
+   * The image digests that the canary analysis began with. Digests of later canary pods are added if they are the same
+   * build or cannot be compared. Unset until a canary pod has been seen ready.
    */
-  restoredAgain: z.literal(true).exactOptional(),
+  imageDigests: imageDigestsSchema.exactOptional(),
+  /** The periods in which no job analysed the metrics, because the job had ended on purpose or its runner was lost. */
+  unanalysedPeriods: z.array(z.object({ from: instantSchema, to: instantSchema })).max(1000),
   /**
-   * The pre-flight warnings and notes from the start of the rollout. An entry without `severity` is a warning. Unset in
-   * a state from a version of the action that did not record them.
+   * The requests that bypassed the route: they still reached stable while the route sent all traffic to the canary. It
+   * is null if they were not counted.
    */
-  findings: z
-    .array(
-      z.object({
-        rule: textSchema,
-        where: textSchema,
-        message: textSchema,
-        severity: z.literal('note').exactOptional(),
-      }),
-    )
-    .max(1000)
-    .exactOptional(),
+  bypassedRequests: bypassCountSchema.nullable(),
+  /** The restarts and failing probes of both versions. Unset until the pods have been read. */
+  pods: podsStateSchema.exactOptional(),
+  /** The counts and the evidence of `preset: logs`. Unset until the logs have been read. */
+  logs: logsStateSchema.exactOptional(),
+});
+
+const checksStateSchema = z.object({
+  /**
+   * The latest result of the smoke tests. `why` is the failure message, or null if they passed. Unset if none has run.
+   */
+  smoke: z.object({ at: instantSchema, why: textSchema.nullable() }).exactOptional(),
+  /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
+  workflows: z.array(requestedCheckSchema).max(1000).exactOptional(),
+  /** The analysis of the generated requests. Unset until the first ones have been sent. */
+  load: loadStateSchema.exactOptional(),
+});
+
+const controlStateSchema = z.object({
+  /** The reasons why the rollout is waiting at the moment. */
+  waits: z.array(waitSchema).max(1000),
   /**
    * Set while the rollout is paused. The canary keeps its weight, and its metrics are still analysed as long as a job
    * is running. `by` names the cause of the pause, such as `octocat`, `until: 20` or `the cancelled run`, and is
@@ -348,12 +323,12 @@ export const rolloutSchema = z.object({
    * The commands that the rollout received, oldest first. At most 200 are saved. The list is an audit trail, and
    * ensures that each command takes effect only once.
    */
-  asked: z.array(recordedCommandSchema).max(1000),
+  commands: z.array(recordedCommandSchema).max(1000),
   /**
    * True once the rollout has paused at the point that the `until` input names, or `promote` has skipped that point.
    * The rollout then continues past it. A later job that sets a new `until` resets it to false.
    */
-  untilReached: z.boolean(),
+  isUntilReached: z.boolean(),
   /**
    * The phase in which a command or a new run reopens a halted or paused rollout, or `rolling-back` while a failed
    * canary is kept. It is null while a job runs the rollout, and if the rollout cannot be reopened.
@@ -363,69 +338,89 @@ export const rolloutSchema = z.object({
    * With `on-failure: hold`, the period for which the failed canary is kept. While it is unset, a rollback may still
    * keep the canary. It is null if the canary must not be kept, because a later job took over the rollback.
    */
-  held: z.object({ since: instantSchema, until: instantSchema }).nullable().exactOptional(),
+  keptCanary: z.object({ since: instantSchema, until: instantSchema }).nullable().exactOptional(),
   /**
-   * Why the rollout halted after automatic rollback had become unavailable. It is set when a later job reopens that
-   * halted rollout, and is replaced or removed when the rollout is next reopened.
+   * True while a job re-checks a paused rollout: it samples the metrics once, then pauses again. `sweep` does that, and
+   * so does a run that may not continue past `until`. It is also true while `sweep` reopens a halted rollout only to
+   * move traffic to the version with ready pods.
    */
-  haltedBy: reasonSchema.exactOptional(),
+  isSampleOnly: z.boolean(),
+  /** The total time that the rollout was paused between jobs. It does not count towards `timeout`. */
+  pausedBetweenJobsMs: elapsedSchema,
+});
+
+const promotionStateSchema = z.object({
+  /** True once the canary has had all traffic. A rollback from then on is reported as one at 100%. */
+  hadAllTraffic: flagSchema,
   /**
-   * The image digests that the canary analysis began with. Digests of later canary pods are added if they are the same
-   * build or cannot be compared. Unset until a canary pod has been seen ready.
+   * When automatic rollback was given up, by requesting the removal of the annotations that the rollback patch
+   * requires. From then on, traffic is never returned automatically to a version without ready endpoints. It is reset
+   * to null if the last check before that removal finds that stable cannot be updated.
    */
-  analysed: imageDigestsSchema.exactOptional(),
-  /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
-  resizeAt: instantSchema.exactOptional(),
+  committedAt: instantSchema.nullable(),
   /**
    * True while a promotion is being undone after automatic rollback had become unavailable. Traffic returns to stable,
    * which runs the old version. Nothing is analysed, and the rollout ends as rolled back.
    */
-  undoes: z.boolean(),
+  isUndoing: z.boolean(),
   /**
-   * True while a job re-checks a paused rollout: it samples the metrics once, then pauses again. `sweep` does that, and
-   * so does a run that may not continue past `until`. It is also true while `sweep` reopens a halted rollout only to
-   * move traffic to the version with ready pods. Unrelated to the `checks` input.
+   * Why the rollout halted after automatic rollback had become unavailable. It is set when a later job reopens that
+   * halted rollout, and is replaced or removed when the rollout is next reopened.
    */
-  checks: z.boolean(),
-  /** The periods in which no job analysed the metrics, because the job had ended on purpose or its runner was lost. */
-  unwatched: z.array(z.object({ from: instantSchema, to: instantSchema })).max(1000),
+  haltReason: reasonSchema.exactOptional(),
+});
+
+const rolloutRecordSchema = z.object({
+  /** The records of the steps that have started. */
+  steps: z.array(stepRecordSchema).max(1000),
+  /** The canary's verified weights, oldest first, for the report's charts. Earlier versions did not record them. */
+  weightChanges: weightChangesSchema.exactOptional(),
+  startedAt: instantSchema,
+  /** When the rollout ended, halted or was left paused. It is null while a job runs the rollout. */
+  finishedAt: instantSchema.nullable(),
+  warnings: z.array(textSchema).max(1000),
   /**
-   * The requests that bypassed the route: they still reached stable while the route sent all traffic to the canary. It
-   * is null if they were not counted.
+   * The pre-flight warnings and notes from the start of the rollout. An entry without `severity` is a warning. Unset in
+   * a state from a version of the action that did not record them.
    */
-  outside: bypassCountSchema.nullable(),
-  /** The total time that the rollout was paused between jobs. It does not count towards `timeout`. */
-  leftMs: elapsedSchema,
-  /**
-   * The latest result of the smoke tests. `why` is the failure message, or null if they passed. Unset if none has run.
-   */
-  smoked: z.object({ at: instantSchema, why: textSchema.nullable() }).exactOptional(),
-  /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
-  workflows: z.array(requestedCheckSchema).max(1000).exactOptional(),
+  findings: z
+    .array(
+      z.object({
+        rule: textSchema,
+        where: textSchema,
+        message: textSchema,
+        severity: z.literal('note').exactOptional(),
+      }),
+    )
+    .max(1000)
+    .exactOptional(),
   /**
    * The notification state for the next workflow job: which notifications were sent, and where each message is. It is
    * added when the state is saved, so the value in memory is not kept up to date. Unset if no notifications are
    * configured.
    */
-  memos: z.record(textSchema, textSchema).exactOptional(),
-  /** The analysis of the generated requests. Unset until the first ones have been sent. */
-  load: loadStateSchema.exactOptional(),
-  /** The restarts and failing probes of both versions. Unset until the pods have been read. */
-  pods: podsStateSchema.exactOptional(),
-  /** The counts and the evidence of `preset: logs`. Unset until the logs have been read. */
-  logs: logsStateSchema.exactOptional(),
-  /**
-   * The progress of tasks such as a Helm upgrade or a migration, in a release with the `helm`, `apply` or `followers`
-   * input. Unset until a task has run.
-   */
-  application: applicationProgressSchema.exactOptional(),
+  notifierState: z.record(textSchema, textSchema).exactOptional(),
+});
+
+const effectsStateSchema = z.object({
   /**
    * The writes, polls, timers and other effects that have been started and have not ended yet. The list is always saved
    * empty.
    */
-  open: widenSchemaType<readonly Effect[]>(z.tuple([])),
+  pending: widenSchemaType<readonly Effect[]>(z.tuple([])),
   /** The id for the next effect (a write, poll or timer) that the state machine starts. */
-  nextEffect: countSchema,
+  nextId: countSchema,
+  /**
+   * When the last poll of the cluster finished, whether or not it succeeded. It is set to 0 to force a poll at once.
+   */
+  polledAt: instantSchema,
+  /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
+  autoscalerResizeAt: instantSchema.exactOptional(),
+  /**
+   * True once the route has been restored a second time, because the canary's backend reappeared in it. There is no
+   * third attempt.
+   */
+  wasRouteRestoredTwice: z.literal(true).exactOptional(),
   /**
    * The version number of the rollout's state. It increases with every change that must be saved before the next write
    * that advances the rollout. Rollback writes do not wait for the save.
@@ -439,9 +434,41 @@ export const rolloutSchema = z.object({
   savedAt: instantSchema,
 });
 
+export const rolloutSchema = z.object({
+  /** What the rollout will do. It is fixed at the start, apart from the pinned autoscaler. */
+  plan: widenSchemaType<Plan>(planSchema),
+  phase: phaseSchema,
+  stage: stageSchema,
+  /** The index of the current or most recent step, or -1 before the first step. */
+  step: z.number().int().min(-1),
+  /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
+  reason: reasonSchema.nullable(),
+  /** The desired and the verified traffic split. */
+  traffic: trafficStateSchema,
+  /** The result of the last successful poll of the cluster, or null if this job has not polled yet. */
+  observation: widenSchemaType<Observation>(observationSchema).nullable(),
+  /** What the canary analysis has counted and concluded. */
+  analysis: analysisStateSchema,
+  /** The results of `checks` and `load`. */
+  checks: checksStateSchema,
+  /** Why the rollout waits or is paused, and the commands and approvals that it received. */
+  control: controlStateSchema,
+  /** How far the promotion has come, and whether it is being undone. */
+  promotion: promotionStateSchema,
+  /** What has happened so far, for the reports. */
+  record: rolloutRecordSchema,
+  /** The writes, polls and saves that are running or due. */
+  effects: effectsStateSchema,
+  /**
+   * The progress of tasks such as a Helm upgrade or a migration, in a release with the `helm`, `apply` or `followers`
+   * input. Unset until a task has run.
+   */
+  wholeRelease: wholeReleaseProgressSchema.exactOptional(),
+});
+
 export interface Rollout extends Infer<typeof rolloutSchema> {
   /** The latest status from Flagger or Argo Rollouts, if one of them runs the release. This field is not saved. */
-  readonly followed?: FollowedReleaseState;
+  readonly controllerState?: ControllerState;
   /**
    * In a release of several Deployments, the rollout of each one that changes. The other fields then repeat the member
    * that decides the status. Only the members are saved.
@@ -449,19 +476,20 @@ export interface Rollout extends Infer<typeof rolloutSchema> {
   readonly members?: readonly Rollout[];
 }
 
-export type UnanalysedPeriod = Rollout['unwatched'][number];
+export type UnanalysedPeriod = Rollout['analysis']['unanalysedPeriods'][number];
 
 // --- effects ----------------------------------------------------------------
 
 /**
  * An operation that the state machine asks the reconciler to perform, such as a write, a poll or a timer. Each effect
- * is started once. It ends with the event that carries its id, or when the state machine removes it from `open`.
+ * is started once. It ends with the event that carries its id, or when the state machine removes it from
+ * `effects.pending`.
  */
 export type Effect = { readonly id: number; readonly since: Ms } & (
   | {
       readonly kind: 'write';
       readonly intent: WriteIntent;
-      readonly lane: 'forward' | 'way-back';
+      readonly lane: 'forward' | 'rollback';
       /**
        * True if the rollout moved to another stage while this write was in flight. The write could then land after the
        * rollback patch and undo it. During a rollback, the patch is therefore sent again once this write gets its
@@ -471,7 +499,7 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
     }
   | {
       readonly kind: 'observe';
-      readonly want: Traffic;
+      readonly desired: Traffic;
       readonly stage: WorkloadStage | null;
       readonly depth: 'light' | 'full' | 'pods';
     }

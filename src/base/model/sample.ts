@@ -44,16 +44,16 @@ export const parseSeriesLabels = (id: string): ReadonlyMap<string, string> =>
 /** A metrics provider's response for one metric and one version in one poll. */
 export type Sample = {
   readonly metric: string;
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   /**
    * True if the provider's sample is merged with a direct scrape of the pods. Every poll then returns new data, without
    * waiting for a scrape interval. Unset once the pods have failed to respond for several polls.
    */
-  readonly isAhead?: true;
+  readonly hasDirectScrape?: true;
   /** True if the series are sums of a large service's series, which a direct scrape of the pods cannot extend. */
   readonly isAggregated?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
-  readonly generated?: readonly GeneratedRequest[];
+  readonly generatedRequests?: readonly GeneratedRequest[];
 } & (
   | { readonly kind: 'counters'; readonly requests: readonly Series[]; readonly failures: readonly Series[] }
   /**
@@ -69,12 +69,12 @@ export type Sample = {
        * A clause that explains an assumption behind the value, such as that a missing failure series counts as zero
        * failures. Unset if no assumption was needed.
        */
-      readonly assumed?: string;
+      readonly assumption?: string;
       /**
        * The result of the same query with its PromQL ranges shortened to exclude data from before the analysed period.
        * Unset if no range was shortened, or if there was no earlier data to exclude.
        */
-      readonly cut?: Sample;
+      readonly shortened?: Sample;
     }
   | { readonly kind: 'no-data'; readonly why: 'empty' | 'nan' | 'stale' | 'several' }
   | { readonly kind: 'error'; readonly code: ReasonCode; readonly message: string; readonly retryAfterMs: Ms | null }
@@ -96,7 +96,7 @@ export interface ShortenedQuery {
  */
 export type BoundQuery = {
   readonly metric: string;
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   readonly replicaLabels: readonly string[];
   readonly pods: ListRef;
   readonly endpoint?: MetricEndpoint;
@@ -110,7 +110,7 @@ export type BoundQuery = {
    * placeholders are then still unfilled, and the provider's adapter inserts `values` by the rules of its query
    * language.
    */
-  readonly store?: PlannedProvider & { readonly values: Readonly<Record<Placeholder, string>> };
+  readonly provider?: PlannedProvider & { readonly values: Readonly<Record<Placeholder, string>> };
 } /** With `named`, the ids of the `requests` series are their label pairs as JSON, including `__name__`. */ & (
   | { readonly kind: 'counted'; readonly requests: string; readonly failures: string; readonly named?: true }
   /** A latency query. `bound` is a bucket boundary that the histogram should have, in the histogram's unit. */
@@ -121,24 +121,24 @@ export type BoundQuery = {
       readonly form?: LatencySpec['form'];
     }
   /**
-   * A metric with a user-written `query`. By default, the provider returns the query's value. With `counters`, it
-   * returns the raw counters that the query reads instead. With `points`, it returns the raw samples of every series
-   * that the query reads.
+   * A metric with a user-written `query`. By default, the provider returns the query's value. With `isCounter`, it
+   * returns the raw counters that the query reads instead. With `readsScrapeTimes`, it returns the raw samples of every
+   * series that the query reads.
    */
   | {
       readonly kind: 'measured';
       readonly query: string;
-      readonly counters?: true;
-      readonly points?: true;
-      readonly cut?: ShortenedQuery;
+      readonly isCounter?: true;
+      readonly readsScrapeTimes?: true;
+      readonly shortened?: ShortenedQuery;
       /**
        * PromQL selectors whose sample timestamps show when this version's pods are scraped, in order of preference.
        * They are used if the query's own selectors return no series.
        */
-      readonly targets?: readonly string[];
+      readonly scrapeTargets?: readonly string[];
       /**
-       * True if the query counts as having no data until one of `targets` has been scraped twice. Otherwise a fallback
-       * such as `or vector(0)` would report a value for new pods that Prometheus has not scraped yet.
+       * True if the query counts as having no data until one of `scrapeTargets` has been scraped twice. Otherwise a
+       * fallback such as `or vector(0)` would report a value for new pods that Prometheus has not scraped yet.
        */
       readonly needsTarget?: true;
       /**
@@ -161,5 +161,5 @@ export interface SampleRequest {
   readonly windowMs: Ms;
   readonly from: Ms;
   /** True if the poll reads the pods' scrape times instead of the metrics' values. */
-  readonly points?: true;
+  readonly readsScrapeTimes?: true;
 }

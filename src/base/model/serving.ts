@@ -2,10 +2,10 @@
 // machine and the reports all use this file, so that they agree.
 
 import { ALL_TRAFFIC } from '../util/units.ts';
-import { isHelmPlannedLast } from './application.ts';
 import type { Observation, VersionStatus } from './observation.ts';
 import type { Plan } from './plan.ts';
 import type { StableRequirement } from './traffic.ts';
+import { isHelmPlannedLast } from './whole-release.ts';
 
 /**
  * True if Helm runs only once stable has the new version and all traffic.
@@ -13,15 +13,15 @@ import type { StableRequirement } from './traffic.ts';
  * A Helm upgrade writes all its objects at once. If the chart has the route or the autoscaler, Helm would overwrite the
  * canary's weights and stable's minimum size. The rollout then updates stable and its config itself, as with `apply`.
  */
-export const doesHelmRunLast = ({ target, yieldsToHelm }: Plan): boolean =>
-  yieldsToHelm === true || isHelmPlannedLast(target.application);
+export const doesHelmRunLast = ({ target, helmOwnsRoute }: Plan): boolean =>
+  helmOwnsRoute === true || isHelmPlannedLast(target.wholeRelease);
 
 /** Why requests are routed to stable during its own update. */
 export type StableTrafficCause = 'replicas' | 'last-step';
 
 /** Returns why stable has traffic during its update, or null if the canary has all routed traffic then. */
 export const findWhyStableServesDuringUpdate = (plan: Plan): StableTrafficCause | null => {
-  if (!plan.abilities.allTraffic) return 'replicas';
+  if (!plan.capabilities.supportsAllTraffic) return 'replicas';
   return plan.promoteAt === 'last-step' ? 'last-step' : null;
 };
 
@@ -29,30 +29,30 @@ export const findWhyStableServesDuringUpdate = (plan: Plan): StableTrafficCause 
 export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findWhyStableServesDuringUpdate(plan) !== null;
 
 /** True for `promote-at: last-step` with a router. Stable is then updated while both versions have traffic. */
-export const isStableUpdatedInPlace = ({ abilities, promoteAt }: Plan): boolean =>
-  abilities.allTraffic && promoteAt === 'last-step';
+export const isStableUpdatedInPlace = ({ capabilities, promoteAt }: Plan): boolean =>
+  capabilities.supportsAllTraffic && promoteAt === 'last-step';
 
 /**
  * True if stable still has the pod template from the start of the rollout. A restart does not count as a new version.
  */
-export const isStableOnOldVersion = ({ stableTemplate }: Plan, stable: VersionStatus | null | undefined): boolean =>
-  stable != null && [stable.template, stable.version].includes(stableTemplate);
+export const isStableOnOldVersion = ({ stableTemplateHash }: Plan, stable: VersionStatus | null | undefined): boolean =>
+  stable != null && [stable.template, stable.restartFreeHash].includes(stableTemplateHash);
 
 /**
  * Describes the router's failure if it is known to fail every request while stable has no ready pod, at any canary
  * weight. Returns null if the router has no such limit, or if a controller setting may lift it.
  */
-export const findRouterNeedForReadyStablePod = ({ abilities }: Plan): StableRequirement | null => {
-  const requirement = abilities.needsReadyStable;
-  return requirement == null || requirement.unless !== undefined ? null : requirement;
+export const findRouterNeedForReadyStablePod = ({ capabilities }: Plan): StableRequirement | null => {
+  const requirement = capabilities.needsReadyStable;
+  return requirement == null || requirement.workaround !== undefined ? null : requirement;
 };
 
 /**
  * Describes the router's need for a ready stable pod, as in `ingress-nginx answers 503 to every request while stable
  * has no ready pod, at any canary weight`.
  */
-export const describeRouterNeedForReadyStablePod = ({ controller, status, unless }: StableRequirement): string =>
-  `${controller} answers ${status} to every request while stable has no ready pod, at any canary weight${unless === undefined ? '' : `, unless ${unless}`}`;
+export const describeRouterNeedForReadyStablePod = ({ controller, status, workaround }: StableRequirement): string =>
+  `${controller} answers ${status} to every request while stable has no ready pod, at any canary weight${workaround === undefined ? '' : `, unless ${workaround}`}`;
 
 /** Counts a version's ready pods that a request can reach. The count is 0 if its Service has no endpoints. */
 export const countServingPods = (version: VersionStatus | null | undefined): number =>
@@ -69,11 +69,13 @@ export const findUnmetNeedForReadyStablePod = ({
   readonly plan: Plan;
   readonly observation: Observation | null;
 }): StableRequirement | null =>
-  observation !== null && countServingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;
+  observation !== null && countServingPods(observation.stable) === 0
+    ? (plan.capabilities.needsReadyStable ?? null)
+    : null;
 
 /** True if the canary gets all traffic only after its last step, and a metric can then still roll it back. */
 export const isCanaryAnalysedAtFullLoad = (plan: Plan): boolean =>
   !isStableUpdatedUnderTraffic(plan) &&
   plan.steps.at(-1)?.weight !== ALL_TRAFFIC &&
-  plan.judgement.mode === 'decide' &&
+  plan.analysis.mode === 'decide' &&
   plan.metrics.some(({ dryRun }) => !dryRun);

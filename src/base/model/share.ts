@@ -11,7 +11,7 @@ export interface PodRequestTally extends Pick<ScrapeReading, 'pod' | 'from' | 't
 /** A part of a step in which neither the route nor a version's number of ready pods changed. */
 export interface SharePeriod {
   /** Each version's ready pods. Null if the metric's series do not name them, as with a router's metrics. */
-  readonly ready: Readonly<Record<VersionRole, number | null>>;
+  readonly readyPods: Readonly<Record<VersionRole, number | null>>;
   readonly since: Ms;
   readonly tallies: readonly PodRequestTally[];
   /** The scrapes since the last poll of the cluster. The pods or the route may have changed during them. */
@@ -20,6 +20,6 @@ export interface SharePeriod {
 
 export interface ShareMeasurement {
   /** Each version's requests in the earlier periods of the step. */
-  readonly earlier: Readonly<Record<VersionRole, number>>;
+  readonly earlierRequests: Readonly<Record<VersionRole, number>>;
   readonly period: SharePeriod;
 }

@@ -16,7 +16,7 @@ const countedProbeSchema = z.object({
   /** The HTTP route under which the kubelet probe is counted together with user requests, or null if it is unknown. */
   route: textSchema.nullable(),
   /** The probe's period. */
-  everyMs: pollIntervalSchema,
+  intervalMs: pollIntervalSchema,
   /** True for a startup probe, which stops once the pod has started. */
   isStartup: z.boolean(),
   /** True if only stable's history, and not the pod template, shows that the probe sends this request. */
@@ -26,7 +26,7 @@ export type CountedProbe = Infer<typeof countedProbeSchema>;
 
 export const signalsSchema = z.object({
   /** The preset's additional checks, such as `client-errors` or `per-route`, that are turned off. */
-  off: z.array(z.enum(SIGNALS)).max(SIGNALS.length),
+  disabledChecks: z.array(z.enum(SIGNALS)).max(SIGNALS.length),
   /** The label that holds the HTTP status, or null if the series have none. */
   statusLabel: textSchema.nullable(),
   /**
@@ -55,7 +55,9 @@ export const signalsSchema = z.object({
    * Set if the app counts Prometheus's scrapes, and its pods are also scraped directly. `scrapes` then says whether it
    * counts the direct scrapes too, which may use another port.
    */
-  direct: z.object({ prometheusMs: z.number().positive(), scrapes: z.enum(['not-counted', 'maybe']) }).exactOptional(),
+  directScrape: z
+    .object({ prometheusMs: z.number().positive(), scrapes: z.enum(['not-counted', 'maybe']) })
+    .exactOptional(),
   /**
    * Stable's usual ratio of failed requests before the rollout: the higher of the ratios over its whole history and
    * over the last two minutes. For a latency metric, it is the ratio of slow requests at each analysed histogram bucket
@@ -67,4 +69,4 @@ export const signalsSchema = z.object({
 export type Signals = Infer<typeof signalsSchema>;
 
 export const isPresetCheckEnabled = (signals: Signals | undefined, signal: Signal): signals is Signals =>
-  signals !== undefined && !signals.off.includes(signal);
+  signals !== undefined && !signals.disabledChecks.includes(signal);

@@ -2,22 +2,22 @@ import { z } from 'zod';
 import { ATTACHED_POLICY_KINDS } from '../kube/objects/attached-kinds.ts';
 import type { KubeObject, ObjectRef } from '../kube/objects/objects.ts';
 import type { BasisPoints, Json, Ms } from '../util/units.ts';
-import type { ApplicationSpec } from './application.ts';
 import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
 import type { CommandName } from './command.ts';
-import type { FollowedControlSpec, FollowedSpec } from './external-spec.ts';
+import type { ControllerCommandSpec, ControllerSpec } from './controller-spec.ts';
 import type { LoadSpec } from './load.ts';
 import type { LogsSpec } from './logs.ts';
 import type { ConfiguredMetric } from './metric-spec.ts';
-import type { SourcesSpec } from './providers-spec.ts';
+import type { ProvidersSpec } from './providers-spec.ts';
 import { basisPointsSchema, durationSchema, type Infer, objectNameSchema, textSchema } from './schema.ts';
-import type { Cohort } from './traffic.ts';
+import type { HeaderRouting } from './traffic.ts';
+import type { WholeReleaseSpec } from './whole-release.ts';
 
 /**
  * The user's configuration, validated and with defaults applied. Values that depend on the cluster are not resolved
  * yet.
  */
-export interface Spec extends FollowedSpec {
+export interface Spec extends ControllerSpec {
   readonly command: 'run' | 'plan' | 'rollback';
   /**
    * The new images, in the order of the input. The list is empty for `rollback`, and if `manifest`, `helm` or `apply`
@@ -31,7 +31,7 @@ export interface Spec extends FollowedSpec {
    * The `helm`, `apply` and related inputs, which release other objects together with the Deployment. If unset, only
    * the Deployment is released.
    */
-  readonly application?: ApplicationSpec;
+  readonly wholeRelease?: WholeReleaseSpec;
   /**
    * The objects of the Helm chart. It is set once a Helm release has been planned, for the pre-flight checks of its
    * Deployment.
@@ -74,9 +74,9 @@ export interface Spec extends FollowedSpec {
   /** True with `skip-analysis`. `steps` is then a single short step, and `metrics`, `checks` and `load` are ignored. */
   readonly skipsAnalysis?: true;
   readonly metrics: readonly ConfiguredMetric[];
-  readonly sources: SourcesSpec;
+  readonly providers: ProvidersSpec;
   /** The settings of the canary analysis. */
-  readonly judgement: AnalysisSpec;
+  readonly analysis: AnalysisSpec;
   readonly timeoutMs: Ms;
   readonly readyTimeoutMs: Ms;
   readonly drainMs: Ms;
@@ -94,10 +94,10 @@ export interface Spec extends FollowedSpec {
    */
   readonly onExpired: 'resume' | 'rollback';
   /** How the rollout handles pauses, approvals, cancellation and a failed canary. */
-  readonly conduct: RolloutPolicy;
+  readonly policy: RolloutPolicy;
   /** The watchdog's settings, or null if no watchdog is configured. */
   readonly watchdog: WatchdogSpec | null;
-  readonly surroundings: ClusterOptionsSpec;
+  readonly clusterOptions: ClusterOptionsSpec;
   /** The HTTP smoke tests from the `checks` input. */
   readonly smoke: readonly SmokeCheck[];
   /** The requests that the action generates for both versions. Unset if `load` is not configured. */
@@ -110,12 +110,12 @@ export interface Spec extends FollowedSpec {
    * The header or cookie with which testers get the new version, before and during the weighted steps. Unset if there
    * is no preview.
    */
-  readonly preview?: Cohort;
+  readonly preview?: HeaderRouting;
   /**
    * The header or cookie that selects which users get the canary during the step at weight 0. Unset if `match` is not
    * configured.
    */
-  readonly match?: Cohort;
+  readonly match?: HeaderRouting;
   /** The workflow checks from the `checks` input. Unset if there are none. */
   readonly workflows?: readonly WorkflowCheck[];
   readonly jobs?: readonly JobCheck[];
@@ -165,9 +165,9 @@ export interface Manifest {
    * The positions in the manifest file of the Deployment and of its namespace, selector and pod template. They let an
    * error be reported at the right line.
    */
-  readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePosition>>;
+  readonly positions: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePosition>>;
   /** The other objects in the manifest file, which are not released. Helm test hooks are left out. */
-  readonly others: readonly ManifestObject[];
+  readonly otherObjects: readonly ManifestObject[];
 }
 
 /** A position in a file. Lines and columns start at 1. */
@@ -250,14 +250,14 @@ export const watchdogSchema = z.object({
 export type WatchdogSpec = Infer<typeof watchdogSchema>;
 
 /** The configuration of a command that acts on rollouts in progress, such as `abort` or `sweep`. */
-export interface ControlSpec extends FollowedControlSpec {
+export interface ControlSpec extends ControllerCommandSpec {
   /** All Deployments that the `deployment` input names, if it names several. `deployment` is the first. */
   readonly group?: readonly string[];
   /**
    * The `helm`, `apply` and related inputs. They are needed if this command has to finish a release that was started
    * with them.
    */
-  readonly application?: ApplicationSpec;
+  readonly wholeRelease?: WholeReleaseSpec;
   readonly command: CommandName | 'status' | 'sweep';
   /** The Deployment to act on. With `status` and `sweep`, null means every rollout in the namespace. */
   readonly deployment: string | null;
@@ -267,7 +267,7 @@ export interface ControlSpec extends FollowedControlSpec {
    */
   readonly namespace: string | null;
   /** The metrics settings for a rollout that this command has to take over. */
-  readonly sources: SourcesSpec;
+  readonly providers: ProvidersSpec;
   /** With `resume`, the point at which the job pauses the rollout again. If null, the job sets no such point. */
   readonly until: Until | null;
   readonly load?: LoadSpec;
@@ -306,7 +306,7 @@ export interface StepSpec {
 
 /** The user's settings for the canary analysis, which determine how much statistical evidence a verdict needs. */
 export interface AnalysisSpec {
-  readonly odds: 'strict' | 'balanced' | 'fast';
+  readonly sensitivity: 'strict' | 'balanced' | 'fast';
   /**
    * Before promotion, the statistical evidence must rule out that the canary is this many times worse than stable. Null
    * if promotion has no such requirement.

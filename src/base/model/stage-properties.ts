@@ -1,5 +1,5 @@
-// The properties that a stage of the rollout's state machine can have. Code that applies to a group of stages asks for a
-// flag instead of listing their names. The properties are looked up by the stage's name, and are never saved.
+// The properties that a stage of the rollout's state machine can have. Code that applies to a group of stages asks for
+// a flag instead of listing their names. The properties are looked up by the stage's name, and are never saved.
 import type { Observation } from './observation.ts';
 import type { Plan, PlannedStep } from './plan.ts';
 import type { Traffic, VerificationLevel } from './traffic.ts';

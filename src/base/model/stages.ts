@@ -4,9 +4,9 @@ import { listCopiedResources } from '../kube/objects/managed.ts';
 import { formatObjectRef } from '../kube/objects/objects.ts';
 import { formatDuration, formatPodCount, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
-import { routesUsersByHeaderOrCookie } from './cohort.ts';
-import { describeRoutingHeaderOrCookie } from './cohort-text.ts';
+import { describeRoutingHeaderOrCookie } from './header-routing.ts';
 import { formatLoadRequest, LOAD_ROUND_MS } from './load.ts';
+import { routesUsersByHeaderOrCookie } from './matched-users.ts';
 import type { Plan } from './plan.ts';
 import { findRouterNeedForReadyStablePod, isStableOnOldVersion, isStableUpdatedInPlace } from './serving.ts';
 import type { StageFlag, StageProperties, StageStart } from './stage-properties.ts';
@@ -22,8 +22,8 @@ const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
 };
 
 const describeTrafficShift = ({ traffic, plan: { target } }: StageStart): string => {
-  if (routesUsersByHeaderOrCookie(target) && traffic.cohort !== null)
-    return `Routing requests with ${describeRoutingHeaderOrCookie(traffic.cohort)} to the canary`;
+  if (routesUsersByHeaderOrCookie(target) && traffic.headerRouting !== null)
+    return `Routing requests with ${describeRoutingHeaderOrCookie(traffic.headerRouting)} to the canary`;
   if (traffic.mirror > 0) return `Mirroring ${formatWeight(traffic.mirror)} of requests to the canary`;
   if (target.selectors === undefined) return `Setting canary weight to ${formatWeight(traffic.canary)}`;
   if (traffic.canary === 0) return `Service ${target.service} still selects stable. The canary has no users yet`;
@@ -35,8 +35,8 @@ const usesKedaScaledObject = ({ target }: Plan): boolean => target.autoscaler?.r
 const describeAutoscaler = ({ target }: Plan): string =>
   target.autoscaler === null ? 'the autoscaler' : formatObjectRef(target.autoscaler.ref);
 
-const formatCopiedResources = (companions: Plan['target']['companions']): string =>
-  companions.map(({ ref }) => formatObjectRef(ref)).join(', ');
+const formatCopiedResources = (copiedResources: Plan['target']['copiedResources']): string =>
+  copiedResources.map(({ ref }) => formatObjectRef(ref)).join(', ');
 
 export const needsCanaryScaleUp = ({ step, observation }: StageStart): boolean =>
   (observation?.canary?.replicas ?? 0) < (step?.canaryReplicas ?? 0);
@@ -81,7 +81,7 @@ const STAGES = {
   pin: {
     section: 'canaryStart',
     metrics: 'off',
-    describe: ({ plan }) => `Pinning traffic to ${plan.target.succeeds?.stable}`,
+    describe: ({ plan }) => `Pinning traffic to ${plan.target.revisions?.stable}`,
   },
   preview: { section: 'canaryStart', metrics: 'off', describe: () => 'Starting a preview pod with the new version' },
   canary: {
@@ -106,7 +106,7 @@ const STAGES = {
     describe: ({ plan: { target } }) =>
       target.preview === undefined
         ? ''
-        : `Routing requests with ${describeRoutingHeaderOrCookie(target.preview.cohort)} to the preview`,
+        : `Routing requests with ${describeRoutingHeaderOrCookie(target.preview.headerRouting)} to the preview`,
   },
   watchdog: {
     section: 'canaryStart',
@@ -127,7 +127,7 @@ const STAGES = {
     needsUnchangedRoute: true,
     isRoutine: true,
     describe: ({ plan }) =>
-      `Waiting ${formatDuration(plan.timings.standMs)} to check that the route change is not reverted`,
+      `Waiting ${formatDuration(plan.timings.revertWaitMs)} to check that the route change is not reverted`,
   },
   load: {
     section: 'canaryStart',
@@ -410,7 +410,7 @@ const STAGES = {
     readsPodsIfSplitByPods: true,
     hidesSuspectMetrics: true,
     describe: ({ plan, hasHadTraffic }) =>
-      plan.abilities.unit === 'pods' && hasHadTraffic
+      plan.capabilities.splitUnit === 'pods' && hasHadTraffic
         ? 'Shifting all traffic back to stable. Scaling the canary to 0 and waiting for its pods to terminate'
         : 'Shifting all traffic back to stable',
   },
@@ -424,7 +424,7 @@ const STAGES = {
     metrics: 'off',
     awaitsAutoscalerResize: true,
     describe: ({ plan }) =>
-      `Keeping Deployment ${plan.target.canaryDeployment} for ${formatDuration(plan.conduct.holdMs)}, without traffic`,
+      `Keeping Deployment ${plan.target.canaryDeployment} for ${formatDuration(plan.policy.holdMs)}, without traffic`,
   },
 
   // Cleanup stages, which end both a promotion and a rollback.
@@ -470,7 +470,7 @@ const STAGES = {
     section: 'canaryRemoval',
     metrics: 'off',
     isCleanup: true,
-    describe: ({ plan }) => `Deleting the canary's copies of ${formatCopiedResources(plan.target.companions)}`,
+    describe: ({ plan }) => `Deleting the canary's copies of ${formatCopiedResources(plan.target.copiedResources)}`,
   },
   'release-autoscaler': {
     section: 'canaryRemoval',

@@ -17,10 +17,11 @@ const wasCanaryIdleInStep = ({ weight, endedAt, metrics }: StepRecord): boolean 
 };
 
 /** True if the current step began with a new round. */
-export const wereClientsSplitForStep = ({ steps }: Pick<Rollout, 'steps'>): boolean => {
+export const wereClientsSplitForStep = (steps: readonly StepRecord[]): boolean => {
   const previousStep = steps.at(-2);
   return previousStep === undefined || wasCanaryIdleInStep(previousStep);
 };
 
 /** Returns how often the clients have been split again. */
-export const getStickyRound = ({ steps }: Pick<Rollout, 'steps'>): number => steps.filter(wasCanaryIdleInStep).length;
+export const getStickyRound = ({ record }: Pick<Rollout, 'record'>): number =>
+  record.steps.filter(wasCanaryIdleInStep).length;

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
-import { COHORT_NAME_PATTERN } from './cohort-text.ts';
+import { ROUTING_NAME_PATTERN } from './header-routing.ts';
 import { countSchema, type Infer } from './schema.ts';
 
 export const stickyCookieSchema = z.object({
-  name: z.string().regex(COHORT_NAME_PATTERN),
+  name: z.string().regex(ROUTING_NAME_PATTERN),
   /** The cookie's lifetime in seconds. */
   maxAge: countSchema,
 });
@@ -38,8 +38,8 @@ interface SessionSettings {
 }
 
 /**
- * True if the weight splits clients instead of requests, and weight 0 returns all of them to stable. The analysis relies
- * on both facts, because it tells one failing client from a failing version by a recheck at weight 0.
+ * True if the weight splits clients instead of requests, and weight 0 returns all of them to stable. The analysis
+ * relies on both facts, because it tells one failing client from a failing version by a recheck at weight 0.
  */
 export const hasStickySessions = ({ sticky, routeAffinity }: SessionSettings): boolean =>
   sticky !== undefined || routeAffinity === 'until-weight-0';

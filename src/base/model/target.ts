@@ -11,8 +11,7 @@ import {
   SERVICE,
 } from '../kube/objects/objects.ts';
 import type { Json } from '../util/units.ts';
-import { applicationSchema, MAX_GROUP_SIZE } from './application.ts';
-import { cohortSchema, SHELL_SAFE_ADDRESS_PATTERN } from './cohort-text.ts';
+import { headerRoutingSchema, SHELL_SAFE_ADDRESS_PATTERN } from './header-routing.ts';
 import {
   containerImageSchema,
   countSchema,
@@ -26,6 +25,7 @@ import {
 } from './schema.ts';
 import { COPIED_KINDS } from './spec.ts';
 import { routeAffinitySchema, stickyCookieSchema } from './sticky.ts';
+import { MAX_GROUP_SIZE, wholeReleaseSchema } from './whole-release.ts';
 
 const buildObjectRefSchema = (kind: z.ZodType<string>): z.ZodType<ObjectRef> =>
   z.object({ apiVersion: textSchema, kind, plural: textSchema, namespace: objectNameSchema, name: objectNameSchema });
@@ -65,17 +65,17 @@ const pinnedFieldSchema = z.object({
   /** The JSON Pointer to the autoscaler field that the rollout sets to a fixed value. */
   path: textSchema,
   /** The field's value before the rollout, or null if the field was absent. */
-  was: fieldValueSchema,
+  originalValue: fieldValueSchema,
   /**
    * The value at which the rollout holds the autoscaler field. For `minReplicas`, it is raised if the load grows. Null
    * means that the field is absent.
    */
-  held: fieldValueSchema,
+  pinnedValue: fieldValueSchema,
   /**
    * Lower values that the rollout gave this autoscaler field before the load grew. They are not treated as an outside
    * change, because the field keeps one of them until the new value is written.
    */
-  earlier: z.array(countSchema).max(10_000).exactOptional(),
+  earlierValues: z.array(countSchema).max(10_000).exactOptional(),
 });
 const autoscalerSchema = z
   .object({
@@ -93,7 +93,7 @@ const previewPodSchema = z.object({
   deployment: objectNameSchema,
   service: objectNameSchema,
   /** The labels of the preview pod that differ from stable's, with the preview's values. */
-  relabel: stringMapSchema,
+  labelOverrides: stringMapSchema,
 });
 export type PreviewPod = Infer<typeof previewPodSchema>;
 
@@ -103,17 +103,17 @@ export type PreviewPod = Infer<typeof previewPodSchema>;
  */
 const previewSchema = z.object({
   /** The header or cookie that selects the requests. */
-  cohort: cohortSchema,
+  headerRouting: headerRoutingSchema,
   /**
    * True if the header or cookie selects real users, who get the canary for one step. Unset if it selects testers, who
    * get the new version during the whole rollout.
    */
-  match: flagSchema,
+  isForUsers: flagSchema,
   /**
    * A separate pod that serves only the testers, so that their requests do not affect the canary analysis. If null, the
    * canary's pods serve them.
    */
-  own: previewPodSchema.nullable(),
+  pod: previewPodSchema.nullable(),
   /**
    * The host and path at which users reach the route, such as `shop.example/pay`. Reports use it in an example command
    * that requests the new version. Unset if the route does not specify them.
@@ -130,16 +130,16 @@ const existingCanarySchema = z.object({
    * A label selector that matches the pods of both versions, such as `app=checkout`. If it is '', all pods in the
    * namespace must be listed.
    */
-  arms: textSchema,
+  allPodsSelector: textSchema,
 });
 /** The original state of a canary Deployment that the user provides with the `canary-deployment` input. */
 export type ExistingCanary = Infer<typeof existingCanarySchema>;
 
 const subsetsSchema = z.object({
   /** The subsets that select only stable's pods. */
-  own: z.array(textSchema),
+  stableOnly: z.array(textSchema),
   /** The subsets that select none of stable's pods. */
-  foreign: z.array(textSchema),
+  withoutStable: z.array(textSchema),
   /** The labels that distinguish stable's pods from the other pods of the Service. */
   labels: stringMapSchema,
 });
@@ -157,7 +157,7 @@ const revisionStrategySchema = z.object({
   /** The name of the revision that is stable. */
   stable: objectNameSchema,
   /** The version that was deployed before the rollout. A rollback deploys it again. */
-  before: jsonSchema,
+  previous: jsonSchema,
   /** The version that is deployed as the canary. */
   released: jsonSchema,
 });
@@ -192,7 +192,7 @@ const targetFieldsSchema = z.object({
    */
   routes: z.array(buildObjectRefSchema(textSchema)).max(100),
   /** The objects that the router creates in the rollout's namespace and deletes afterwards. Unset if there are none. */
-  made: z.array(buildObjectRefSchema(textSchema)).max(100).exactOptional(),
+  routerObjects: z.array(buildObjectRefSchema(textSchema)).max(100).exactOptional(),
   /**
    * The testers or users who get the new version before the first weight is set. Unset if neither `preview` nor `match`
    * is configured.
@@ -208,30 +208,30 @@ const targetFieldsSchema = z.object({
    * The labels of the canary's pods that differ from stable's, with the canary's values. With `route: replicas`, it
    * also holds the tracking labels that the shared Service selects on, with stable's values.
    */
-  relabel: stringMapSchema,
+  labelOverrides: stringMapSchema,
   /**
    * A label selector that matches the pods of both versions, or '' if all pods in the namespace must be listed. It is
    * set only if the rollout gives the canary's pods a label that stable's pods lack. Otherwise they are told apart by
-   * the values of the labels in `relabel`. For a user's canary Deployment, see `pair.arms`.
+   * the values of the labels in `labelOverrides`. For a user's canary Deployment, see `existingCanary.allPodsSelector`.
    */
-  arms: textSchema.exactOptional(),
+  allPodsSelector: textSchema.exactOptional(),
   /** The new image of each container that is released. */
   images: z.array(containerImageSchema).max(100),
   /**
    * The complete pod template of the new version, as stable will get it. If null, stable keeps its own template and
-   * only the images change. If `application` is set, the saved state holds digests in place of the `env` values.
+   * only the images change. If `wholeRelease` is set, the saved state holds digests in place of the `env` values.
    */
   template: jsonSchema,
   /**
    * The hash of the manifest that `template` comes from. Unset if it does not come from a manifest, and with `command:
    * rollback`.
    */
-  manifest: z.string().max(100).exactOptional(),
+  manifestHash: z.string().max(100).exactOptional(),
   /**
    * Copies of the user's objects, such as NetworkPolicies, for the canary's pods. They are created before the pods and
    * deleted after them.
    */
-  companions: z.array(copiedResourceSchema).max(100),
+  copiedResources: z.array(copiedResourceSchema).max(100),
   /**
    * Stable's autoscaler, whose scaling is restricted during the rollout. Null while the rollout does not restrict an
    * autoscaler. It is set later if the rollout raises `minReplicas` of `hpa`.
@@ -249,7 +249,7 @@ const targetFieldsSchema = z.object({
    * Set if the canary Deployment belongs to the user, and is restored afterwards. If null, the rollout creates and
    * deletes the canary.
    */
-  pair: existingCanarySchema.nullable(),
+  existingCanary: existingCanarySchema.nullable(),
   /**
    * Set if the Service also selects pods that are not stable's. The routes then distinguish them by subset, as with an
    * Istio DestinationRule.
@@ -264,23 +264,24 @@ const targetFieldsSchema = z.object({
    * Set for a workload with revisions, such as a Knative Service. On promotion its canary revision becomes the next
    * stable, so no pods are updated and no traffic shifts back. Unset if stable is a Deployment that gets updated.
    */
-  succeeds: revisionStrategySchema.exactOptional(),
+  revisions: revisionStrategySchema.exactOptional(),
   /** The objects other than the Deployment that are released with the `helm`, `apply` or `followers` input. */
-  application: applicationSchema.exactOptional(),
+  wholeRelease: wholeReleaseSchema.exactOptional(),
   /** The annotations for every object that the rollout creates: the run URL and the commit. */
   annotations: stringMapSchema,
 });
 
-type CommonTargetFields = Omit<Infer<typeof targetFieldsSchema>, 'pair' | 'succeeds'>;
+type CommonTargetFields = Omit<Infer<typeof targetFieldsSchema>, 'existingCanary' | 'revisions'>;
 
 /**
- * The two fields that determine the kind of workload. `pair` is set for a canary Deployment that the user provides, and
- * `succeeds` for a workload with revisions. At most one is set. The saved state has no separate field for the kind.
+ * The two fields that determine the kind of workload. `existingCanary` is set for a canary Deployment that the user
+ * provides, and `revisions` for a workload with revisions. At most one is set. The saved state has no separate field
+ * for the kind.
  */
 type WorkloadKindFields =
-  | { readonly pair: null; readonly succeeds?: never }
-  | { readonly pair: ExistingCanary; readonly succeeds?: never }
-  | { readonly pair: null; readonly succeeds: RevisionStrategy };
+  | { readonly existingCanary: null; readonly revisions?: never }
+  | { readonly existingCanary: ExistingCanary; readonly revisions?: never }
+  | { readonly existingCanary: null; readonly revisions: RevisionStrategy };
 
 /**
  * The names and labels of all objects that a rollout touches. They are computed before the first write, and saved in
@@ -292,5 +293,8 @@ export type Target = CommonTargetFields & WorkloadKindFields;
 export type UnroutedTarget = Omit<CommonTargetFields, 'router' | 'routes'> & WorkloadKindFields;
 
 export const targetSchema = targetFieldsSchema
-  .refine(({ pair, succeeds }) => pair === null || succeeds === undefined, 'names two kinds of workload')
+  .refine(
+    ({ existingCanary, revisions }) => existingCanary === null || revisions === undefined,
+    'names two kinds of workload',
+  )
   .transform((fields) => fields as Target);

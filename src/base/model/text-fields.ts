@@ -2,22 +2,21 @@
 // the former. `test/contract/exits.test.ts` requires every string field to be one or the other.
 
 export const TEXT_FIELDS = {
+  activity: 'message',
   advice: 'message',
-  doing: 'message',
   explanation: 'message',
+  haltMessage: 'message',
   lastError: 'message',
   line: 'log-line',
   lines: 'log-line',
   message: 'message',
-  noDataWhy: 'message',
+  noDataReason: 'message',
   note: 'message',
   problem: 'message',
   reason: 'message',
-  refused: 'message',
+  rejection: 'message',
   text: 'message',
   trafficProblem: 'message',
-  trouble: 'message',
-  unrestored: 'message',
   waitingFor: 'message',
   warnings: 'message',
   why: 'message',
@@ -25,7 +24,15 @@ export const TEXT_FIELDS = {
 type TextKind = (typeof TEXT_FIELDS)[keyof typeof TEXT_FIELDS];
 
 /** Nothing inside these fields is text, whatever its key is. A plan has the user's pod template, for example. */
-export const VERBATIM_FIELDS = ['plan', 'fieldOwners', 'memos', 'lives', 'baseline', 'placebo'] as const;
+export const VERBATIM_FIELDS = [
+  'plan',
+  'fieldOwners',
+  'notifierState',
+  'restartFingerprints',
+  'baseline',
+  'initialStatus',
+  'backtest',
+] as const;
 
 const KINDS_BY_FIELD: ReadonlyMap<string, TextKind> = new Map(Object.entries(TEXT_FIELDS));
 

@@ -1,17 +1,17 @@
 import { z } from 'zod';
 import type { BasisPoints } from '../util/units.ts';
-import { cohortSchema } from './cohort-text.ts';
 import { HEADER_PATTERN_TYPES } from './header-pattern.ts';
+import { headerRoutingSchema } from './header-routing.ts';
 import { reasonCodeSchema } from './reason.ts';
 import { basisPointsSchema, countSchema, durationSchema, flagSchema, type Infer, textSchema } from './schema.ts';
 
-export type { Cohort } from './cohort-text.ts';
+export type { HeaderRouting } from './header-routing.ts';
 
 export const trafficSchema = z.object({
   /** The canary's weight. */
   canary: basisPointsSchema,
   /** The header or cookie that routes requests to the new version at any weight, or null if there is no such rule. */
-  cohort: cohortSchema.nullable(),
+  headerRouting: headerRoutingSchema.nullable(),
   /** The share of requests that is mirrored to the canary. */
   mirror: basisPointsSchema,
   /** True if a cookie keeps each client on its version. */
@@ -33,11 +33,15 @@ export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
   a.canary === b.canary &&
   a.mirror === b.mirror &&
   a.sticky === b.sticky &&
-  a.cohort?.kind === b.cohort?.kind &&
-  a.cohort?.name === b.cohort?.name &&
-  a.cohort?.value === b.cohort?.value;
+  a.headerRouting?.kind === b.headerRouting?.kind &&
+  a.headerRouting?.name === b.headerRouting?.name &&
+  a.headerRouting?.value === b.headerRouting?.value;
 
-export const buildTrafficSplitFromWeight = (canary: BasisPoints): Traffic => ({ canary, cohort: null, mirror: 0 });
+export const buildTrafficSplitFromWeight = (canary: BasisPoints): Traffic => ({
+  canary,
+  headerRouting: null,
+  mirror: 0,
+});
 
 export const verificationLevelSchema = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
 /**
@@ -53,12 +57,12 @@ export type VerificationLevel = Infer<typeof verificationLevelSchema>;
 const levelWithoutTrafficSchema = verificationLevelSchema.extract(['V0', 'V1', 'V2']);
 
 export const verificationSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('reached'), rung: levelWithoutTrafficSchema }),
+  z.object({ kind: z.literal('reached'), level: levelWithoutTrafficSchema }),
   /**
-   * The router has not confirmed the split yet. `taken` is true if it has applied the weights but reports another
-   * problem, such as a missing backend.
+   * The router has not confirmed the split yet. `areWeightsApplied` is true if it has applied the weights but reports
+   * another problem, such as a missing backend.
    */
-  z.object({ kind: z.literal('pending'), waitingFor: textSchema, taken: z.boolean().optional() }),
+  z.object({ kind: z.literal('pending'), waitingFor: textSchema, areWeightsApplied: z.boolean().optional() }),
   /** The router reports that it will not apply the split. */
   z.object({ kind: z.literal('refused'), code: reasonCodeSchema, reason: textSchema }),
 ]);
@@ -73,33 +77,34 @@ const stableRequirementSchema = z.object({
    * A clause that names a controller setting with which requests succeed even if stable has no ready pod. The action
    * cannot read whether that setting is enabled.
    */
-  unless: textSchema.exactOptional(),
+  workaround: textSchema.exactOptional(),
 });
 /** Describes how an ingress controller fails while stable has no ready pod. */
 export type StableRequirement = Infer<typeof stableRequirementSchema>;
 
 export const capabilitiesSchema = z.object({
   /** How traffic is split: by a proxy for each request (`requests`), or by the number of pods (`pods`). */
-  unit: z.enum(['requests', 'pods']),
+  splitUnit: z.enum(['requests', 'pods']),
   /** The smallest difference between two weights that the router supports. */
   granularity: basisPointsSchema,
   /**
    * How far this router can confirm a weight without any traffic: written (V0), accepted in the route's status (V1), or
    * programmed in the data plane (V2).
    */
-  rung: levelWithoutTrafficSchema,
+  verificationLevel: levelWithoutTrafficSchema,
   /**
    * How long the data plane may need to apply a write. The rollout waits this long if a weight is confirmed only at V0,
-   * or below `rung`. `TrafficRouter.settleMs` can override the value, so the rollout reads `plan.timings.settleMs`.
+   * or below `verificationLevel`. `TrafficRouter.settleMs` can override the value, so the rollout reads
+   * `plan.timings.settleMs`.
    */
   settleMs: durationSchema,
   /** True if the route may have a backend with weight 0 for a running canary. */
-  zeroWeightEntry: z.boolean(),
+  allowsZeroWeight: z.boolean(),
   /**
    * True if the router can send all traffic to the canary. False with `route: replicas`. Stable may still have traffic
    * during its update, with `promote-at: last-step` or if Helm owns the route.
    */
-  allTraffic: z.boolean(),
+  supportsAllTraffic: z.boolean(),
   /**
    * Set if the ingress controller cannot reach the canary while stable has no ready pod, even at weight 100. Null if a
    * controller without that limit serves the route, as when Traefik serves an Ingress with ingress-nginx annotations.
@@ -107,16 +112,19 @@ export const capabilitiesSchema = z.object({
    */
   needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
   /** True if the router can route requests to the canary by a header. */
-  header: z.boolean(),
+  supportsHeader: z.boolean(),
   /** The patterns by which the router can match a header's value. Unset means exact values only. */
   headerPatterns: z.array(z.enum(HEADER_PATTERN_TYPES)).exactOptional(),
   /** True if the router can route requests to the canary by a cookie. */
-  cookie: z.boolean(),
+  supportsCookie: z.boolean(),
   /** True if the router can mirror requests to the canary. */
-  mirror: z.boolean(),
+  supportsMirror: z.boolean(),
 });
 /**
  * The features and limits of a router, as data. The plan, the pre-flight checks, the docs tables and the tests read
  * them.
  */
 export type RouterCapabilities = Infer<typeof capabilitiesSchema>;
+
+export const canRouteBy = (capabilities: RouterCapabilities, kind: 'header' | 'cookie'): boolean =>
+  kind === 'header' ? capabilities.supportsHeader : capabilities.supportsCookie;

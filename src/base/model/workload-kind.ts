@@ -1,6 +1,6 @@
 // The differences between the three kinds of workload. The canary is a Deployment that the rollout creates, a
-// Deployment that the user provides, or a revision, as in Knative. Some code also tests `target.pair` or
-// `target.succeeds` directly.
+// Deployment that the user provides, or a revision, as in Knative. Some code also tests `target.existingCanary` or
+// `target.revisions` directly.
 import type { Target } from './target.ts';
 
 export interface WorkloadKind {
@@ -41,18 +41,18 @@ const WORKLOAD_KINDS = {
   },
 } satisfies Record<string, WorkloadKind>;
 
-type WorkloadKindFields = Pick<Target, 'pair' | 'succeeds'>;
+type WorkloadKindFields = Pick<Target, 'existingCanary' | 'revisions'>;
 
-export const getWorkloadKind = ({ pair, succeeds }: WorkloadKindFields): WorkloadKind => {
-  if (succeeds !== undefined) return WORKLOAD_KINDS.knative;
-  return pair === null ? WORKLOAD_KINDS.deployment : WORKLOAD_KINDS.pair;
+export const getWorkloadKind = ({ existingCanary, revisions }: WorkloadKindFields): WorkloadKind => {
+  if (revisions !== undefined) return WORKLOAD_KINDS.knative;
+  return existingCanary === null ? WORKLOAD_KINDS.deployment : WORKLOAD_KINDS.pair;
 };
 
 type WorkloadNames = WorkloadKindFields & Pick<Target, 'deployment' | 'canaryDeployment'>;
 
 /** Names the stable workload for messages, as in `Deployment checkout`. */
-export const describeStableWorkload = ({ deployment, succeeds }: WorkloadNames): string =>
-  `${succeeds?.title ?? 'Deployment'} ${deployment}`;
+export const describeStableWorkload = ({ deployment, revisions }: WorkloadNames): string =>
+  `${revisions?.title ?? 'Deployment'} ${deployment}`;
 
 /** Names the canary's workload for messages, as in `Deployment checkout-canary`. */
 export const describeCanaryWorkload = (target: WorkloadNames): string =>

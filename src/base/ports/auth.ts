@@ -13,9 +13,9 @@ export interface CredentialExpiry {
   /** The name of the input that holds the credentials, or the host that they are sent to. */
   readonly where: string;
   /** The expiry time, in milliseconds since the Unix epoch. */
-  readonly at: Ms;
-  /** False if the credentials do not state their expiry. `at` then assumes the usual lifetime for their type. */
+  readonly expiresAt: Ms;
+  /** False if the credentials do not state their expiry. `expiresAt` then assumes the usual lifetime for their type. */
   readonly isKnown: boolean;
-  readonly from: 'login' | 'header';
+  readonly origin: 'login' | 'header';
   readonly advice: string;
 }

@@ -21,14 +21,14 @@ export type CallProblem =
   | { readonly kind: 'throttled'; readonly message: string; readonly retryAfterMs: number | null }
   /**
    * The call got no usable response, which includes a redirect and most 5xx statuses. `isLasting` means that a retry
-   * cannot help. The proxy methods, `podRequest` and `readLogs` never set `isLasting` or `local`.
+   * cannot help. The proxy methods, `podRequest` and `readLogs` never set `isLasting` or `localFault`.
    */
   | {
       readonly kind: 'unreachable';
       readonly message: string;
       readonly isLasting?: true;
       readonly isTooLarge?: true;
-      readonly local?: LocalFault;
+      readonly localFault?: LocalFault;
     }
   | {
       readonly kind: 'invalid';

@@ -21,9 +21,9 @@ export interface CountProvider extends ProviderKind {
 export interface ProviderQueryRange {
   /**
    * The queries of one request to the metrics provider, with their placeholders filled in. There are at least one and
-   * at most `perRequest`. `written` keeps each query as the user wrote it.
+   * at most `queriesPerRequest`. `configuredQuery` keeps each query as the user wrote it.
    */
-  readonly queries: readonly (ProviderQuery & { readonly written: string })[];
+  readonly queries: readonly (ProviderQuery & { readonly configuredQuery: string })[];
   /**
    * The start of the time range, on a bucket boundary, in epoch milliseconds. `from` is inclusive and `to` is
    * exclusive.

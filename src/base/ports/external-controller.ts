@@ -10,8 +10,8 @@ import type {
   WriteRequest,
 } from '../kube/objects/objects.ts';
 import type { CommandName } from '../model/command.ts';
-import type { ControllerStep, ExternalReleaseStatus } from '../model/external.ts';
-import type { FollowedRevision } from '../model/external-note.ts';
+import type { ControllerStatus, ControllerStep } from '../model/controller.ts';
+import type { ControllerRevision } from '../model/controller-note.ts';
 import type { Ms, Result, VersionRole } from '../util/units.ts';
 
 /**
@@ -75,11 +75,11 @@ export interface ExternalController {
   checkCanStart(snapshot: ControllerSnapshot): readonly Finding[];
   listSteps(snapshot: ControllerSnapshot): readonly ControllerStep[];
   /** Returns how long Flagger or Argo Rollouts may take to notice a change. */
-  paceMs(snapshot: ControllerSnapshot): Ms;
+  minPollIntervalMs(snapshot: ControllerSnapshot): Ms;
   readVersions(snapshot: ControllerSnapshot): Readonly<Record<VersionRole, ControllerVersion>>;
   /** Returns the value of the `{{route}}` placeholder in queries. */
   getRoutePlaceholder(snapshot: ControllerSnapshot): string;
-  readBaseline(snapshot: ControllerSnapshot): FollowedRevision['baseline'];
+  readBaseline(snapshot: ControllerSnapshot): ControllerRevision['initialStatus'];
   /**
    * Returns true if the pod template seems to have a change that the controller's status does not show yet. The
    * controller will detect it at its next interval.
@@ -90,12 +90,16 @@ export interface ExternalController {
    * release. For Argo Rollouts, a formerly stable ReplicaSet with these images supplies its own value instead, or null
    * if it has no annotation.
    */
-  buildRevisionAnnotation(snapshot: ControllerSnapshot, images: FollowedRevision['images'], id: string): string | null;
+  buildRevisionAnnotation(
+    snapshot: ControllerSnapshot,
+    images: ControllerRevision['images'],
+    id: string,
+  ): string | null;
   /**
    * Reads the controller's status for this revision. A status that refers to another revision is never attributed to
-   * this one. If the revision's `mark` is null, pod templates are matched by their images alone.
+   * this one. If the revision's `annotationValue` is null, pod templates are matched by their images alone.
    */
-  read(snapshot: ControllerSnapshot, revision: FollowedRevision): ExternalReleaseStatus;
+  read(snapshot: ControllerSnapshot, revision: ControllerRevision): ControllerStatus;
   /**
    * Returns the API requests, in order, that make Flagger or Argo Rollouts carry out a command. The list is empty if
    * the command is already in effect. Returns an error message if the controller cannot carry it out, or for `resume`

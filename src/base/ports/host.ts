@@ -24,7 +24,7 @@ export interface SavedRun {
 
 /** The person or job that sent a command, such as `pause` or `abort`, to a rollout in progress. */
 export interface CommandSender {
-  readonly by: string | null;
+  readonly login: string | null;
   /** An id that is unique to this command. */
   readonly commandId: string;
   /** The rollout that the command is for. If null, the command applies to whichever rollout is in progress. */
@@ -33,7 +33,7 @@ export interface CommandSender {
    * Explains why the sender may not control this rollout, or returns null if they may. A command in a comment only
    * applies to the rollout of its pull request.
    */
-  readonly mayNotSteer: (rollout: Rollout) => string | null;
+  readonly explainRejection: (rollout: Rollout) => string | null;
 }
 
 export interface Host {

@@ -1,13 +1,13 @@
 import type { LoadResponse, PlannedLoad, UnsentLoadRequest } from '../model/load.ts';
-import type { Cohort } from '../model/traffic.ts';
+import type { HeaderRouting } from '../model/traffic.ts';
 
 export type LoadTarget =
   | { readonly kind: 'pod'; readonly namespace: string; readonly name: string; readonly port: number }
   /**
-   * Sends the request to the application's public URL. `cohort` is the preview header or cookie that selects the new
-   * version.
+   * Sends the request to the application's public URL. `headerRouting` is the preview header or cookie that selects the
+   * new version.
    */
-  | { readonly kind: 'url'; readonly cohort: Cohort | null };
+  | { readonly kind: 'url'; readonly headerRouting: HeaderRouting | null };
 
 /** Sends the generated requests of the `load` input, with the URL, headers and bodies that this job was given. */
 export interface LoadSender {

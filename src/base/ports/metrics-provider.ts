@@ -29,20 +29,23 @@ export interface MetricsProvider {
    * are scraped in addition to being queried from Prometheus. Resolves to null if no query reads Prometheus counters or
    * histograms, or if the inputs configure scraping or turn it off.
    */
-  readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrapeTrial | null>;
+  readonly enableDirectScrape?: (
+    queries: readonly BoundQuery[],
+    signal: AbortSignal,
+  ) => Promise<DirectScrapeTrial | null>;
   /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
   readonly describeMissingInputs?: (metrics: readonly Pick<BoundQuery, 'endpoint'>[]) => string | null;
   /**
    * Lists the provider's credentials that cannot be refreshed, with their expiry. The list is only known after `check`
    * has run.
    */
-  readonly credentialEnds?: () => readonly CredentialExpiry[];
+  readonly listCredentialExpiries?: () => readonly CredentialExpiry[];
 }
 
 export interface ProviderCheckResult {
   readonly findings: readonly Finding[];
   /** Informational findings that are shown only by `command: plan`, because every release would repeat them. */
-  readonly notices?: readonly Finding[];
+  readonly planNotes?: readonly Finding[];
   /**
    * The longest time between two raw samples of stable's series. Prometheus derives it from their timestamps. Pod
    * scrapers and web endpoints report their own poll interval, and external metrics their estimated delay. Null if it
@@ -55,10 +58,10 @@ export interface ProviderCheckResult {
    */
   readonly counterIntervalMs?: Ms;
   /** The minimum time between two polls of the provider's counters. */
-  readonly paceMs: Ms;
+  readonly minPollIntervalMs: Ms;
 }
 
 export interface DirectScrapeTrial extends DirectScrape {
   /** The directly scraped metrics whose counters were seen to ignore a scrape. A busy app is not tested for that. */
-  readonly uncounted: readonly string[];
+  readonly metricsIgnoringScrapes: readonly string[];
 }

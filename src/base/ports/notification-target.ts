@@ -51,9 +51,9 @@ export interface NotificationOutbox {
    * Values that a notification target keeps for later jobs, such as the id of its chat message. They are saved in the
    * rollout state, which others can edit. Never store a secret here, and treat the values as untrusted.
    */
-  readonly memos: Map<string, string>;
+  readonly notifierState: Map<string, string>;
   /** Values that are kept in memory for this job only. */
-  readonly notes: Map<string, string>;
+  readonly jobState: Map<string, string>;
 }
 
 export interface PostOptions extends Partial<Pick<HttpOptions, 'headers' | 'ca' | 'timeoutMs'>> {
@@ -78,15 +78,15 @@ export interface Notifier {
    * Wraps the state store so that the notification targets' own state (what was sent, and each message's id) is saved
    * with the rollout.
    */
-  withMemos(store: StateStore): StateStore;
+  withNotifierState(store: StateStore): StateStore;
   /**
    * Returns the notification targets' own state (what was sent, and each message's id), for a release that has no state
    * store to save it.
    */
-  memos(rollout: Rollout): NonNullable<Rollout['memos']>;
+  notifierState(rollout: Rollout): NonNullable<Rollout['record']['notifierState']>;
   /**
-   * Sends a progress notification, and waits up to a few seconds for its delivery, so that `memos` records it as sent.
-   * The promise never rejects.
+   * Sends a progress notification, and waits up to a few seconds for its delivery, so that `notifierState` records it
+   * as sent. The promise never rejects.
    */
   reportAndFlush(rollout: Rollout): Promise<void>;
 }

@@ -26,7 +26,7 @@ export interface Preset {
    * A selector for series that count the requests of stable and the canary together. If the metrics provider has only
    * these series, the versions cannot be compared, and `why` explains that to the user.
    */
-  readonly blended: { readonly requests: string; readonly why: string } | null;
+  readonly blendedSeries: { readonly requests: string; readonly why: string } | null;
   /** Advice for the user on how to get the preset's series into the metrics provider. */
   readonly advice: string;
   /** The limits of these series that affect the rollout's routes. Pre-flight takes them from the router's data plane. */
@@ -53,7 +53,7 @@ export interface PresetVariant extends PresetSelectors {
    * The protocol whose failed requests these selectors can detect. For example, HTTP status codes do not show which
    * gRPC calls failed.
    */
-  readonly calls: 'http' | 'grpc' | 'any';
+  readonly protocol: 'http' | 'grpc' | 'any';
   /**
    * The canary's selectors, if its series have different labels than stable's. If unset, stable's selectors are used,
    * with the canary's names in their placeholders.
@@ -63,7 +63,7 @@ export interface PresetVariant extends PresetSelectors {
    * The status code that the router records when a client disconnects before the response. It counts as a failure in
    * addition to `"5.."`, unless the metric's `off` lists `unanswered`. Unset if the router has no such code.
    */
-  readonly unanswered?: string;
+  readonly unansweredStatus?: string;
   /** The time unit of the latency histogram. */
   readonly unit: 's' | 'ms' | null;
 }

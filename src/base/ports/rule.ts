@@ -15,7 +15,7 @@ export interface TrafficPathKind {
    * The name that users write for this kind in the `route` input, such as `httproute` in `httproute/web`. Null if the
    * kind cannot split traffic.
    */
-  readonly word: string | null;
+  readonly routePrefix: string | null;
   readonly routesToService: TrafficRouter['routesToService'];
   readonly sharesSplit?: TrafficRouter['sharesSplit'];
   /** Returns true if the router would accept the object as a route to the Service. */
@@ -36,12 +36,12 @@ export interface RuleContext {
    * `toCacheKey`. That object may also be a copy of a route, the Service or the canary Deployment. Empty if no route
    * was chosen.
    */
-  readonly fields: Readonly<Record<string, readonly string[]>>;
+  readonly writtenFields: Readonly<Record<string, readonly string[]>>;
   /**
    * The route kinds that the cluster serves, of all routers for this workload type. If API discovery failed, all of
    * their kinds are listed.
    */
-  readonly paths: readonly TrafficPathKind[];
+  readonly routeKinds: readonly TrafficPathKind[];
 }
 
 /**

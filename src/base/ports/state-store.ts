@@ -24,7 +24,7 @@ export type AcquireLockResult =
     }
   | {
       readonly kind: 'held';
-      readonly by: string;
+      readonly holder: string;
       readonly runUrl: string | null;
       readonly since: string | null;
       readonly step: string | null;
@@ -125,6 +125,9 @@ export interface StateStore {
    * Stores a command, such as `pause`, for the run that holds the lock. It overwrites any pending command. Returns
    * `missing` if there is no state ConfigMap.
    */
-  submitCommand(command: Omit<RolloutCommand, 'raw'>, signal: AbortSignal): Promise<CallResult<RolloutCommand>>;
+  submitCommand(
+    command: Omit<RolloutCommand, 'annotationValue'>,
+    signal: AbortSignal,
+  ): Promise<CallResult<RolloutCommand>>;
   acknowledge(command: RolloutCommand, signal: AbortSignal): Promise<StateWriteResult>;
 }

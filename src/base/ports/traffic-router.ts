@@ -34,19 +34,19 @@ export interface SupportedRouteKind extends ResourceKind {
    * Set if this route kind is auto-detected only when no route of another kind targets the Service. A setup that has
    * both kinds therefore keeps using the other route, instead of being rejected as ambiguous.
    */
-  readonly yields?: true;
+  readonly isDetectedLast?: true;
   /**
    * A hint about where else users often define routes of this kind. It is shown if the route that the `route` input
    * names does not exist.
    */
-  readonly elsewhere?: string;
+  readonly notFoundHint?: string;
 }
 
 /**
  * A route kind that a router recognises but cannot use to split traffic, because it has no weights or its weights are
  * unsupported.
  */
-export type UnsplittableKind = Omit<SupportedRouteKind, 'aliases' | 'yields'>;
+export type UnsplittableKind = Omit<SupportedRouteKind, 'aliases' | 'isDetectedLast'>;
 
 /** A limit on how small a weight increment may be, because some controllers apply smaller ones incorrectly. */
 export interface GranularityLimit {
@@ -76,7 +76,7 @@ export interface PreviewCapability {
    * True if a dedicated pod can serve testers' preview requests. Otherwise the canary's pods serve those requests,
    * which then count in the canary analysis.
    */
-  readonly ownPod: boolean;
+  readonly supportsPreviewPod: boolean;
   /**
    * Returns the host and path at which the route exposes the Service, such as `shop.example/pay`. Returns null if the
    * route has no host.
@@ -100,13 +100,13 @@ export interface TrafficRouter {
    */
   readonly workload?: string;
   /** Set if the router honours `Target.subsets`, which lets stable share its Service with other Deployments. */
-  readonly bySubsets?: true;
+  readonly supportsSubsets?: true;
   /**
    * Related kinds that can route to the Service but cannot be split. Pre-flight checks report such an object if it
    * bypasses the split.
    */
-  readonly unsplit?: readonly UnsplittableKind[];
-  readonly abilities: RouterCapabilities;
+  readonly unsplittableKinds?: readonly UnsplittableKind[];
+  readonly capabilities: RouterCapabilities;
   /** The proxies that can serve this router's routes. Unset if traffic is split without a proxy. */
   readonly dataPlanes?: readonly DataPlane[];
   /**
@@ -119,7 +119,7 @@ export interface TrafficRouter {
   /** Set if `sticky` adds no cookie to a route that has session affinity of its own. */
   readonly keepsRouteAffinity?: true;
   /** The fields that the router writes, in Markdown, for the table on its documentation page. */
-  readonly writes: readonly string[];
+  readonly writtenFields: readonly string[];
   /**
    * The RBAC permissions that the router needs in the rollout's namespace. A `list` permission that only route
    * auto-detection needs is a separate entry, so that it can be omitted if the user names the route.
@@ -223,24 +223,28 @@ export interface TrafficRouter {
   verify(cache: ObjectCache, target: Target, desiredTraffic: Traffic, original?: Json): Verification;
   /**
    * Returns how long the proxies may take to apply a route change. The time depends on the controller that is named in
-   * the routes' status. If this method is unset, `abilities.settleMs` applies.
+   * the routes' status. If this method is unset, `capabilities.settleMs` applies.
    */
   settleMs?(cache: ObjectCache, target: Target): Ms;
   /**
    * Adjusts the router's capabilities to the specific controller that serves the routes. Unset if all of the router's
    * controllers behave alike.
    */
-  readonly narrowAbilities?: (abilities: RouterCapabilities, cache: ObjectCache, target: Target) => RouterCapabilities;
+  readonly narrowCapabilities?: (
+    capabilities: RouterCapabilities,
+    cache: ObjectCache,
+    target: Target,
+  ) => RouterCapabilities;
   /** Lists objects that help to determine the controller's weight granularity. RBAC often forbids reading them. */
   readonly granularityReads?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns a coarser weight increment if the routes' controller is not known to support the router's finest one
-   * (`abilities.granularity`). Returns null otherwise. It is called before the rollout starts.
+   * (`capabilities.granularity`). Returns null otherwise. It is called before the rollout starts.
    */
   readonly findGranularityLimit?: (cache: ObjectCache, target: Target) => GranularityLimit | null;
   /**
-   * Lists the fields that `planTraffic` writes, such as `spec.rules[0].backendRefs[].weight`, for display. The result is keyed
-   * by `toCacheKey`.
+   * Lists the fields that `planTraffic` writes, such as `spec.rules[0].backendRefs[].weight`, for display. The result
+   * is keyed by `toCacheKey`.
    */
   listWrittenFields(cache: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
   /**

@@ -15,7 +15,7 @@ export interface WatchdogOrders {
    * The JSON Patches that return all traffic to stable. These are the router's, plus `lastResort` if the rollout uses
    * `match`. Each applies only while its object still has the ownership marker with the rollout's id.
    */
-  readonly returns: readonly WriteRequest[];
+  readonly rollbackPatches: readonly WriteRequest[];
   /**
    * A fallback JSON Patch that points the canary Service's selector at stable's pods. It applies only while that
    * Service has the rollout's ownership annotation. Null if there is no such patch.
@@ -46,7 +46,8 @@ export interface WatchdogPods {
  */
 export interface Watchdog {
   /**
-   * The RBAC permissions that the runner needs in the rollout's namespace. `formatRole` has those of the watchdog Job itself.
+   * The RBAC permissions that the runner needs in the rollout's namespace. `formatRole` has those of the watchdog Job
+   * itself.
    */
   readonly permissions: readonly Permission[];
   /**

@@ -14,7 +14,7 @@ import type { Plan } from '../model/plan.ts';
 import type { StageProgress, VersionStatus, WorkloadStage } from '../model/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../model/spec.ts';
 import type { CopiedResource, Target, UnroutedTarget } from '../model/target.ts';
-import type { Cohort } from '../model/traffic.ts';
+import type { HeaderRouting } from '../model/traffic.ts';
 import type { Json, Result, VersionRole } from '../util/units.ts';
 
 /**
@@ -39,9 +39,9 @@ export interface WorkloadRequest {
   /** The name of an existing Deployment to use as the canary. If null, the rollout creates one. */
   readonly canaryDeployment: string | null;
   /** The kinds of resource that are copied for the canary. */
-  readonly copy: readonly CopiedKind[];
+  readonly copiedKinds: readonly CopiedKind[];
   /** Objects of the copied kinds that are excluded from copying, as `KIND/NAME`. */
-  readonly left: readonly string[];
+  readonly uncopiedObjects: readonly string[];
   /** The name of stable's Service, or null to auto-detect it. */
   readonly service: string | null;
   readonly version: RequestedVersion;
@@ -55,15 +55,15 @@ export interface WorkloadRequest {
    * How traffic is split: by a proxy for each request, or by pod count. With `pods`, the named Service is meant to
    * select the pods of both stable and the canary.
    */
-  readonly unit: 'requests' | 'pods';
+  readonly splitUnit: 'requests' | 'pods';
   readonly annotations: Readonly<Record<string, string>>;
   /**
    * The header or cookie that selects the new version, starting before the first weight is set. Unset if there is no
    * preview.
    */
-  readonly preview?: Cohort;
+  readonly preview?: HeaderRouting;
   /** Set if the router can route to subsets of a Service. */
-  readonly bySubsets?: true;
+  readonly supportsSubsets?: true;
   /** True if one of the user's metrics selects by `{{service}}`, and therefore counts all pods behind the Service. */
   readonly metricsByService?: boolean;
 }
@@ -163,9 +163,9 @@ export interface Workload {
    * Returns true if a version is ready but scaled to zero because it gets no requests. Empty request metrics are then
    * expected, and do not count as missing data.
    */
-  isAsleep?(cache: ObjectCache, target: Target, arm: VersionRole): boolean;
+  isAsleep?(cache: ObjectCache, target: Target, version: VersionRole): boolean;
   /** Returns the list request that selects exactly the pods of one version. */
-  getPodsRef(cache: ObjectCache, target: Target, arm: VersionRole): ListRef;
+  getPodsRef(cache: ObjectCache, target: Target, version: VersionRole): ListRef;
   /**
    * Explains why stable cannot be updated to the new version now, or returns null if it can. Unset if stable is never
    * updated.
@@ -184,5 +184,5 @@ export interface Workload {
    */
   listFencedObjects(target: Target): readonly ObjectRef[];
   /** Lists the cached pods of one version, newest first, for reading their logs. */
-  listPods(cache: ObjectCache, target: Target, arm: VersionRole): readonly KubeObject[];
+  listPods(cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[];
 }

@@ -94,7 +94,7 @@ export interface RangeSelector {
    * The length of the range, or 0 for `{{window}}`. The action chooses that window itself, so it never has to be
    * shortened or prorated to exclude older data.
    */
-  readonly ms: Ms;
+  readonly durationMs: Ms;
   readonly at: RangeExpression['at'];
 }
 
@@ -112,8 +112,8 @@ export const listCanaryOrStableRangeSelectors = (expression: Expression | null):
       const [selector] = range.args;
       if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') continue;
       if (!selector.matchers.some(hasVersionPlaceholder)) continue;
-      const ms = range.duration === 'window' ? 0 : range.duration;
-      rangeSelectors.push({ functionName: call.name, selector: selector.text, ms, at: range.at });
+      const durationMs = range.duration === 'window' ? 0 : range.duration;
+      rangeSelectors.push({ functionName: call.name, selector: selector.text, durationMs, at: range.at });
     }
   }
   return rangeSelectors.sort((a, b) => a.at[0] - b.at[0]);

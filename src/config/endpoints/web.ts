@@ -1,6 +1,6 @@
 import { hasPathTraversal, isUnderWebBaseUrl, parseServiceAddress, type WebSpec } from '../../base/model/endpoint.ts';
 import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
-import type { SourcesSpec } from '../../base/model/providers-spec.ts';
+import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
@@ -27,7 +27,7 @@ export const findMetricUrlProblem = (url: string): string | null => {
  * Reads the `web`, `web-headers` and `web-ca` inputs. Returns an empty object if `web` is unset or any of them is
  * invalid.
  */
-export const readWebMetricsInputs = (reader: ConfigReader): Pick<SourcesSpec, 'web'> => {
+export const readWebMetricsInputs = (reader: ConfigReader): Pick<ProvidersSpec, 'web'> => {
   const { report } = reader;
   const [address, headersTree, caTree] = [
     getScalarInput(reader, 'web'),

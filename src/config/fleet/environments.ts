@@ -63,7 +63,8 @@ export const readEnvironmentOverrides = (parent: MapTree): readonly EnvironmentO
 
 /**
  * Returns the overrides of the environment called `name`, which is empty if none is requested. Returns null if the
- * config file does not define it. If the file has no environments, any name is valid and only labels deployment records.
+ * config file does not define it. If the file has no environments, any name is valid and only labels deployment
+ * records.
  */
 export const selectEnvironment = (file: MapTree, name: string, report: ReportIssue): readonly YamlMapEntry[] | null => {
   if (name === '' || findMapEntry(file, ENVIRONMENTS_KEY) === null) return [];

@@ -83,7 +83,7 @@ const checkConfigForServiceEnvironment = (
 ): readonly ConfigFinding[] => {
   const variantInputs = { command: 'plan', ...selectedBy, 'config-keys': inputs['config-keys'] ?? '' };
   const fileOnlyIssues = validate(variantInputs, file).filter(
-    ({ at }) => at.file === file.path && at.path !== 'manifest',
+    ({ position }) => position.file === file.path && position.path !== 'manifest',
   );
   if (fileOnlyIssues.length === 0) return [];
   const keys = overrides.map(({ key }) => key);

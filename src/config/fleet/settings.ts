@@ -25,7 +25,7 @@ export interface PageSettings {
   readonly history: readonly HistorySource[] | null;
 }
 
-export interface FleetSettings extends Pick<RunInfo, 'environment' | 'clusters' | 'services' | 'isRecorded'> {
+export interface FleetSettings extends Pick<RunInfo, 'environment' | 'clusters' | 'services' | 'recordsDeployment'> {
   readonly page?: PageSettings;
 }
 
@@ -38,12 +38,12 @@ export const readEnvironmentAndMultiClusterInputs = (reader: ConfigReader, clust
   const clusters = readClustersInput(reader, cluster);
   const services = readServicesInput(reader, cluster);
   const page = readStatusPageSettings(reader);
-  const isRecorded = readDeploymentRecordInput(reader);
+  const recordsDeployment = readDeploymentRecordInput(reader);
   return {
     ...(environment === null ? {} : { environment }),
     ...(clusters === null ? {} : { clusters }),
     ...(services === null ? {} : { services }),
-    ...(isRecorded ? { isRecorded } : {}),
+    ...(recordsDeployment ? { recordsDeployment } : {}),
     ...(page === null ? {} : { page }),
   };
 };

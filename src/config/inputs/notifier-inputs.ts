@@ -1,16 +1,16 @@
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputType } from './input-definition.ts';
 
-/** An input that configures a notification target. Its `form` determines how it is parsed, validated and masked. */
+/** An input that configures a notification target. Its `format` determines how it is parsed, validated and masked. */
 export interface NotifierInput<Name extends string = string, Need extends string = Name> extends InputDefinition {
   readonly name: Name;
-  readonly form: 'address' | 'token' | 'headers' | 'channel' | 'people';
+  readonly format: 'address' | 'token' | 'headers' | 'channel' | 'people';
   /** If this input is set, at least one of the listed inputs must be set too. */
   readonly needs: readonly Need[];
   /** Patterns for values that users often pass by mistake, each with its error message. */
   readonly commonMistakes: readonly (readonly [pattern: RegExp, message: string])[];
 }
 
-const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['form'], InputType>> = {
+const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['format'], InputType>> = {
   address: 'url',
   token: 'string',
   headers: 'headers',
@@ -23,17 +23,17 @@ const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['form'], InputType>> = {
  * are sent.
  */
 const defineNotifierInput = <const Name extends string, const Need extends string = never>({
-  form,
+  format,
   needs = [],
   commonMistakes = [],
   ...options
-}: Pick<NotifierInput<Name, Need>, 'name' | 'form' | 'example' | 'description'> &
+}: Pick<NotifierInput<Name, Need>, 'name' | 'format' | 'example' | 'description'> &
   Partial<Pick<NotifierInput<Name, Need>, 'secret' | 'defaultValue' | 'needs' | 'commonMistakes'>>): NotifierInput<
   Name,
   Need
 > => ({
-  ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[form], inConfigFile: false }),
-  form,
+  ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[format], inConfigFile: false }),
+  format,
   needs,
   commonMistakes,
 });
@@ -45,7 +45,7 @@ export const DEFAULT_PAGERDUTY_URL = 'https://events.pagerduty.com';
 export const NOTIFIER_INPUTS = [
   defineNotifierInput({
     name: 'slack-token',
-    form: 'token',
+    format: 'token',
     secret: true,
     needs: ['slack-channel'],
     example: formatWorkflowExpression('secrets.SLACK_TOKEN'),
@@ -57,14 +57,14 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'slack-channel',
-    form: 'channel',
+    format: 'channel',
     needs: ['slack-token'],
     example: 'C0123456789',
     description: 'The ID or name of the Slack channel.',
   }),
   defineNotifierInput({
     name: 'slack-webhook',
-    form: 'address',
+    format: 'address',
     secret: true,
     example: formatWorkflowExpression('secrets.SLACK_WEBHOOK'),
     description: 'A Slack incoming webhook, notified at the start, at the end and when action is needed.',
@@ -78,14 +78,14 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'slack-mention',
-    form: 'people',
+    format: 'people',
     needs: ['slack-token', 'slack-webhook'],
     example: 'here',
     description: 'Who to mention on a rollback or when action is needed: `here`, `channel`, or member and group IDs.',
   }),
   defineNotifierInput({
     name: 'slack-url',
-    form: 'address',
+    format: 'address',
     defaultValue: DEFAULT_SLACK_API_URL,
     needs: ['slack-token'],
     example: 'https://slack-gov.com/api',
@@ -93,21 +93,21 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'teams-webhook',
-    form: 'address',
+    format: 'address',
     secret: true,
     example: formatWorkflowExpression('secrets.TEAMS_WEBHOOK'),
     description: 'The URL of a Microsoft Teams workflow that posts cards.',
   }),
   defineNotifierInput({
     name: 'events-webhook',
-    form: 'address',
+    format: 'address',
     secret: true,
     example: formatWorkflowExpression('secrets.EVENTS_WEBHOOK'),
     description: 'A URL that receives a CloudEvent for the start, each step, each manual wait and the end.',
   }),
   defineNotifierInput({
     name: 'events-headers',
-    form: 'headers',
+    format: 'headers',
     secret: true,
     needs: ['events-webhook'],
     example: `Authorization: Bearer ${formatWorkflowExpression('secrets.EVENTS_TOKEN')}`,
@@ -115,7 +115,7 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'pagerduty-key',
-    form: 'token',
+    format: 'token',
     secret: true,
     example: formatWorkflowExpression('secrets.PAGERDUTY_KEY'),
     description: 'A PagerDuty integration key, for change events at the start and the end.',
@@ -128,7 +128,7 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'pagerduty-url',
-    form: 'address',
+    format: 'address',
     defaultValue: DEFAULT_PAGERDUTY_URL,
     needs: ['pagerduty-key'],
     example: 'https://events.eu.pagerduty.com',
@@ -136,14 +136,14 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'grafana-url',
-    form: 'address',
+    format: 'address',
     needs: ['grafana-token'],
     example: 'https://grafana.example.com',
     description: 'The Grafana instance to annotate with the rollout and its steps.',
   }),
   defineNotifierInput({
     name: 'grafana-token',
-    form: 'token',
+    format: 'token',
     secret: true,
     needs: ['grafana-url'],
     example: formatWorkflowExpression('secrets.GRAFANA_TOKEN'),

@@ -15,7 +15,7 @@ const MAX_MULTIPLE = 100;
 
 /** Reads the analysis inputs. Invalid values are reported and replaced by defaults. */
 export const readAnalysisSpec = (reader: ConfigReader): AnalysisSpec => ({
-  odds: readChoiceInput(reader, 'odds'),
+  sensitivity: readChoiceInput(reader, 'odds'),
   requireEvidence: readMultiplierInput(reader, 'require-evidence'),
   ignoreFirstMs: readDurationInput(reader, 'ignore-first'),
   minRequests: readCountInput(reader, 'min-requests') ?? Number(getInputDefinition('min-requests').defaultValue),

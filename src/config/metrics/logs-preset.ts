@@ -26,16 +26,16 @@ export const reportInvalidLogsPresetKeys = ({ tree, readScalar, report }: Metric
  * so nothing that reads the metrics applies to it.
  */
 export const moveLogsPresetToAnalysis = <
-  Config extends { readonly metrics: readonly ConfiguredMetric[] | null; readonly judgement: AnalysisSpec },
+  Config extends { readonly metrics: readonly ConfiguredMetric[] | null; readonly analysis: AnalysisSpec },
 >(
   config: Config,
 ): Config => {
-  const { metrics, judgement } = config;
+  const { metrics, analysis } = config;
   const preset = metrics?.find(isLogsPreset);
   if (metrics === null || preset === undefined) return config;
   const logs = {
-    dryRun: preset.dryRun || judgement.mode === 'dry-run',
+    dryRun: preset.dryRun || analysis.mode === 'dry-run',
     onNoData: preset.onNoData === 'ignore' ? 'ignore' : 'wait',
   };
-  return { ...config, metrics: metrics.filter((metric) => !isLogsPreset(metric)), judgement: { ...judgement, logs } };
+  return { ...config, metrics: metrics.filter((metric) => !isLogsPreset(metric)), analysis: { ...analysis, logs } };
 };

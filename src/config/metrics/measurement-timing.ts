@@ -16,8 +16,8 @@ export const warnOfInfrequentMeasurements = (
   warn: ConfigReporter['warn'],
 ): void => {
   for (const metric of metrics) {
-    if (metric.kind !== 'measured' || metric.store !== undefined || metric.everyMs <= intervalMs) continue;
-    const [every, interval] = [formatDurationInput(metric.everyMs), formatDurationInput(intervalMs)];
+    if (metric.kind !== 'measured' || metric.provider !== undefined || metric.intervalMs <= intervalMs) continue;
+    const [every, interval] = [formatDurationInput(metric.intervalMs), formatDurationInput(intervalMs)];
     warn(
       'metric-interval-too-long',
       `Metric ${quoteUserValue(metric.name)} is measured every \`${every}\`, but a step lasts only \`${interval}\``,
@@ -35,8 +35,8 @@ export const warnOfUnreachableFailureLimit = (
   warn: ReportWarning,
 ): void => {
   for (const metric of metrics) {
-    if (metric.kind !== 'measured' || metric.store !== undefined || metric.dryRun) continue;
-    const maxMeasurements = Math.floor(longestStepMs / metric.everyMs) + 1;
+    if (metric.kind !== 'measured' || metric.provider !== undefined || metric.dryRun) continue;
+    const maxMeasurements = Math.floor(longestStepMs / metric.intervalMs) + 1;
     if (metric.failureLimit < maxMeasurements) continue;
     warn(
       'failure-limit-unreachable',

@@ -18,7 +18,7 @@ export interface MetricFields {
   readonly locateKey: (key: string) => SourcePosition;
   readonly report: ReportError;
   /** The metrics provider whose query language the metric uses. Unset for PromQL. */
-  readonly store?: ProviderKind | undefined;
+  readonly provider?: ProviderKind | undefined;
 }
 
 export const createMetricFields = (

@@ -79,7 +79,7 @@ export const readMetricList = (
     if (item.kind !== 'map' || reportPastedAlertingRule(item, reporter.report)) continue;
     const metric = readMetric(
       item,
-      { names, presets, store: usesVendorQueryLanguage(item) && !isEndpointMetric(item) ? provider : null },
+      { names, presets, provider: usesVendorQueryLanguage(item) && !isEndpointMetric(item) ? provider : null },
       reporter,
     );
     if (metric !== null) metrics.push(metric);
@@ -105,7 +105,7 @@ interface MetricListContext {
   /** The metric names read so far, with their positions, to detect duplicates. */
   readonly names: Map<string, SourcePosition>;
   readonly presets: readonly string[];
-  readonly store: ParsedVendorConfig | null;
+  readonly provider: ParsedVendorConfig | null;
 }
 
 const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigReporter): ConfiguredMetric | null => {
@@ -124,18 +124,18 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
   if (kind === null) return null;
 
   const commonFields = { name: name ?? '', ...readCommonMetricFields(fields, reporter) };
-  const metric = buildMetricSpec(kind, commonFields, { ...fields, store: context.store?.kind });
+  const metric = buildMetricSpec(kind, commonFields, { ...fields, provider: context.provider?.kind });
   if (metric.kind === 'preset') reportUnknownPreset(fields, context.presets);
   if (isPodsPreset(metric)) reportInvalidPodsPresetKeys(fields);
   if (isLogsPreset(metric)) reportInvalidLogsPresetKeys(fields);
   if (!isValid || name === null) return null;
 
-  const isPromql = endpoint === null && context.store === null;
+  const isPromql = endpoint === null && context.provider === null;
   const warn: ReportWarning = (rule, text) => reporter.warn(rule, `Metric ${quoteUserValue(name)}: ${text}`);
   if (isPromql) for (const text of listQueryRewriteWarnings(fields)) warn('query-normalised', text);
   if (metric.kind !== 'preset') warnOfSuspectUnits(fields, warn);
   if (endpoint !== null) return attachMetricEndpoint(metric, endpoint, fields, reporter);
-  if (context.store !== null) return toVendorMetric(metric, context.store, reporter.warn);
+  if (context.provider !== null) return toVendorMetric(metric, context.provider, reporter.warn);
   return applyQuerySanityChecks(metric, fields, reporter);
 };
 
@@ -163,7 +163,9 @@ const buildMetricSpec = (
 ): ConfiguredMetric => {
   const readQueryField = (key: string, use: PromqlUse): string => {
     if (isEndpointMetric(fields.tree)) return readEndpointQuery(fields, key);
-    return fields.store === undefined ? readPromqlField(fields, key, use) : readVendorQuery(fields, key, fields.store);
+    return fields.provider === undefined
+      ? readPromqlField(fields, key, use)
+      : readVendorQuery(fields, key, fields.provider);
   };
   switch (kind) {
     case 'counted': {
@@ -198,7 +200,7 @@ const buildMetricSpec = (
         preset,
         bound: fields.readNumber('bound'),
         ...readLatencyBoundUnit(fields.tree),
-        ...(disabledSignals.length > 0 && { off: disabledSignals }),
+        ...(disabledSignals.length > 0 && { disabledChecks: disabledSignals }),
         ...readErrorRateLimits(fields),
       };
     }
@@ -260,7 +262,7 @@ const readPromqlField = ({ readScalar, report }: MetricFields, key: string, use:
   if (queryNode === null) return '';
   const query = normalisePromql(queryNode.text, use);
   for (const { offset, message } of findPromqlProblems(query, use)) {
-    const place = queryNode.at(offset);
+    const place = queryNode.locateOffset(offset);
     // If YAML escapes or line folding prevent an exact position in the file, the message gives the offset within the
     // query instead.
     const isPositionInexact =

@@ -17,7 +17,7 @@ export const reportInvalidPodsPresetKeys = ({ tree, report }: MetricFields): voi
 
 interface MetricsAndAnalysis {
   readonly metrics: readonly ConfiguredMetric[] | null;
-  readonly judgement: AnalysisSpec;
+  readonly analysis: AnalysisSpec;
 }
 
 /**
@@ -25,12 +25,12 @@ interface MetricsAndAnalysis {
  * provider, so the entry only selects its mode.
  */
 export const movePodsPresetToAnalysis = <Config extends MetricsAndAnalysis>(config: Config): Config => {
-  const { metrics, judgement } = config;
+  const { metrics, analysis } = config;
   const podsPreset = metrics?.find(isPodsPreset);
   if (metrics === null || podsPreset === undefined) return config;
   return {
     ...config,
     metrics: metrics.filter((metric) => !isPodsPreset(metric)),
-    judgement: { ...judgement, pods: podsPreset.dryRun ? 'dry-run' : 'decide' },
+    analysis: { ...analysis, pods: podsPreset.dryRun ? 'dry-run' : 'decide' },
   };
 };

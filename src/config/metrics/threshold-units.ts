@@ -72,11 +72,13 @@ export const warnOfSuspectUnits = (fields: MetricFields, warn: ReportWarning): v
  * Returns a metric's `min` and `max` as written, if they have a unit such as `5%` or `500ms`. Also returns pre-flight
  * checks that use stable's actual value to detect a conversion to the wrong unit.
  */
-export const buildThresholdConversions = (fields: MetricFields): Pick<MeasuredSpec, 'written' | 'stableChecks'> => {
+export const buildThresholdConversions = (
+  fields: MetricFields,
+): Pick<MeasuredSpec, 'writtenThresholds' | 'stableChecks'> => {
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
   if (thresholds.length === 0) return {};
   return {
-    written: Object.fromEntries(thresholds.map(({ key, text }) => [key, text])),
+    writtenThresholds: Object.fromEntries(thresholds.map(({ key, text }) => [key, text])),
     stableChecks: thresholds.flatMap(buildUnitSanityChecks),
   };
 };

@@ -26,7 +26,7 @@ const THRESHOLD_KEYS = ['min', 'max', 'max-increase', 'max-decrease'];
 
 type QueryThresholds = Pick<
   MeasuredSpec,
-  'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'failureLimit' | 'failedChecks' | 'everyMs'
+  'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'failureLimit' | 'failedChecks' | 'intervalMs'
 >;
 
 /** Reads a query's thresholds. Invalid values are reported and replaced by defaults. */
@@ -53,7 +53,7 @@ export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
     ...readMaxDecrease(fields),
     failureLimit: readNumber('failure-limit') ?? 0,
     failedChecks: readNumber('failed-checks'),
-    everyMs: readMeasurementInterval(fields),
+    intervalMs: readMeasurementInterval(fields),
   };
 };
 

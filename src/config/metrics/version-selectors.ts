@@ -38,7 +38,8 @@ export const applyVersionSelectorChecks = (
     (metric) => !metric.dryRun && Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder),
   );
   return metrics.map((metric) => {
-    if (deployment === null || metric.kind !== 'measured' || metric.dryRun || metric.store !== undefined) return metric;
+    if (deployment === null || metric.kind !== 'measured' || metric.dryRun || metric.provider !== undefined)
+      return metric;
     const selectorProblem = findVersionSelectorProblem(metric.query, deployment);
     if (selectorProblem !== null)
       warn('query-selects-by-app-name', `Metric ${quoteUserValue(metric.name)} ${selectorProblem}`);

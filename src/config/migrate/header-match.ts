@@ -1,7 +1,7 @@
 // Converts the header matchers of other tools to a value for `match` or `preview`.
 
-import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../base/model/cohort-text.ts';
 import { findHeaderPatternExample, type HeaderPatternType } from '../../base/model/header-pattern.ts';
+import { ROUTING_NAME_PATTERN, ROUTING_VALUE_PATTERN } from '../../base/model/header-routing.ts';
 import { formatRegexAlternatives } from '../../base/util/regex/format.ts';
 import {
   escapePortableRegexText,
@@ -9,10 +9,10 @@ import {
   parsePortableRegex,
   type RegexNode,
 } from '../../base/util/regex/parse.ts';
-import { RESERVED_COHORT_HEADERS } from '../release/cohort.ts';
+import { RESERVED_HEADERS } from '../release/header-routing.ts';
 import type { SourceField } from './read/field.ts';
 
-export const SINGLE_COHORT_NOTE =
+export const SINGLE_MATCH_NOTE =
   'Users can only be selected by one cookie value, or by the value, prefix or RE2 regex of one header. Have your CDN or login service set one for the whole group.';
 
 /**
@@ -40,10 +40,10 @@ export const readHeaderMatcher = (matcher: SourceField): HeaderMatcher =>
 export const isExactMatchInput = (input: string): boolean => !/^header \S+ (prefix|regex) /.test(input);
 
 const formatExactMatch = (kind: 'header' | 'cookie', name: string, value: string): string | null =>
-  COHORT_NAME_PATTERN.test(name) && COHORT_VALUE_PATTERN.test(value) ? `${kind} ${name}=${value}` : null;
+  ROUTING_NAME_PATTERN.test(name) && ROUTING_VALUE_PATTERN.test(value) ? `${kind} ${name}=${value}` : null;
 
 const formatPatternMatch = (name: string, type: HeaderPatternType, text: string): string | null =>
-  COHORT_NAME_PATTERN.test(name) && text === text.trim() && findHeaderPatternExample({ type, text }).ok
+  ROUTING_NAME_PATTERN.test(name) && text === text.trim() && findHeaderPatternExample({ type, text }).ok
     ? `header ${name} ${type} ${text}`
     : null;
 
@@ -85,7 +85,7 @@ export const convertHeaderMatcherToMatchInput = (
   matcher: HeaderMatcher,
   router: string,
 ): string | null => {
-  if (RESERVED_COHORT_HEADERS.includes(header.toLowerCase())) return null;
+  if (RESERVED_HEADERS.includes(header.toLowerCase())) return null;
   if (header.toLowerCase() === 'cookie') return convertCookieMatcher(matcher, router);
   // An ALB reads `*` in an exact value as a wildcard, and the `alb` router takes no regex.
   if (router === 'alb') {

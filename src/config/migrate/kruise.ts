@@ -1,4 +1,4 @@
-import { convertHeaderMatcherToMatchInput, SINGLE_COHORT_NOTE } from './header-match.ts';
+import { convertHeaderMatcherToMatchInput, SINGLE_MATCH_NOTE } from './header-match.ts';
 import { getSpecField, parseFiniteNumber, type SourceField, type SourceObject } from './read/field.ts';
 import {
   buildIncompleteObjectRow,
@@ -72,7 +72,7 @@ const convertKruiseMatchToMatchInput = (condition: SourceField, router: string):
 const convertKruiseMatch = (condition: SourceField, isFirstOfSeveralSteps: boolean, router: string): Row => {
   const match = isFirstOfSeveralSteps ? convertKruiseMatchToMatchInput(condition, router) : null;
   if (match !== null) return Row.config(condition, { match });
-  return Row.manual(condition, `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`);
+  return Row.manual(condition, `Not converted. ${SINGLE_MATCH_NOTE} Matched users get the canary in the first step.`);
 };
 
 /** Reads a step's traffic weight, or else its percentage of replicas. Returns null if that is missing or 0. */
@@ -99,8 +99,8 @@ const convertKruiseSteps = (stepsField: SourceField, splitsByReplicas: boolean, 
     const matchRows = step
       .items('matches')
       .map((condition) => convertKruiseMatch(condition, index === 0 && sourceSteps.length > 1, router));
-    const hasCohort = matchRows.some(({ status }) => status === 'carried');
-    const weight = hasCohort ? 0 : readKruiseStepWeight(step);
+    const hasHeaderRouting = matchRows.some(({ status }) => status === 'carried');
+    const weight = hasHeaderRouting ? 0 : readKruiseStepWeight(step);
     if (weight === null || weight === steps.at(-1)?.weight) {
       rows.push(Row.unsupported(step, 'Not converted, because it sets no new weight.'));
       continue;

@@ -97,7 +97,7 @@ const rejectQueriesWithoutPrometheus = (reader: ConfigReader): void => {
  * metric.
  */
 export const warnOfUnusedScraping = (reader: ConfigReader, metrics: ParsedInputs['metrics']): void => {
-  if (metrics === null || metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined)) return;
+  if (metrics === null || metrics.some(({ kind, provider }) => kind !== 'measured' && provider === undefined)) return;
   if (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics')) return;
   const unusedInputs = SCRAPE_INPUTS.filter(
     (name) => isSourceEnabled(reader, name) && !isScrapeOff(readTextInput(reader, name) ?? ''),

@@ -31,7 +31,7 @@ export const readHeadersInput = (tree: Tree, report: ReportError): readonly Head
   const lines = parseHeaderLines(tree.text);
   const headers: Header[] = [];
   for (const headerLine of lines) {
-    const place = tree.at(getLineStartOffset(tree.text, headerLine.line));
+    const place = tree.locateOffset(getLineStartOffset(tree.text, headerLine.line));
     const header = readHeaderLine(headerLine, (message) => report(place, message));
     if (header === null) continue;
     const duplicateIndex = headers.findIndex(([name]) => name.toLowerCase() === header[0].toLowerCase());

@@ -1,5 +1,5 @@
 import type { RuleId } from '../../base/findings/catalog/index.ts';
-import type { SourcesSpec } from '../../base/model/providers-spec.ts';
+import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
 import type { Result } from '../../base/util/units.ts';
 import { readWebMetricsInputs } from '../endpoints/web.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
@@ -10,7 +10,7 @@ import { listHeaderWarnings } from './prometheus-headers.ts';
 import { listScrapeWarnings, parseRouterScrapeInput, parseScrapeInput } from './scrape.ts';
 
 /** Reads the inputs that define where metrics come from, and reports every error. */
-export const readMetricSources = (reader: ConfigReader): SourcesSpec => ({
+export const readMetricSources = (reader: ConfigReader): ProvidersSpec => ({
   prometheus: readPrometheusSpec(reader),
   ...readScrapeSettings(reader),
   scrapeRouter: readScrapeEndpointInput(reader, 'scrape-router', parseRouterScrapeInput),
@@ -21,7 +21,7 @@ export const readMetricSources = (reader: ConfigReader): SourcesSpec => ({
  * Reads the metric sources for a command that acts on an existing rollout. If the Prometheus headers or CA are invalid,
  * Prometheus is treated as not configured. Keeping it would only make its queries fail much later.
  */
-export const readValidMetricSources = (reader: ConfigReader): SourcesSpec => {
+export const readValidMetricSources = (reader: ConfigReader): ProvidersSpec => {
   let isValid = (['prometheus', 'prometheus-ca'] as const).every(
     (name) => reader.getInput(name) === null || getValidInput(reader, name) !== null,
   );
@@ -40,7 +40,7 @@ export const readValidMetricSources = (reader: ConfigReader): SourcesSpec => {
   };
 };
 
-const readScrapeSettings = (reader: ConfigReader): Pick<SourcesSpec, 'scrape' | 'scrapeOff'> => {
+const readScrapeSettings = (reader: ConfigReader): Pick<ProvidersSpec, 'scrape' | 'scrapeOff'> => {
   const scrape = readScrapeEndpointInput(reader, 'scrape', parseScrapeInput);
   return scrape === null && reader.getInput('scrape') !== null ? { scrape, scrapeOff: true } : { scrape };
 };

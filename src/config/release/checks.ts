@@ -48,7 +48,7 @@ const readWorkflowOrJobChecks = (
     seenFiles.add(file);
     return {
       file,
-      withinMs:
+      timeoutMs:
         readCheckTimeout(getScalar('within'), kind.minTimeoutMs, MAX_TEST_TIMEOUT_MS, reader) ??
         DEFAULT_TEST_TIMEOUT_MS,
       at: getScalar('at') === null ? 'weights' : 'start',
@@ -136,7 +136,7 @@ const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
     ...readPortAndScheme(getScalar('port'), reader),
     status: readExpectedStatusCode(getScalar('status'), reader),
     body: body?.text ?? null,
-    withinMs:
+    timeoutMs:
       readCheckTimeout(getScalar('within'), MS_PER_SECOND, MAX_HTTP_TIMEOUT_MS, reader) ?? DEFAULT_HTTP_TIMEOUT_MS,
   };
 };

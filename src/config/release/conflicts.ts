@@ -1,7 +1,7 @@
 // Checks the inputs of a release for conflicts with each other. Each input has already been parsed on its own.
 
 import type { ConfiguredMetric } from '../../base/model/metric-spec.ts';
-import type { SourcesSpec } from '../../base/model/providers-spec.ts';
+import type { ProvidersSpec } from '../../base/model/providers-spec.ts';
 import { ALL_TRAFFIC } from '../../base/util/units.ts';
 import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/measurement-timing.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
@@ -11,24 +11,24 @@ import { type ConfigReader, isInputCertainlyUnset, locateInput, rejectInputIfSet
 import { readNonDeploymentKind } from '../reader/object-names.ts';
 import { withDefaultRule } from '../text/reporter.ts';
 import { formatBacktickList, quoteUserValue } from '../text/words.ts';
-import { rejectConflictsWithMultiResourceRelease, rejectPruneWithoutApply } from './application.ts';
 import { NO_METRICS_WARNING } from './external-controller.ts';
 import { rejectUntilWeightWithoutStep, warnOfApprovalExceedingTimeout } from './policy.ts';
 import { rejectStepsExceedingTimeout } from './steps.ts';
 import { formatWeightInput } from './weights.ts';
+import { rejectConflictsWithMultiResourceRelease, rejectPruneWithoutApply } from './whole-release.ts';
 
 interface ReleaseInputs extends ParsedInputs {
   /** The name of the stable Deployment, or null if it is missing or invalid. */
   readonly deployment: string | null;
-  readonly sources: SourcesSpec;
+  readonly providers: ProvidersSpec;
 }
 
 /** Rejects inputs that conflict with each other, and warns about combinations that have no effect. */
 export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInputs): void => {
-  const { steps, metrics, judgement, conduct, timeoutMs } = inputs;
+  const { steps, metrics, analysis, policy, timeoutMs } = inputs;
 
   warnOfNoMetrics(reader);
-  const readsOnlyPods = (judgement.pods ?? judgement.logs) !== undefined && metrics?.length === 0;
+  const readsOnlyPods = (analysis.pods ?? analysis.logs) !== undefined && metrics?.length === 0;
   if (!readsOnlyPods) {
     warnOfUnusedScraping(reader, metrics);
     rejectMetricsWithoutSource(withDefaultRule('metrics-provider-missing', reader), metrics);
@@ -45,14 +45,14 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
     rejectOnFailureHoldWithoutRouter(reader, inputs);
     warnOfInfrequentMeasurements(metrics ?? [], Math.min(...intervals), reader.warn);
     warnOfUnreachableFailureLimit(metrics ?? [], Math.max(...intervals), reader.warn);
-    warnOfApprovalExceedingTimeout(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
-    rejectUntilWeightWithoutStep(reader, conduct.until, steps);
+    warnOfApprovalExceedingTimeout(steps, policy.approval.timeoutMs, timeoutMs, reader.warn);
+    rejectUntilWeightWithoutStep(reader, policy.until, steps);
   }
 
   rejectStableAsCanaryDeployment(reader, inputs);
   rejectCanaryDeploymentWithManifest(reader, inputs);
   rejectPruneWithoutApply(reader);
-  rejectConflictsWithMultiResourceRelease(reader, conduct.until);
+  rejectConflictsWithMultiResourceRelease(reader, policy.until);
   rejectAllTrafficWithPromoteAtLastStep(reader, inputs);
 };
 
@@ -62,8 +62,8 @@ const warnOfNoMetrics = (reader: ConfigReader): void => {
 };
 
 /** `require-evidence` needs a metric that is compared with stable and can trigger a rollback. */
-const rejectRequireEvidenceWithoutComparison = (reader: ConfigReader, { metrics, judgement }: ReleaseInputs): void => {
-  if (judgement.requireEvidence === null || metrics === null) return;
+const rejectRequireEvidenceWithoutComparison = (reader: ConfigReader, { metrics, analysis }: ReleaseInputs): void => {
+  if (analysis.requireEvidence === null || metrics === null) return;
   if (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics')) return;
   const comparedMetrics = metrics.filter(({ kind }) => kind !== 'measured');
   if (comparedMetrics.some(({ dryRun }) => !dryRun)) return;
@@ -75,8 +75,8 @@ const rejectRequireEvidenceWithoutComparison = (reader: ConfigReader, { metrics,
   );
 };
 
-const warnOfDryRunMode = (reader: ConfigReader, { metrics, judgement }: ReleaseInputs): void => {
-  if (judgement.mode === 'dry-run' && metrics !== null && (metrics.length > 0 || judgement.logs !== undefined))
+const warnOfDryRunMode = (reader: ConfigReader, { metrics, analysis }: ReleaseInputs): void => {
+  if (analysis.mode === 'dry-run' && metrics !== null && (metrics.length > 0 || analysis.logs !== undefined))
     reader.warn('analysis-dry-run', 'With `mode: dry-run`, metrics are reported but cannot trigger a rollback');
 };
 
@@ -89,11 +89,11 @@ const warnOfDryRunMode = (reader: ConfigReader, { metrics, judgement }: ReleaseI
  */
 const rejectMetricsIdenticalForBothVersions = (
   reader: ConfigReader,
-  { metrics, sources, judgement }: ReleaseInputs,
+  { metrics, providers, analysis }: ReleaseInputs,
 ): void => {
   // With `scrape`, a metric does not need to select by version, because scraping the pods directly separates canary
   // from stable anyway.
-  if (metrics === null || sources.scrape !== null || judgement.mode === 'dry-run') return;
+  if (metrics === null || providers.scrape !== null || analysis.mode === 'dry-run') return;
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
   const [firstMetric] = decidingMetrics;
   if (firstMetric === undefined || !decidingMetrics.every(readsSameCountersForBothVersions)) return;
@@ -105,13 +105,13 @@ const rejectMetricsIdenticalForBothVersions = (
 };
 
 const readsSameCountersForBothVersions = (metric: ConfiguredMetric): boolean => {
-  if (metric.store != null || metric.endpoint != null) return false;
+  if (metric.provider != null || metric.endpoint != null) return false;
   if (metric.kind === 'counted') return ![metric.requests, metric.failures].some(hasPerVersionPlaceholder);
   return metric.kind === 'latency' && !hasPerVersionPlaceholder(metric.histogram);
 };
 
-const rejectOnFailureHoldWithoutRouter = (reader: ConfigReader, { conduct, splitBy }: ReleaseInputs): void => {
-  if (conduct.onFailure !== 'hold') return;
+const rejectOnFailureHoldWithoutRouter = (reader: ConfigReader, { policy, splitBy }: ReleaseInputs): void => {
+  if (policy.onFailure !== 'hold') return;
   if (splitBy === 'replicas' || readNonDeploymentKind(reader)?.workload !== undefined)
     reader.report(
       locateInput(reader, 'on-failure'),
@@ -144,13 +144,13 @@ const rejectCanaryDeploymentWithManifest = (reader: ConfigReader, { canaryDeploy
  */
 const rejectAllTrafficWithPromoteAtLastStep = (
   reader: ConfigReader,
-  { steps, splitBy, conduct, surroundings }: ReleaseInputs,
+  { steps, splitBy, policy, clusterOptions }: ReleaseInputs,
 ): void => {
   // `route: replicas` is exempt from this check. It always updates stable while stable serves traffic, so `promote-at:
   // last-step` changes nothing there.
-  if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
+  if (clusterOptions.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
-  if (conduct.until?.kind === 'promotion')
+  if (policy.until?.kind === 'promotion')
     reader.report(
       locateInput(reader, 'until'),
       `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${formatBacktickList(weights.map(formatWeightInput))}, or remove \`promote-at\``,

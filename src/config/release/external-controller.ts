@@ -2,7 +2,7 @@
 
 import { createFinding } from '../../base/findings/finding.ts';
 import type { ConfigFinding } from '../../base/findings/position.ts';
-import type { FollowedControlSpec } from '../../base/model/external-spec.ts';
+import type { ControllerCommandSpec } from '../../base/model/controller-spec.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, readChoiceInput } from '../reader/fields.ts';
@@ -35,17 +35,17 @@ const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readon
   ],
 ];
 
-export const readEngineInput = (reader: ConfigReader): Pick<Spec, 'engine'> =>
-  readChoiceInput(reader, 'engine') === 'none' ? { engine: 'none' } : {};
+export const readEngineInput = (reader: ConfigReader): Pick<Spec, 'controller'> =>
+  readChoiceInput(reader, 'engine') === 'none' ? { controller: 'none' } : {};
 
 /** Reads the settings that only apply if Flagger or Argo Rollouts manages the workload. */
 export const readExternalControllerSettings = (
   reader: ConfigReader,
   manifest: Spec['manifest'],
-): Pick<Spec, 'followed'> => {
+): Pick<Spec, 'forController'> => {
   if (reader.hasExternalController !== true) return {};
-  const foreign: ConfigFinding[] = [];
-  const report = reportIssuesTo(foreign);
+  const overriddenInputs: ConfigFinding[] = [];
+  const report = reportIssuesTo(overriddenInputs);
   for (const [advice, names] of CONTROLLER_OWNED_INPUTS)
     for (const name of names) {
       const input = reader.getInput(name);
@@ -53,7 +53,7 @@ export const readExternalControllerSettings = (
     }
   const isKindNamed =
     isDeploymentInputAnArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
-  return { followed: { foreign, isKindNamed, otherwise: [] } };
+  return { forController: { overriddenInputs, isKindNamed, errorsWithoutController: [] } };
 };
 
 /**
@@ -67,10 +67,10 @@ export const NO_METRICS_WARNING = createFinding('metrics-not-configured', {
 
 export const buildFlaggerOrArgoCommandSettings = (
   reader: ConfigReader,
-  { engine, timeoutMs }: Pick<Spec, 'engine' | 'timeoutMs'>,
-): FollowedControlSpec => ({
-  ...(engine === undefined ? {} : { engine }),
+  { controller, timeoutMs }: Pick<Spec, 'controller' | 'timeoutMs'>,
+): ControllerCommandSpec => ({
+  ...(controller === undefined ? {} : { controller }),
   ...(reader.hasExternalController === true
-    ? { followed: { isKindNamed: isDeploymentInputAnArgoRollout(reader), timeoutMs } }
+    ? { forController: { isKindNamed: isDeploymentInputAnArgoRollout(reader), timeoutMs } }
     : {}),
 });

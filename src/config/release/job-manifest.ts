@@ -41,7 +41,7 @@ const escapeJobPlaceholders = (path: string, text: string, { warn }: ConfigReade
   text.replace(/\{\{ *((?:args\.)?[\w-]+) *\}\}/g, (placeholder, name: string, offset: number) => {
     if (KNOWN_PLACEHOLDERS.includes(name)) return `⟦⟦${placeholder.slice(2, -2)}⟧⟧`;
     const closestName = findClosestName(name, KNOWN_PLACEHOLDERS);
-    const { line } = createInputTree(path, text).at(offset);
+    const { line } = createInputTree(path, text).locateOffset(offset);
     if (closestName !== null)
       warn(
         'job-placeholder-unknown',
@@ -58,7 +58,7 @@ const escapeJobPlaceholders = (path: string, text: string, { warn }: ConfigReade
 export const parseJobManifest = (path: string, text: string, reader: ConfigReader): Json => {
   const { report } = reader;
   const { objects, issues } = parseManifestObjects(path, escapeJobPlaceholders(path, text, reader), reader);
-  for (const { at, message, rule } of issues) report(at, message, rule);
+  for (const { position, message, rule } of issues) report(position, message, rule);
   if (objects === null || issues.length > 0) return null;
   const job = objects.find(({ kind, content }) => kind === 'Job' && content['apiVersion'] === 'batch/v1');
   if (job === undefined) {

@@ -21,17 +21,17 @@ const DEPLOYMENT_ONLY_INPUTS: readonly (readonly [name: InputName, reason: strin
 
 const rejectDeploymentOnlyInputs = (
   reader: ConfigReader,
-  { conduct, surroundings }: ParsedInputs,
+  { policy, clusterOptions }: ParsedInputs,
   workloadTitle: string,
 ): void => {
   for (const [name, reason] of DEPLOYMENT_ONLY_INPUTS)
     rejectInputIfSet(reader, name, `This input is not supported for a ${workloadTitle}, because ${reason}. Remove it`);
-  if (conduct.until?.kind === 'promotion')
+  if (policy.until?.kind === 'promotion')
     reader.report(
       locateInput(reader, 'until'),
       `\`until: promotion\` is not supported for a ${workloadTitle}, because a deploy step would have nothing to update. Use a weight`,
     );
-  if (surroundings.promoteAt === 'last-step')
+  if (clusterOptions.promoteAt === 'last-step')
     reader.report(
       locateInput(reader, 'promote-at'),
       `This input is not supported for a ${workloadTitle}, because the canary revision becomes stable. Remove it`,

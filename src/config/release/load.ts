@@ -74,7 +74,7 @@ const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReade
     body: body?.text ?? null,
     rate: getNumber('rate') ?? defaultRate,
     status: readExpectedStatusCode(getScalar('status'), reader),
-    withinMs: readCheckTimeout(getScalar('within'), MS_PER_SECOND, 30 * MS_PER_SECOND, reader) ?? 5 * MS_PER_SECOND,
+    timeoutMs: readCheckTimeout(getScalar('within'), MS_PER_SECOND, 30 * MS_PER_SECOND, reader) ?? 5 * MS_PER_SECOND,
     minSize: getNumber('min-size'),
     comparesLatency: getScalar('latency')?.value !== false,
   };

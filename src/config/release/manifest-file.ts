@@ -50,7 +50,7 @@ export const readManifestFileObjects = (reader: ConfigReader): ManifestFile | nu
 
   const { objects, issues } = parseManifestObjects(path, result.text, reader);
   reader.onManifestObjects?.((objects ?? []).map(({ content }) => content as KubeObject));
-  for (const { at, message, rule } of issues) reader.report(at, message, rule);
+  for (const { position, message, rule } of issues) reader.report(position, message, rule);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };
 

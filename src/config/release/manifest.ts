@@ -20,7 +20,7 @@ export const readManifestInput = (reader: ConfigReader, target: ManifestTarget |
   if (file === null || target === null) return null;
   const selection = selectTargetDeployment(file, target, reader.hasExternalController === true);
   if (!selection.ok) {
-    reader.report(selection.problem.at, selection.problem.message, selection.problem.rule);
+    reader.report(selection.problem.position, selection.problem.message, selection.problem.rule);
     return null;
   }
 
@@ -47,13 +47,13 @@ const buildManifestSpec = (
     file,
     deployment,
     namespace: selected.namespace,
-    places: {
+    positions: {
       deployment: getLineAndColumn(),
       namespace: getLineAndColumn('metadata', 'namespace'),
       selector: getLineAndColumn('spec', 'selector'),
       template: getLineAndColumn('spec', 'template'),
     },
-    others: objects.filter((object) => object !== selected && !isHelmTestHook(object)).map(toSavedManifestObject),
+    otherObjects: objects.filter((object) => object !== selected && !isHelmTestHook(object)).map(toSavedManifestObject),
   };
 };
 

@@ -12,11 +12,11 @@ import { findClosestName, formatBacktickList, quoteUserValue } from '../text/wor
 export interface AdapterCatalog {
   readonly routeKinds: readonly RouteKind[];
   /** Unsupported values that users write in `route`, each with advice that names the alternative. */
-  readonly wordsInstead: readonly UnsupportedRouteAdvice[];
+  readonly unsupportedRoutes: readonly UnsupportedRouteAdvice[];
   /** The values of `preset`, other than `auto`. */
   readonly presets: readonly string[];
   /** The metrics providers that the `store` input accepts. If this is unset, it accepts none. */
-  readonly stores?: readonly ProviderKind[];
+  readonly providers?: readonly ProviderKind[];
 }
 
 export interface RouteKind {
@@ -35,7 +35,7 @@ export interface RouteKind {
 }
 
 export interface UnsupportedRouteAdvice {
-  readonly words: readonly string[];
+  readonly aliases: readonly string[];
   /** The advice as a sentence fragment without a full stop, to be embedded in the error message. */
   readonly advice: string;
 }
@@ -72,10 +72,10 @@ const parseReplicasOrSelectorRoute = (word: string | undefined): (typeof NAMELES
 
 const getPrimaryKindAlias = ({ aliases, kind }: RouteKind): string => aliases[0] ?? kind.toLowerCase();
 
-const resemblesRouteKind = (word: string, { routeKinds, wordsInstead }: AdapterCatalog): boolean =>
-  wordsInstead.some(({ words }) => words.includes(word)) ||
+const resemblesRouteKind = (word: string, { routeKinds, unsupportedRoutes }: AdapterCatalog): boolean =>
+  unsupportedRoutes.some(({ aliases }) => aliases.includes(word)) ||
   findClosestName(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]) !== null ||
-  findRouteKindsByName(word, { routeKinds, wordsInstead, presets: [] }).length > 0;
+  findRouteKindsByName(word, { routeKinds, unsupportedRoutes, presets: [] }).length > 0;
 
 const describeUnknownRouteKind = (word: string, { routeKinds }: AdapterCatalog): string => {
   const words = [...routeKinds.map(getPrimaryKindAlias), ...NAMELESS_ROUTERS];
@@ -98,7 +98,7 @@ const resolveRouteKind = (
   name: string | undefined,
   catalog: AdapterCatalog,
 ): Result<RouteKind, string> => {
-  const unsupportedRoute = catalog.wordsInstead.find(({ words }) => words.includes(word));
+  const unsupportedRoute = catalog.unsupportedRoutes.find(({ aliases }) => aliases.includes(word));
   const kinds = findRouteKindsByName(word, catalog);
   const [kind, ...otherKinds] = kinds;
   // A `route` word that is a common mistake is rejected with advice, unless it is a supported alias or includes an API

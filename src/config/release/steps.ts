@@ -17,7 +17,7 @@ import {
 import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
 import { type MapTree, type ScalarTree, type SourcePosition, splitOnCommasAndLines } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
-import { withZeroWeightMatchStep } from './cohort.ts';
+import { withZeroWeightMatchStep } from './header-routing.ts';
 import { findWeightOrderProblem, formatWeightInput, parseWeightInput, readWeightList } from './weights.ts';
 
 const SHORT_INTERVAL_MS = 10 * MS_PER_SECOND;

@@ -1,4 +1,5 @@
-// Collects the values of a run that may be secret. `front-ends/bootstrap/exits.ts` hides them where text leaves the program.
+// Collects the values of a run that may be secret. `front-ends/bootstrap/exits.ts` hides them where text leaves the
+// program.
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
 import { mapTextFields } from '../../base/model/text-fields.ts';
 import { asRecord, isRecord } from '../../base/util/shape.ts';
@@ -25,7 +26,9 @@ export interface SecretMasker {
   addValues(values: unknown): void;
   /** Registers the values in a Helm values file by pattern matching, because the file may not be valid YAML. */
   addValuesFile(text: string): void;
-  /** Registers the data of Secrets, and the credentials in `env`. Names and images become public, and are never masked. */
+  /**
+   * Registers the data of Secrets, and the credentials in `env`. Names and images become public, and are never masked.
+   */
   addObjects(objects: readonly KubeObject[]): void;
   /** Hides secrets in a string, or in the text fields of any other value. */
   hide<Value>(value: Value): Value;

@@ -29,7 +29,8 @@ const LONG_WORD_PATTERN = /[A-Za-z0-9+_]{20,}/g;
 
 /**
  * Matches a credential's key in a file, up to its value. In YAML, the value may follow `|` or `>-` on the next line.
- * Settings such as `PASSWORD_RESET_URL` and `ROUTING_KEY` are left out, because their values are ordinary words in a report.
+ * Settings such as `PASSWORD_RESET_URL` and `ROUTING_KEY` are left out, because their values are ordinary words in a
+ * report.
  */
 const FILE_KEY =
   /(?:(?:passw(?:or)?d|secret_key)(?:_\w{1,30}(?<!_(?:url|ttl|path|file|length)))?|passphrase|(?<!by|com)pass|pwd?|secret|token|(?:api|access|private|secret|(?<!routing|partition|cache|sort)[-_.])key)["']?[ \t]{0,20}[:=][ \t]{0,20}(?:[|>][-+]?\s{1,80})?/;

@@ -34,7 +34,9 @@ const redactFinding = (finding: Finding, redact: (text: string) => string): Find
   ...finding,
   where: redact(finding.where),
   message: redact(finding.message),
-  ...(finding.at && { at: { ...finding.at, file: redact(finding.at.file), path: redact(finding.at.path) } }),
+  ...(finding.position && {
+    position: { ...finding.position, file: redact(finding.position.file), path: redact(finding.position.path) },
+  }),
 });
 
 /** Returns a function that redacts anything from the inputs or config file that is, or may be, a credential. */

@@ -39,7 +39,7 @@ export interface ScalarTree {
    * Returns the source position of a character of `text`. Falls back to the start of the scalar if YAML escapes or line
    * folding changed the text.
    */
-  readonly at: (offset: number) => SourcePosition;
+  readonly locateOffset: (offset: number) => SourcePosition;
 }
 
 export interface ListTree {
@@ -78,7 +78,13 @@ export const createInputTree = (name: string, text: string): ScalarTree => {
     const before = text.slice(0, offset).split('\n');
     return { ...place, line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
   };
-  return { kind: 'scalar', value: text, text, place, at: text.trim().includes('\n') ? getPosition : () => place };
+  return {
+    kind: 'scalar',
+    value: text,
+    text,
+    place,
+    locateOffset: text.trim().includes('\n') ? getPosition : () => place,
+  };
 };
 
 export const findMapEntry = (tree: MapTree, key: string): YamlMapEntry | null =>
@@ -112,7 +118,8 @@ const blankOutComments = (text: string): string =>
 /** Returns a copy of the tree in which every source position is transformed by `mapPosition`. */
 export const mapTreePositions = (tree: Tree, mapPosition: (place: SourcePosition) => SourcePosition): Tree => {
   const place = mapPosition(tree.place);
-  if (tree.kind === 'scalar') return { ...tree, place, at: (offset) => mapPosition(tree.at(offset)) };
+  if (tree.kind === 'scalar')
+    return { ...tree, place, locateOffset: (offset) => mapPosition(tree.locateOffset(offset)) };
   if (tree.kind === 'list')
     return { ...tree, place, items: tree.items.map((item) => mapTreePositions(item, mapPosition)) };
   const entries = tree.entries.map((entry) => ({
@@ -128,7 +135,7 @@ const splitYamlScalarIntoParts = (tree: ScalarTree, separator: RegExp): readonly
   let offset = 0;
   for (const piece of blankOutComments(tree.text).split(separator)) {
     const start = offset + (piece.length - piece.trimStart().length);
-    parts.push({ text: stripSurroundingQuotes(piece).trim(), place: tree.at(start) });
+    parts.push({ text: stripSurroundingQuotes(piece).trim(), place: tree.locateOffset(start) });
     offset += piece.length + 1;
   }
   return parts;
@@ -261,7 +268,7 @@ export const parseEmbeddedYaml = (scalar: ScalarTree): Tree | null => {
   const lines = scalar.text.split('\n');
   return mapTreePositions(tree, ({ line, column, path }) => {
     const before = lines.slice(0, (line ?? 1) - 1).reduce((sum, lineText) => sum + lineText.length + 1, 0);
-    return { ...scalar.at(before + (column ?? 1) - 1), path };
+    return { ...scalar.locateOffset(before + (column ?? 1) - 1), path };
   });
 };
 
@@ -319,7 +326,7 @@ const createNullNode = (place: SourcePosition): Tree => ({
   value: null,
   text: '',
   place,
-  at: () => place,
+  locateOffset: () => place,
 });
 
 const buildMapEntries = (
@@ -381,11 +388,17 @@ const listMergeKeyEntries = (tree: Tree): readonly YamlMapEntry[] => {
 const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourcePosition): Tree => {
   const { value } = node;
   if (typeof value === 'string')
-    return { kind: 'scalar', value, text: value, place, at: createYamlScalarOffsetMapper(context, node, value, place) };
+    return {
+      kind: 'scalar',
+      value,
+      text: value,
+      place,
+      locateOffset: createYamlScalarOffsetMapper(context, node, value, place),
+    };
   if (value === null) return createNullNode(place);
   const text = typeof value === 'number' ? (node.source ?? String(value)) : String(value);
   const scalarValue = typeof value === 'number' || typeof value === 'boolean' ? value : text;
-  return { kind: 'scalar', value: scalarValue, text, place, at: () => place };
+  return { kind: 'scalar', value: scalarValue, text, place, locateOffset: () => place };
 };
 
 /**

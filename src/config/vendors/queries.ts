@@ -85,7 +85,7 @@ export const readVendorQuery = (
   const node = readScalar(key);
   if (node === null) return '';
   for (const [offset, message] of findVendorQueryProblems(kind, toProviderQuery(key, node.text)))
-    report(node.at(offset), message);
+    report(node.locateOffset(offset), message);
   const every = key === 'query' ? findMapEntry(tree, 'every') : null;
   if (every !== null)
     report(
@@ -96,7 +96,7 @@ export const readVendorQuery = (
 };
 
 const listVendorQueries = (metric: ConfiguredMetric): readonly ProviderQuery[] => {
-  if (metric.store === undefined) return [];
+  if (metric.provider === undefined) return [];
   if (metric.kind === 'measured') return [toProviderQuery('query', metric.query)];
   return metric.kind === 'counted'
     ? [toProviderQuery('requests', metric.requests), toProviderQuery('failures', metric.failures)]
@@ -141,7 +141,7 @@ export const toVendorMetric = (
       `Metric ${quoteUserValue(metric.name)} reads the same data for canary and stable. Select by a placeholder such as \`{{deployment}}\``,
     );
   const { name, bucketMs, delayMs } = spec ?? kind;
-  return { ...metric, store: { name, bucketMs, delayMs, requests: 0 } };
+  return { ...metric, provider: { name, bucketMs, delayMs, requests: 0 } };
 };
 
 /**
@@ -154,7 +154,7 @@ export const withVendorApiCallCount = (
 ): readonly ConfiguredMetric[] => {
   const requests = batchProviderQueries(kind, [...metrics, ...metrics].flatMap(listVendorQueries)).length;
   return metrics.map((metric) =>
-    metric.store === undefined ? metric : { ...metric, store: { ...metric.store, requests } },
+    metric.provider === undefined ? metric : { ...metric, provider: { ...metric.provider, requests } },
   );
 };
 

@@ -50,10 +50,10 @@ export const readVendorSettings = (
   const tree = getScalarInput(reader, SETTINGS_INPUT);
   const report: ReportMessage = (message) => reader.report(locateInput(reader, SETTINGS_INPUT), message);
   const userSettings = parseSettingPairs(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], report);
-  const settings = Object.entries(kind.settings).map(([name, { form, example, default: defaultValue }]) => {
+  const settings = Object.entries(kind.settings).map(([name, { pattern, example, default: defaultValue }]) => {
     const value = userSettings.get(name);
     const exampleHint = `a line such as \`${name}: ${example}\``;
-    if (value !== undefined && form.test(value)) return [name, value];
+    if (value !== undefined && pattern.test(value)) return [name, value];
     if (value !== undefined)
       report(`\`${name}\` ${value === '' ? 'is empty' : `is not valid for ${kind.title}`}. Use ${exampleHint}`);
     else if (defaultValue === undefined)
@@ -69,12 +69,12 @@ export const readVendorSettings = (
       );
     return result?.ok === true ? result.value : defaultValue;
   };
-  const bucketMs = readDurationSetting('bucket', kind.bucketMs, kind.finestMs, MAX_BUCKET_MS);
+  const bucketMs = readDurationSetting('bucket', kind.bucketMs, kind.minBucketMs, MAX_BUCKET_MS);
   // The `bucket` setting, the time span of one data point, must divide an hour evenly. Bucket boundaries are then the
   // same whether a metrics provider aligns them to the hour or to the Unix epoch.
-  if (bucketMs % kind.finestMs !== 0 || MS_PER_HOUR % bucketMs !== 0)
+  if (bucketMs % kind.minBucketMs !== 0 || MS_PER_HOUR % bucketMs !== 0)
     report(
-      `\`bucket\` must be a multiple of \`${formatDurationInput(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDurationInput(kind.bucketMs)}\``,
+      `\`bucket\` must be a multiple of \`${formatDurationInput(kind.minBucketMs)}\` that divides an hour evenly, such as \`${formatDurationInput(kind.bucketMs)}\``,
     );
   else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MS_PER_MINUTE !== 0)
     report(

@@ -52,7 +52,7 @@ const readVendorAddress = (
   if (tree !== null) return readProviderAddress(tree, reader.report, kind.title);
   if (kind.buildDefaultUrl !== undefined)
     return { address: { kind: 'url', url: kind.buildDefaultUrl(settings) }, authorization: null };
-  const serviceHint = kind.inCluster ? ' or `service://NAMESPACE/NAME:PORT`' : '';
+  const serviceHint = kind.supportsServiceProxy ? ' or `service://NAMESPACE/NAME:PORT`' : '';
   reportInputError(
     reader,
     'store-url',
@@ -67,7 +67,7 @@ const rejectInputsUnsupportedByServiceProxy = (
   headers: readonly Header[],
 ): void => {
   const advice = "Use the provider's `https://…` URL";
-  if (!kind.inCluster)
+  if (!kind.supportsServiceProxy)
     reportInputError(reader, 'store-url', `${kind.title} cannot be queried through the API server. ${advice}`);
   for (const name of ['store-ca', 'store-login'] as const)
     rejectInputIfSet(

@@ -56,7 +56,7 @@ const MAX_POD_NAME_LENGTH = 253;
 export interface MetricUpdate {
   readonly metric: MetricState;
   /** The pods whose counters decreased although they did not restart. */
-  readonly dropped: readonly string[];
+  readonly podsWithDrop: readonly string[];
 }
 
 /**
@@ -70,13 +70,14 @@ export const updateCounterMetric = (
   getSample: SampleLookup,
   now: Ms,
 ): MetricUpdate => {
-  const subject = getVersionUnderTest(rollout);
+  const versionUnderTest = getVersionUnderTest(rollout);
   // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
   // caused the rollback.
   const baseState = rollout.phase === 'rolling-back' ? before : withoutProvisionalEvidence(before);
   // Evidence about the canary does not apply to the updated stable.
-  const current = before.subject === subject ? baseState : { ...withoutEvidence(before), subject };
-  const step = getEvidenceStepIndex(rollout, subject);
+  const current =
+    before.versionUnderTest === versionUnderTest ? baseState : { ...withoutEvidence(before), versionUnderTest };
+  const step = getEvidenceStepIndex(rollout, versionUnderTest);
   const metric = { ...current, streams: current.streams.map((stream) => markStepStartInTotals(stream, step)) };
   const poll = {
     spec,
@@ -93,11 +94,11 @@ export const updateCounterMetric = (
   const withObservedShare = updateObservedTrafficShare(measured, [canary.gap, stable.gap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
   const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
-  const noDataReason = subject === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
-  const dropped = [...canary.dropped, ...stable.dropped];
+  const noDataReason = versionUnderTest === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
+  const podsWithDrop = [...canary.podsWithDrop, ...stable.podsWithDrop];
   if (noDataReason !== null)
-    return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), dropped };
-  return { metric: { ...updatedMetric, noDataSince: null, noDataWhy: null, sampledAt: now }, dropped };
+    return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithDrop };
+  return { metric: { ...updatedMetric, noDataSince: null, noDataReason: null, sampledAt: now }, podsWithDrop };
 };
 
 interface Poll {
@@ -124,8 +125,8 @@ const filterVersionSamples = (
   return (version) => (version === 'stable' ? stable : canarySample);
 };
 
-const NO_REQUESTS = { arm: 'canary', kind: 'counters', requests: [], failures: [] } as const;
-const NOT_SCRAPED = { readings: [], targets: 0, dropped: [], counts: null } as const;
+const NO_REQUESTS = { version: 'canary', kind: 'counters', requests: [], failures: [] } as const;
+const NOT_SCRAPED = { readings: [], targets: 0, podsWithDrop: [], counts: null } as const;
 
 /**
  * Returns the time from which scrapes are analysed. A scrape that was stored just before the current step began, but
@@ -133,7 +134,8 @@ const NOT_SCRAPED = { readings: [], targets: 0, dropped: [], counts: null } as c
  * A/B test's cohort.
  */
 const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
-  const first = getVersionUnderTest(rollout) === 'canary' ? rollout.steps.find(({ weight }) => weight > 0) : undefined;
+  const first =
+    getVersionUnderTest(rollout) === 'canary' ? rollout.record.steps.find(({ weight }) => weight > 0) : undefined;
   return Math.min(since, first?.startedAt ?? since);
 };
 
@@ -157,27 +159,31 @@ const buildCountingOptions = (
   { spec, getSample, since: { [version]: stepSince }, now }: Poll,
 ): CountingOptions => {
   const since = getTotalsStartTime(metric, version, stepSince);
-  const { plan, observation, smoked } = rollout;
+  const {
+    plan,
+    observation,
+    checks: { smoke },
+  } = rollout;
   const { signals } = spec;
-  const isScrapedCanary = version === 'canary' && spec.store === undefined;
-  const areStepsOver = rollout.committedAt !== null || rollout.phase === 'rolling-back';
-  const mayHaveHadWeightZero = rollout.rechecks !== undefined || (version === 'stable' && areStepsOver);
+  const isScrapedCanary = version === 'canary' && spec.provider === undefined;
+  const areStepsOver = rollout.promotion.committedAt !== null || rollout.phase === 'rolling-back';
+  const mayHaveHadWeightZero = rollout.analysis.rechecks !== undefined || (version === 'stable' && areStepsOver);
   return {
-    arm: version,
+    version: version,
     bounds: metric.streams.map(({ bound }) => bound),
     since,
     stepSince,
-    scrapeMs: plan.timings.counterMs,
-    ignoreFirstMs: plan.judgement.ignoreFirstMs,
+    scrapeMs: plan.timings.counterIntervalMs,
+    ignoreFirstMs: plan.analysis.ignoreFirstMs,
     // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
     // requests.
-    bornAfter: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
+    newPodsSince: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
     ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: getSample('stable'), since, signals })),
     ...(version === 'stable' && buildUpdatedStableSeriesOptions(rollout, metric, { since, signals })),
-    ...(spec.store === undefined && { analysedSince: getAnalysisStartTime(rollout, stepSince) }),
+    ...(spec.provider === undefined && { analysedSince: getAnalysisStartTime(rollout, stepSince) }),
     signals,
-    checks: isScrapedCanary && smoked !== undefined ? { at: smoked.at, requests: plan.smoke ?? [] } : undefined,
-    update: findStableUpdateWindow(rollout, metric, version),
+    smokeRequests: isScrapedCanary && smoke !== undefined ? { at: smoke.at, requests: plan.smoke ?? [] } : undefined,
+    stableUpdate: findStableUpdateWindow(rollout, metric, version),
     mayRouterResetCounters: signals?.podLabel === null && mayHaveHadWeightZero,
     podStatus: observation?.[version] ?? null,
     podStatusAt: observation?.at ?? 0,
@@ -194,9 +200,9 @@ const hasRouterDeletedIdleSeries = (rollout: Rollout, version: VersionRole, { sp
   const sample = getSample(version);
   if (spec.signals?.podLabel !== null || sample?.kind !== 'no-data' || !['empty', 'stale'].includes(sample.why))
     return false;
-  const { traffic, committedAt, stage } = rollout;
-  if (version === 'stable') return traffic.wanted.canary === ALL_TRAFFIC;
-  return traffic.wanted.canary === 0 && (committedAt !== null || hasStageFlag(stage, 'isRecheck'));
+  const { traffic, promotion, stage } = rollout;
+  if (version === 'stable') return traffic.desired.canary === ALL_TRAFFIC;
+  return traffic.desired.canary === 0 && (promotion.committedAt !== null || hasStageFlag(stage, 'isRecheck'));
 };
 
 const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
@@ -233,18 +239,22 @@ const updateVersionCounts = (
   const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(rollout, metric, version, poll));
   const { verifiedAt } = rollout.stage;
   const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
-  const scrapes = countScrapesPerPod(verifiedReadings, sample.isAhead === true ? rollout.plan.timings.counterMs : null);
+  const scrapes = countScrapesPerPod(
+    verifiedReadings,
+    sample.hasDirectScrape === true ? rollout.plan.timings.counterIntervalMs : null,
+  );
   // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
   const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
   const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysed: [] } : pollCounts;
   const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
   const samples = [poll.getSample('canary'), poll.getSample('stable')];
   let next = pollCounts.gap === 'open' ? counted : closeUncountedGap(counted, version, samples);
-  if (version === metric.subject && lacksLatencyBound(metric, sample)) next = { ...next, hasOtherBuckets: true };
+  if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
+    next = { ...next, hasOtherBuckets: true };
   return {
     why: null,
     counts: pollCounts,
-    dropped: pollCounts.dropped,
+    podsWithDrop: pollCounts.podsWithDrop,
     gap: pollCounts.gap,
     readings: pollCounts.analysed,
     targets: pollCounts.pods,
@@ -262,10 +272,10 @@ const learnBurstSize = (
   version: VersionRole,
   { analysed }: PollCounts,
 ): MetricState => {
-  const calibration = getMetricCalibration(plan.judgement, metric.name);
-  if (calibration.learns !== true) return metric;
+  const calibration = getMetricCalibration(plan.analysis, metric.name);
+  if (calibration.learnsDispersion !== true) return metric;
   const recordCounts =
-    version === metric.subject ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
+    version === metric.versionUnderTest ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
   const listPodCounts = (index: number): readonly PodScrapeCounts[] =>
     analysed.map(({ pod, to, requests, failures }) => ({
       pod: pod ?? '',
@@ -275,10 +285,10 @@ const learnBurstSize = (
     }));
   const streams = metric.streams.map((stream, index) => ({
     ...stream,
-    clumps: recordCounts(
-      stream.clumps ?? createDispersionState(calibration),
+    overdispersion: recordCounts(
+      stream.overdispersion ?? createDispersionState(calibration),
       listPodCounts(index),
-      plan.timings.counterMs,
+      plan.timings.counterIntervalMs,
     ),
   }));
   return { ...metric, streams };
@@ -295,7 +305,7 @@ const describeFallingCounters = (
   version: VersionRole,
   sample: Sample | undefined,
 ): string | null => {
-  if (phase !== 'progressing' || getMetricCalibration(plan.judgement, name).history !== null) return null;
+  if (phase !== 'progressing' || getMetricCalibration(plan.analysis, name).history !== null) return null;
   const key = findNonCounterSelectorKey(sample);
   if (key === null) return null;
   return `\`${key}\` does not select counters. ${version === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
@@ -326,10 +336,10 @@ const describeMissingCounters = (
 const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: PollCounts): MetricState => ({
   ...metric,
   cursors: pollCounts.cursors,
-  doubts: pollCounts.doubts,
-  lives: pollCounts.lives,
+  suspectedResets: pollCounts.suspectedResets,
+  restartFingerprints: pollCounts.restartFingerprints,
   routes: pollCounts.routes,
-  ...(pollCounts.countedAhead && { countedAhead: pollCounts.countedAhead }),
+  ...(pollCounts.directScrapeSums && { directScrapeSums: pollCounts.directScrapeSums }),
   streams: metric.streams.map((stream, index) => ({
     ...stream,
     total: {
@@ -338,9 +348,9 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
     },
   })),
   step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.step) },
-  total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.all) },
-  ...(metric.subject === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
-  ...(pollCounts.dropped.length > 0 && { isPartial: true }),
+  total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.totals) },
+  ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
+  ...(pollCounts.podsWithDrop.length > 0 && { isPartial: true }),
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasSubtractedUsers: true }),
   ...(version === 'canary' &&
     pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),
@@ -372,9 +382,9 @@ const mergeFailuresByPod = (
 };
 
 /**
- * Returns the time from which a step's requests are counted. A resumed rollout never counts from before its last sample, so that
- * no request is counted twice. If the step's weight is still in place, counting continues exactly at that sample, so
- * that no request is skipped.
+ * Returns the time from which a step's requests are counted. A resumed rollout never counts from before its last
+ * sample, so that no request is counted twice. If the step's weight is still in place, counting continues exactly at
+ * that sample, so that no request is skipped.
  */
 const getCountingStartTime = (
   rollout: Rollout,
@@ -392,7 +402,7 @@ const getCountingStartTime = (
 const isStepWeightStillApplied = ({ phase, stage }: Rollout): boolean =>
   phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
 
-const getStepStartTime = (rollout: Rollout): Ms => rollout.steps.at(-1)?.startedAt ?? rollout.stage.since;
+const getStepStartTime = (rollout: Rollout): Ms => rollout.record.steps.at(-1)?.startedAt ?? rollout.stage.since;
 
 /**
  * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is not the
@@ -400,7 +410,10 @@ const getStepStartTime = (rollout: Rollout): Ms => rollout.steps.at(-1)?.started
  * contain mirrored requests, an A/B test's requests, or requests to stable's old version.
  */
 export const getFirstAnalysedTimeBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
-  const { steps, stage } = rollout;
+  const {
+    record: { steps },
+    stage,
+  } = rollout;
   if (getVersionUnderTest(rollout) === 'stable') return getNextTimeBucketBoundary(provider, stage.since);
   const first = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
   const since = first?.startedAt ?? stage.since;
@@ -413,17 +426,17 @@ export const getFirstAnalysedTimeBucketStart = (rollout: Rollout, provider: Time
  */
 const buildTimeBucketCountingOptions = (
   rollout: Rollout,
-  { name, toldUntil }: MetricState,
+  { name, bucketsReadUntil }: MetricState,
   version: VersionRole,
 ): Partial<CountingOptions> => {
-  const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.store;
+  const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.provider;
   if (provider === undefined) return {};
-  const since = Math.max(getFirstAnalysedTimeBucketStart(rollout, provider), toldUntil?.[version] ?? 0);
+  const since = Math.max(getFirstAnalysedTimeBucketStart(rollout, provider), bucketsReadUntil?.[version] ?? 0);
   return {
     since,
-    stepSince: Math.max(since, rollout.steps.at(-1)?.startedAt ?? 0),
+    stepSince: Math.max(since, rollout.record.steps.at(-1)?.startedAt ?? 0),
     scrapeMs: provider.bucketMs,
-    ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.judgement.ignoreFirstMs),
-    bornAfter: undefined,
+    ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.analysis.ignoreFirstMs),
+    newPodsSince: undefined,
   };
 };

@@ -19,29 +19,29 @@ const ZERO_COUNTS_BY_VERSION: Readonly<Record<VersionRole, RequestCounts>> = {
  */
 export const createMetricState = (name: string, bounds: readonly (number | null)[]): MetricState => ({
   name,
-  nextAt: 0,
+  nextQueryAt: 0,
   streams: bounds.map((bound) => createSequentialTestState(bound)),
   failuresByPod: {},
-  doubts: [],
-  subject: 'canary',
-  wouldHave: null,
+  suspectedResets: [],
+  versionUnderTest: 'canary',
+  dryRunFailure: null,
   step: ZERO_COUNTS_BY_VERSION,
   total: ZERO_COUNTS_BY_VERSION,
   share: { stable: 0, canary: 0 },
   shareScrapes: 0,
   shareMs: { stable: 0, canary: 0 },
-  unshared: NO_PENDING_SHARE,
-  quietScrapes: 0,
+  pendingShare: NO_PENDING_SHARE,
+  idleScrapes: 0,
   sampledAt: null,
   value: { stable: null, canary: null },
   measurements: 0,
-  failed: 0,
-  failedInAll: 0,
+  failedInStep: 0,
+  failedInRollout: 0,
   noDataSince: null,
-  noDataWhy: null,
-  verdict: { kind: 'pending', odds: null, explanation: 'not measured yet' },
+  noDataReason: null,
+  verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
   cursors: {},
-  lives: {},
+  restartFingerprints: {},
 });
 
 export const createSequentialTestState = (bound: number | null): EvidenceStream => ({
@@ -52,10 +52,10 @@ export const createSequentialTestState = (bound: number | null): EvidenceStream 
 });
 
 /** Clears the evidence of one error or latency test. The request totals and the learned burst size are kept. */
-const resetSequentialTestEvidence = ({ bound, total, clumps }: EvidenceStream): EvidenceStream => ({
+const resetSequentialTestEvidence = ({ bound, total, overdispersion }: EvidenceStream): EvidenceStream => ({
   ...createSequentialTestState(bound),
   total,
-  ...(clumps !== undefined && { clumps: { ...clumps, failures: 0, bursts: 0 } }),
+  ...(overdispersion !== undefined && { overdispersion: { ...overdispersion, failures: 0, bursts: 0 } }),
 });
 
 /**
@@ -64,11 +64,11 @@ const resetSequentialTestEvidence = ({ bound, total, clumps }: EvidenceStream): 
  */
 export const listAnalysedLatencyBounds = (
   spec: MetricSpec,
-  judgement: Rollout['plan']['judgement'],
+  analysis: Rollout['plan']['analysis'],
 ): readonly (number | null)[] => {
   if (spec.kind === 'measured') return [];
-  const { bounds } = getMetricCalibration(judgement, spec.name);
-  return spec.kind === 'counted' || bounds.length === 0 ? [null] : bounds;
+  const { latencyBounds } = getMetricCalibration(analysis, spec.name);
+  return spec.kind === 'counted' || latencyBounds.length === 0 ? [null] : latencyBounds;
 };
 
 /**
@@ -77,20 +77,20 @@ export const listAnalysedLatencyBounds = (
  */
 export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState => ({
   ...metric,
-  nextAt: now,
+  nextQueryAt: now,
   step: ZERO_COUNTS_BY_VERSION,
   share: { stable: 0, canary: 0 },
   shareScrapes: 0,
   shareMs: { stable: 0, canary: 0 },
-  unshared: NO_PENDING_SHARE,
+  pendingShare: NO_PENDING_SHARE,
   shareMeasurement: undefined,
-  quietScrapes: 0,
+  idleScrapes: 0,
   value: { stable: null, canary: null },
   measurements: 0,
-  failed: 0,
+  failedInStep: 0,
   noDataSince: null,
-  noDataWhy: null,
-  verdict: { kind: 'pending', odds: null, explanation: 'not measured yet' },
+  noDataReason: null,
+  verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
 });
 
 /**
@@ -109,7 +109,7 @@ export const NO_COMPARISON_STATE = {
 /** Clears a metric's evidence, because a version's behaviour before a fix or an update does not apply afterwards. */
 export const withoutEvidence = (metric: MetricState): MetricState => ({
   ...metric,
-  failedInAll: 0,
+  failedInRollout: 0,
   streams: metric.streams.map(resetSequentialTestEvidence),
   ...NO_COMPARISON_STATE,
 });
@@ -119,7 +119,7 @@ export const withoutEvidence = (metric: MetricState): MetricState => ({
  * and the canary is the known good reference.
  */
 export const getVersionUnderTest = (rollout: Rollout): VersionRole =>
-  rollout.phase === 'promoting' && rollout.committedAt !== null ? 'stable' : 'canary';
+  rollout.phase === 'promoting' && rollout.promotion.committedAt !== null ? 'stable' : 'canary';
 
 /**
  * Missing data can arrive with any scrape, so it is polled again after half a scrape interval, limited to between 0.5s
@@ -132,9 +132,9 @@ export type SampleLookup = (version: VersionRole) => Sample | undefined;
 /** Records that a metric has no data, and schedules an early retry because the rollout is waiting for it. */
 export const markMetricWithoutData = (rollout: Rollout, metric: MetricState, reason: string, now: Ms): MetricState => ({
   ...metric,
-  nextAt: Math.min(metric.nextAt, now + getNoDataRetryMs(rollout)),
+  nextQueryAt: Math.min(metric.nextQueryAt, now + getNoDataRetryMs(rollout)),
   noDataSince: metric.noDataSince ?? now,
-  noDataWhy: reason,
+  noDataReason: reason,
 });
 
 /** Describes why a sample cannot be used, or returns null if it can. */

@@ -25,7 +25,8 @@ export const addScrapesToTimeline = (
   readings: readonly ScrapeReading[],
 ): MetricTimeline => {
   // The first increase after a scrape outage spans the whole outage, which must remain a gap in the chart.
-  const maxIntervalMs = spec.store?.bucketMs ?? Math.max(DEFAULT_SCRAPE_INTERVAL_MS, 2 * plan.timings.counterMs);
+  const maxIntervalMs =
+    spec.provider?.bucketMs ?? Math.max(DEFAULT_SCRAPE_INTERVAL_MS, 2 * plan.timings.counterIntervalMs);
   const periods = readings.map((reading) => ({
     from: Math.min(reading.to - 1, Math.max(reading.from, reading.to - maxIntervalMs)),
     to: reading.to,
@@ -38,12 +39,12 @@ export const addScrapesToTimeline = (
 
 /** Records a `query` metric's values for the time since its previous measurement, but for at most two intervals. */
 export const addMeasurementToTimeline = (
-  { everyMs, store }: MeasuredSpec,
+  { intervalMs: everyMs, provider }: MeasuredSpec,
   { timeline, sampledAt }: MetricState,
   values: MetricState['value'],
   now: Ms,
 ): MetricTimeline => {
-  const intervalMs = Math.max(everyMs, store?.bucketMs ?? 0);
+  const intervalMs = Math.max(everyMs, provider?.bucketMs ?? 0);
   const isConsecutive = sampledAt !== null && now - sampledAt <= 2 * intervalMs;
   const from = isConsecutive ? Math.min(sampledAt, now - 1) : now - intervalMs;
   const toPeriods = (sum: number | null) => (sum === null ? [] : [{ from, to: now, count: 1, failures: 0, sum }]);

@@ -20,10 +20,10 @@ export const runMigrateStep = async (step: WorkflowStep): Promise<number> => {
   await summaryFile.write(
     translation.ok
       ? renderMigrationSummary(translation.value)
-      : renderJobSummary(outcome, { now, journal: [], pods: [], podLines: false }),
+      : renderJobSummary(outcome, { now, journal: [], pods: [], showsPodLogs: false }),
   );
   if (translation.ok) log.block('Migration report', markdownToPlainText(renderMigrationLog(translation.value)));
-  else printOutcomeAnnotations(outcome, { now, fails: true }, printLine);
+  else printOutcomeAnnotations(outcome, { now, failsStep: true }, printLine);
   const outputs = buildActionOutputs(outcome, { commentUrl: null, reportPath: summaryFile.path() });
   tryWriteRunnerFile(log, 'outputs', () => writeOutputs(outputs));
   log.headline(outputs.reason);

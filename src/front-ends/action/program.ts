@@ -48,7 +48,7 @@ const reportOutcome = async (
   const stepExitCode = getOutcomeExitCode(outcome, spec?.failOnRollback ?? true);
   printOutcomeAnnotations(
     outcome,
-    { ...reporting.clusterLabel, now: systemClock.now(), fails: stepExitCode !== 0 },
+    { ...reporting.clusterLabel, now: systemClock.now(), failsStep: stepExitCode !== 0 },
     printLine,
   );
   printPlanOrRejection(run, outcome, reporting);
@@ -74,7 +74,7 @@ const reportOutcome = async (
   if (run.isPost) await resendFinalReports(run, getUnsentReports);
   else
     tryWriteRunnerFile(run.log, 'state for the post step', () =>
-      saveUnsentReports(getUnsentReports(), run.context.temporary),
+      saveUnsentReports(getUnsentReports(), run.context.tempFolder),
     );
   return stepExitCode;
 };
@@ -85,7 +85,13 @@ const printPlanOrRejection = ({ log }: WorkflowStep, outcome: RunOutcome, { clus
   log.block(
     outcome.kind === 'planned' ? 'Plan' : 'Pre-flight findings',
     markdownToPlainText(
-      renderJobSummary(outcome, { ...clusterLabel, now: systemClock.now(), journal: [], pods: [], podLines: false }),
+      renderJobSummary(outcome, {
+        ...clusterLabel,
+        now: systemClock.now(),
+        journal: [],
+        pods: [],
+        showsPodLogs: false,
+      }),
     ),
   );
 };
@@ -176,7 +182,7 @@ const reportInternalError = (run: ActionProcess, error: unknown): number => {
 const createWorkflowStep = (run: ActionProcess): WorkflowStep => {
   const post = {
     saveRun: saveRunForPostStep,
-    saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.temporary),
+    saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.tempFolder),
   };
   const step = withMaskedLog({ ...run, secrets: createSecretMasker(), mask: registerSecrets, post });
   // A block is a rendered report, whose text is already masked. Masking it again could change a Role or a query.

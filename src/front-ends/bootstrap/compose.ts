@@ -37,7 +37,7 @@ import { CLUSTER_CHECKS } from '../../preflight/rules/index.ts';
 import type { Adapters } from '../../releases/commands/dispatch.ts';
 import { isReleaseSpec } from '../../releases/commands/dispatch.ts';
 import { EXTERNAL_CONTROLLERS } from '../../releases/controllers/adapters/index.ts';
-import { type Application, createApplication } from '../../releases/whole-release/application.ts';
+import { createWholeRelease, type WholeRelease } from '../../releases/whole-release/session.ts';
 import { getParsedSpec, loadConfigurationForControllerMode, loadMemberConfiguration } from './configure.ts';
 import { withMaskedArguments, withMaskedSavedState, withRegisteredObjects } from './exits.ts';
 import { readCredentialFile } from './files/job-file.ts';
@@ -47,7 +47,7 @@ import { createInputRedactor, type ReportingContext, reportOtherJobsRolloutToGit
 /** The spec fields that releases and control commands, such as `abort`, have in common. */
 type CommonSpec = Pick<
   Spec | ControlSpec,
-  'application' | 'command' | 'namespace' | 'deployment' | 'group' | 'podLogs' | 'sources'
+  'wholeRelease' | 'command' | 'namespace' | 'deployment' | 'group' | 'podLogs' | 'providers'
 > &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
 
@@ -71,7 +71,7 @@ export const connectToCluster = (
   // The connection error is redacted because it quotes the `context` input, which may hold a misplaced secret.
   if (!connection.ok)
     return problem({ ...connection.problem, message: createInputRedactor(run)(connection.problem.message) });
-  log.headline(`canary-rollout: ${connection.value.chosenBy}`);
+  log.headline(`canary-rollout: ${connection.value.originLine}`);
   earlyWarnings.warn(connection.value.warnings);
   const logDelete = (text: string): void =>
     log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
@@ -114,7 +114,7 @@ export const createCommandHost = (
     ...withMaskedArguments(exits, run.secrets),
     cancelled: run.cancelled,
     files: {
-      readForController: () => getParsedSpec(loadConfigurationForControllerMode(run, 'followed')),
+      readForController: () => getParsedSpec(loadConfigurationForControllerMode(run, 'controller')),
       saveRun: (savedRun) => run.post?.saveRun(savedRun),
     },
     identity: {
@@ -133,8 +133,8 @@ export const createCommandAdapters = (
 ): Adapters => ({
   cluster,
   routers,
-  refused: UNSUPPORTED_ROUTERS,
-  checks: CLUSTER_CHECKS,
+  unsupportedRouters: UNSUPPORTED_ROUTERS,
+  clusterChecks: CLUSTER_CHECKS,
   workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
   workloads: WORKLOADS,
   controllers: EXTERNAL_CONTROLLERS,
@@ -158,22 +158,22 @@ const createDeploymentAdapters = (
   watchdog: createJobWatchdog(spec.watchdog ?? null),
   jobs: spec.jobs ?? [],
   load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),
-  source: createMetricsSource(run, spec, cluster),
+  provider: createMetricsSource(run, spec, cluster),
   readsLogs: spec.podLogs !== 'off',
 });
 
 export const describeMetricSourceNeeds = (
   spec: Spec | ControlSpec,
   cluster: Cluster,
-): Pick<MemberSettings, 'sourcePermissions' | 'sourceNotices'> => {
-  if (!isReleaseSpec(spec)) return { sourcePermissions: [], sourceNotices: [] };
+): Pick<MemberSettings, 'providerPermissions' | 'providerNotes'> => {
+  if (!isReleaseSpec(spec)) return { providerPermissions: [], providerNotes: [] };
   const namespace = spec.namespace ?? cluster.defaultNamespace;
   return {
-    sourcePermissions: [
-      ...listMetricsProviderPermissions(spec.sources),
+    providerPermissions: [
+      ...listMetricsProviderPermissions(spec.providers),
       ...listWebAndExternalMetricPermissions(spec, namespace),
     ],
-    sourceNotices: listMetricsProviderNotices(spec.sources, namespace),
+    providerNotes: listMetricsProviderNotices(spec.providers, namespace),
   };
 };
 
@@ -204,16 +204,16 @@ export const createHelmOrApplyAdapter = (
   { context, environment, namedPaths = [], log, secrets }: Invocation,
   spec: CommonSpec,
   cluster: ConnectedCluster,
-): Application =>
-  createApplication({
+): WholeRelease =>
+  createWholeRelease({
     cluster,
     clock: systemClock,
-    spec: spec.application,
+    spec: spec.wholeRelease,
     secrets,
     context: cluster.context,
     tools: createLocalTools({
       workspace: context.workspace ?? process.cwd(),
-      temporary: context.temporary,
+      tempFolder: context.tempFolder,
       environment,
       namedPaths,
       exportKubeconfig: cluster.exportKubeconfig,
@@ -238,21 +238,26 @@ const createWorkflowDependencies = (
 
 const createMetricsSource = (
   { environment, mask }: Invocation,
-  { sources }: CommonSpec,
+  { providers }: CommonSpec,
   cluster: Cluster,
-): JobDependencies['source'] => {
-  const { credentialEnds, ...authenticators } = createAuthenticators({
+): JobDependencies['provider'] => {
+  const { listCredentialExpiries, ...authenticators } = createAuthenticators({
     http: createHttpClient({ environment }),
     clock: systemClock,
     environment,
     readFile: readCredentialFile,
     mask,
   });
-  const source = createMetricsProvider(sources, { ...authenticators, cluster, clock: systemClock });
-  const scrapingSource = source && withDirectScrape(source, sources, { cluster, clock: systemClock });
+  const source = createMetricsProvider(providers, { ...authenticators, cluster, clock: systemClock });
+  const scrapingSource = source && withDirectScrape(source, providers, { cluster, clock: systemClock });
   return {
-    ...withWebAndExternalMetrics(scrapingSource, { ...authenticators, web: sources.web, cluster, clock: systemClock }),
-    credentialEnds,
+    ...withWebAndExternalMetrics(scrapingSource, {
+      ...authenticators,
+      web: providers.web,
+      cluster,
+      clock: systemClock,
+    }),
+    listCredentialExpiries,
   };
 };
 

@@ -64,12 +64,12 @@ const MAX_MANIFEST_KIB = 1_024;
 
 export const ADAPTER_CATALOG: AdapterCatalog = {
   routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
-  wordsInstead: [
-    ...UNSUPPORTED_ROUTERS.map(({ words, why, wayOut }) => ({ words, advice: `${why}; ${wayOut}` })),
+  unsupportedRoutes: [
+    ...UNSUPPORTED_ROUTERS.map(({ aliases, why, advice }) => ({ aliases, advice: `${why}; ${advice}` })),
     ...MISTAKEN_ROUTE_KINDS,
   ],
   presets: PRESET_NAMES,
-  stores: METRICS_VENDORS,
+  providers: METRICS_VENDORS,
 };
 
 /**
@@ -79,11 +79,11 @@ export const ADAPTER_CATALOG: AdapterCatalog = {
 export const loadConfiguration = (run: Invocation): ConfigResult => {
   const nativeResult = loadConfigurationForControllerMode(run, 'own');
   if (nativeResult.kind !== 'invalid') return nativeResult;
-  return deferControllerDependentErrors(nativeResult, loadConfigurationForControllerMode(run, 'followed'));
+  return deferControllerDependentErrors(nativeResult, loadConfigurationForControllerMode(run, 'controller'));
 };
 
-export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult =>
-  parseConfigToSpec({ ...loadConfigText(run), hasExternalController: mode === 'followed' }, ADAPTER_CATALOG);
+export const loadConfigurationForControllerMode = (run: Invocation, mode: 'own' | 'controller'): ConfigResult =>
+  parseConfigToSpec({ ...loadConfigText(run), hasExternalController: mode === 'controller' }, ADAPTER_CATALOG);
 
 /** Parses the configuration of one Deployment in a release of several. A rollback can add one that the step omits. */
 export const loadMemberConfiguration = (
@@ -108,14 +108,14 @@ const loadConfigText = (run: Invocation): RawConfigText => {
   run.mask(findCredentialsInText(files.file?.text ?? ''));
   const { values, unknown } = run.inputs;
   const workspace = run.context.workspace ?? process.cwd();
-  const { temporary } = run.context;
+  const { tempFolder } = run.context;
   // Manifests may also be in the runner's temporary folder, where azure/k8s-bake before 4.1.1 writes them:
   // https://github.com/Azure/k8s-bake/pull/289
-  const isTemporary = (path: string): boolean => temporary !== null && path.startsWith(`${temporary}${sep}`);
+  const isTemporary = (path: string): boolean => tempFolder !== null && path.startsWith(`${tempFolder}${sep}`);
   const isJobFile = (path: string): boolean => isTemporary(path) || run.namedPaths?.includes(path) === true;
   const readInputFile = (path: string) => {
     if (!isJobFile(path)) return readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB);
-    const root = isTemporary(path) ? (temporary ?? '') : dirname(path);
+    const root = isTemporary(path) ? (tempFolder ?? '') : dirname(path);
     return readWorkspaceFile(root, relative(root, path), MAX_MANIFEST_KIB);
   };
   const { manifest } = values;

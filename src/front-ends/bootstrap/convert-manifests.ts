@@ -22,7 +22,12 @@ export const loadConfigurationWithConversions = async (
 
   const { context, environment } = run;
   const workspace = context.workspace ?? process.cwd();
-  const tools = createLocalTools({ workspace, temporary: context.temporary, environment, exportKubeconfig: () => '' });
+  const tools = createLocalTools({
+    workspace,
+    tempFolder: context.tempFolder,
+    environment,
+    exportKubeconfig: () => '',
+  });
   const conversions = new Map<string, Conversions>();
   for (const text of unparsedManifests) conversions.set(text, await convertUnparsedYamlWithKubectlOrHelm(tools, text));
   const runWithConversions: Invocation = { ...run, findConversions: (text) => conversions.get(text) };

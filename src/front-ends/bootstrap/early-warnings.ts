@@ -16,7 +16,7 @@ export const createEarlyWarningLog = ({ log }: Invocation, allow: readonly strin
   const warn = (findings: readonly Finding[]): void => {
     for (const warning of withoutAllowedWarnings(findings, allow)) {
       logged.push(warning);
-      const text = warning.at === undefined ? formatWarningText(warning) : formatFindingWithPosition(warning);
+      const text = warning.position === undefined ? formatWarningText(warning) : formatFindingWithPosition(warning);
       if (warning.severity === 'note') log.headline(text);
       else log.warning(text);
     }

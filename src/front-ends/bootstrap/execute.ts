@@ -92,7 +92,8 @@ const authoriseAndRunRelease = async (
   if (!cluster.ok) {
     // Configuration errors that do not apply under Flagger or Argo Rollouts were deferred until the cluster is read.
     // The connection failed, so they are reported now.
-    if (spec.followed?.isKindNamed === false) return toJobResult(buildInvalidConfigRejection(spec.followed.otherwise));
+    if (spec.forController?.isKindNamed === false)
+      return toJobResult(buildInvalidConfigRejection(spec.forController.errorsWithoutController));
     return toJobResult(buildKubeconfigRejection(cluster.problem));
   }
 
@@ -162,13 +163,13 @@ const authoriseAndRunControlCommand = async (
   onAuthorised();
   const cluster = connectToCluster(run, reporting, ids.holder);
   if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
-  const { by, comment } = actor.value;
+  const { login, comment } = actor.value;
   const host = createCommandHost(run, reporting, spec, cluster.value, ids);
   const adapters = createCommandAdapters(run, reporting, spec, cluster.value);
   return runControlCommand(host, adapters, spec, {
-    by,
+    login,
     commandId: comment?.id ?? ids.rolloutId,
     rolloutId: comment?.rolloutId ?? null,
-    mayNotSteer: (rollout) => (comment === null ? null : findCommentRolloutMismatch(comment, rollout)),
+    explainRejection: (rollout) => (comment === null ? null : findCommentRolloutMismatch(comment, rollout)),
   });
 };

@@ -18,7 +18,7 @@ export interface FleetReporting {
    * The inputs of this run that are saved with the rollout, so that a later run that finishes it reports in the same
    * way.
    */
-  readonly savedSettings: Pick<RunInfo, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
+  readonly savedSettings: Pick<RunInfo, 'cluster' | 'clusters' | 'services' | 'environment' | 'recordsDeployment'>;
   readonly records: Reporter;
   onConnected(cluster: Cluster): void;
   /**
@@ -42,13 +42,13 @@ const pickSavedRunSettings = ({
   clusters,
   services,
   environment,
-  isRecorded,
+  recordsDeployment,
 }: Settings): FleetReporting['savedSettings'] => ({
   ...(clusterName === undefined ? {} : { cluster: clusterName }),
   ...(clusters === undefined ? {} : { clusters }),
   ...(services === undefined ? {} : { services }),
   ...(environment === undefined ? {} : { environment }),
-  ...(isRecorded === undefined ? {} : { isRecorded }),
+  ...(recordsDeployment === undefined ? {} : { recordsDeployment }),
 });
 
 export const createMultiClusterReporting = ({

@@ -16,7 +16,7 @@ import type { Invocation } from './invocation.ts';
 const READ_TIMEOUT_MS: Ms = 30_000;
 
 export interface ReleaseHistory {
-  readonly searched: SearchScope;
+  readonly searchScope: SearchScope;
   readonly releases: readonly ListedRelease[];
 }
 
@@ -34,10 +34,10 @@ export const readReleaseHistory = async (invocation: Invocation): Promise<Result
   const cluster = connection.value;
   const deployment = spec.deployment ?? '';
   const namespace = spec.namespace ?? (await createHelmOrApplyAdapter(run, spec, cluster).findNamespace(deployment));
-  const searched = buildSearchScope(cluster, { ...spec, namespace });
+  const searchScope = buildSearchScope(cluster, { ...spec, namespace });
   const signal = AbortSignal.any([run.cancelled, AbortSignal.timeout(READ_TIMEOUT_MS)]);
-  const releases = await listReleaseRecords(cluster, searched.namespace, searched.deployments, signal);
-  if (releases.kind === 'ok') return ok({ searched, releases: run.secrets.hide(releases.value) });
+  const releases = await listReleaseRecords(cluster, searchScope.namespace, searchScope.deployments, signal);
+  if (releases.kind === 'ok') return ok({ searchScope, releases: run.secrets.hide(releases.value) });
   const finding = run.secrets.hide(toApiErrorFinding(releases, 'the release history', cluster.server));
-  return problem(buildRejectionFromFindings([finding], { namespace: searched.namespace, deployment, images: [] }));
+  return problem(buildRejectionFromFindings([finding], { namespace: searchScope.namespace, deployment, images: [] }));
 };

@@ -78,7 +78,7 @@ const buildReportSettings = (
     comment: settings.comment,
     commitStatus: settings.commitStatus,
     podLogs: spec?.podLogs ?? 'off',
-    steers: spec !== null && !isReleaseSpec(spec),
+    isControlCommand: spec !== null && !isReleaseSpec(spec),
   };
 };
 
@@ -95,7 +95,7 @@ export const createReportingContext = (
   const github =
     settings.githubToken === null
       ? null
-      : createGitHubClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits: timeouts });
+      : createGitHubClient({ token: settings.githubToken, apiUrl: context.apiUrl, timeouts });
   const warn = (text: string): void => log.warning(text);
   const clusterId = createClusterIdLookup();
   const clusterLabel: ClusterLabel = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
@@ -103,7 +103,7 @@ export const createReportingContext = (
   const outbox = createUnsentReportTracker({
     client: github,
     settings: reportSettings,
-    clusterMark: clusterId.getId,
+    clusterHash: clusterId.getId,
     onFinalReports: (unsentReports) => run.post?.saveUnsent(unsentReports),
   });
   const buildReporters = run.skipsGitHub === true ? createEmptyReporters : buildGitHubReporters;
@@ -113,7 +113,7 @@ export const createReportingContext = (
     settings: reportSettings,
     now: systemClock.now,
     warn,
-    clusterMark: outbox.clusterMark,
+    clusterHash: outbox.clusterHash,
   });
   const workload = spec !== null && isReleaseSpec(spec) ? spec.workload : undefined;
   const fleet = createMultiClusterReporting({ context, log, client: github, settings, workload, now: systemClock.now });
@@ -151,11 +151,11 @@ export const createReportingContext = (
 
 const createRunNotifier = (
   { environment, context, cancelled, log }: Invocation,
-  { receivers }: Settings,
+  { notifiers }: Settings,
   clusterLabel: ClusterLabel,
 ) =>
   createNotificationReporter({
-    ...(receivers ?? { values: {}, headers: {} }),
+    ...(notifiers ?? { values: {}, headers: {} }),
     environment,
     cancelled,
     run: { ...toSavedWorkflowRunInfo(context), ...clusterLabel },
@@ -187,7 +187,7 @@ export const reportOtherJobsRolloutToGitHub = async (
   reporting.onConnected(cluster);
   const outcome = { kind: 'finished', rollout } as const;
   const sendReport = (reporter: Reporter): Promise<void> =>
-    rollout.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
+    rollout.record.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
   const reporters = [...reporting.reporters.all, reporting.fleet.records].filter(({ name }) => name !== 'summary');
   await createReporterGroup(
     reporters.map((reporter) => ({ ...reporter, conclude: () => sendReport(reporter) })),

@@ -51,10 +51,10 @@ export const runHistorySubcommand = async (cli: CliContext): Promise<number> => 
     printOutcome(cli, { outcome: history.problem, pods: [] });
     return EXIT_CODES.rejected;
   }
-  const { releases, searched } = history.value;
+  const { releases, searchScope } = history.value;
   if (isJsonOutput(cli)) cli.terminal.out(toLogSafeJson({ releases }, 2));
   else if (releases.length > 0) cli.terminal.out(formatReleaseHistory(releases));
   if (releases.length === 0)
-    cli.terminal.err(`No release is recorded. ${inlineTextToPlain(describeSearchScope(searched))}`);
+    cli.terminal.err(`No release is recorded. ${inlineTextToPlain(describeSearchScope(searchScope))}`);
   return EXIT_CODES.ok;
 };

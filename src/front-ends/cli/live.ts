@@ -25,10 +25,10 @@ export const captureKeyboardInput = ({ terminal, interrupt }: CliContext): (() =
   return () => void stdin.off('data', onKeys).setRawMode(false).pause();
 };
 
-const formatCtrlCHint = (cli: CliContext, { committedAt, plan }: Rollout): string => {
+const formatCtrlCHint = (cli: CliContext, { promotion, plan }: Rollout): string => {
   if (cli.run.cancelled.aborted) return 'Stopping safely. Ctrl-C again exits without cleaning up';
-  if (committedAt !== null) return 'Stable is being updated. Automatic rollback is no longer available';
-  return plan.conduct.onCancel === 'keep'
+  if (promotion.committedAt !== null) return 'Stable is being updated. Automatic rollback is no longer available';
+  return plan.policy.onCancel === 'keep'
     ? 'Ctrl-C pauses the rollout and exits'
     : 'Ctrl-C returns all traffic to stable';
 };

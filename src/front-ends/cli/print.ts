@@ -28,7 +28,7 @@ export const buildResultJson = ({ outcome }: JobResult, reporting?: ReportingCon
 const withCliFlagNamesInFindings = (outcome: RunOutcome): RunOutcome => {
   if (outcome.kind !== 'rejected') return outcome;
   const withFlagLocation = (finding: Finding): Finding =>
-    finding.at !== undefined && findInputDefinition(finding.at.file) !== null
+    finding.position !== undefined && findInputDefinition(finding.position.file) !== null
       ? { ...finding, where: `--${finding.where}` }
       : finding;
   return { ...outcome, findings: outcome.findings.map(withFlagLocation) };
@@ -39,7 +39,7 @@ const buildCliReportOptions = ({ pods }: JobResult, reporting?: ReportingContext
   now: systemClock.now(),
   journal: [],
   pods,
-  podLines: true,
+  showsPodLogs: true,
   actionUrl: MANUAL_BASE_URL,
 });
 
@@ -47,8 +47,9 @@ const buildCliReportOptions = ({ pods }: JobResult, reporting?: ReportingContext
 const suggestWhereToLook = (outcome: RunOutcome, program: string, command: string): string | null => {
   if (!['status', 'abort', 'pause', 'resume', 'promote'].includes(command)) return null;
   const listAll = `\`${program} status -A\` lists the rollouts of all namespaces`;
-  if ('searched' in outcome) return outcome.searched.namespace === '*' ? null : listAll;
-  const lacksDeployment = outcome.kind === 'rejected' && outcome.findings.some(({ at }) => at?.file === 'deployment');
+  if ('searchScope' in outcome) return outcome.searchScope.namespace === '*' ? null : listAll;
+  const lacksDeployment =
+    outcome.kind === 'rejected' && outcome.findings.some(({ position }) => position?.file === 'deployment');
   return lacksDeployment ? `${listAll}. Then run \`${program} ${command} NAME -n NAMESPACE\`` : null;
 };
 

@@ -4,6 +4,7 @@ import { confirm } from '@clack/prompts';
 import { formatWarningText } from '../../base/findings/finding.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
 import type { RunIds } from '../bootstrap/compose.ts';
@@ -20,8 +21,8 @@ const withoutPreflightWarnings = (result: JobResult, journal: readonly JournalEn
   const { outcome } = result;
   if (outcome.kind !== 'finished') return result;
   const loggedTexts = journal.filter(({ group }) => group === 'Prepare').map(({ text }) => text);
-  const warnings = outcome.rollout.warnings.filter((text) => !loggedTexts.includes(text));
-  return { ...result, outcome: { ...outcome, rollout: { ...outcome.rollout, warnings } } };
+  const warnings = outcome.rollout.record.warnings.filter((text) => !loggedTexts.includes(text));
+  return { ...result, outcome: { ...outcome, rollout: updateRollout(outcome.rollout, { record: { warnings } }) } };
 };
 
 /** Keeps the log from repeating the warnings of a plan that the user has just confirmed. */

@@ -26,8 +26,8 @@ const getListedRollouts = ({ result: { outcome } }: ExecutionResult): readonly R
 const formatRolloutName = ({ namespace, deployment }: RolloutEntry): string => `${namespace}/${deployment}`;
 
 const describeNoRollout = (outcome: RunOutcome): string =>
-  'searched' in outcome
-    ? `No rollout is open. ${inlineTextToPlain(describeSearchScope(outcome.searched))}`
+  'searchScope' in outcome
+    ? `No rollout is open. ${inlineTextToPlain(describeSearchScope(outcome.searchScope))}`
     : 'No rollout is open';
 
 /** Formats one status line for each rollout, with its metrics. */

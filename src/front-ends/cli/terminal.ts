@@ -38,8 +38,8 @@ const createColorizer = (stream: NodeJS.WriteStream, environment: EnvironmentVar
     : (_, text) => text;
 
 /**
- * No GitHub runner masks the CLI's output, so the secrets in its inputs are redacted here. A word such as `true` is left
- * to `front-ends/bootstrap/exits.ts`, because replacing it here would break JSON output.
+ * No GitHub runner masks the CLI's output, so the secrets in its inputs are redacted here. A word such as `true` is
+ * left to `front-ends/bootstrap/exits.ts`, because replacing it here would break JSON output.
  */
 const createSecretRedactor = (secrets: readonly string[]): ((text: string) => string) => {
   const longestFirst = secrets.filter((secret) => !isOrdinaryWord(secret)).sort((a, b) => b.length - a.length);

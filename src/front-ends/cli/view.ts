@@ -14,7 +14,7 @@ import { markdownToPlainText } from '../../report/plain-text.ts';
 import { formatLatencyQuantile } from '../../report/responses.ts';
 import { renderRolloutNameAndVersionsLine } from '../../report/sections.ts';
 import {
-  formatCohortOrMirrorSuffix,
+  formatMatchOrMirrorSuffix,
   getLatestStepRecord,
   getNewVersionTrafficShare,
   listMetricColumns,
@@ -46,10 +46,13 @@ const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [TerminalStyle
 const NOT_ANALYSED_ICON: readonly [TerminalStyle, string] = ['dim', '–'];
 
 const formatStepsLine = (rollout: Rollout, now: Ms, paint: Colorize): string => {
-  const { plan, steps } = rollout;
+  const {
+    plan,
+    record: { steps },
+  } = rollout;
   const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
     const [plannedStep, record] = [plan.steps[index], steps[index]];
-    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatCohortOrMirrorSuffix(plannedStep ?? {})}`;
+    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatMatchOrMirrorSuffix(plannedStep ?? {})}`;
     if (record === undefined) return paint('dim', `○ ${weight}`);
     const [style, icon] = hasStepPassedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
     const duration = record.verdict === 'running' ? formatStepDuration(record, now) : null;
@@ -84,11 +87,11 @@ const formatMetricCell = (metric: StepMetric, version: VersionRole): string => {
  * A latency metric counts the requests that are slower than its first histogram bound, so its label includes that
  * bound.
  */
-const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
+const formatMetricName = ({ plan, analysis }: Rollout, name: string): string => {
   const spec = plan.metrics.find((candidate) => candidate.name === name);
   const shortName = toSafeSingleLine(name, MAX_NAME_LENGTH);
   if (spec?.kind !== 'latency') return toSafeSingleLine(shortName);
-  const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
+  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
   const boundText = bound === null ? '(mean)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
   return toSafeSingleLine(`${shortName} ${boundText}`);
 };
@@ -107,9 +110,9 @@ const buildMetricRows = (rollout: Rollout): readonly TableRow[] =>
   });
 
 /** Shows p50 and p99 latency over the whole rollout, from the first latency metric's histogram. */
-const buildLatencyQuantileRows = ({ plan, metrics }: Rollout): readonly TableRow[] => {
+const buildLatencyQuantileRows = ({ plan, analysis }: Rollout): readonly TableRow[] => {
   const spec = plan.metrics.find((candidate) => candidate.kind === 'latency');
-  const counts = metrics.find(({ name }) => name === spec?.name)?.counts;
+  const counts = analysis.metrics.find(({ name }) => name === spec?.name)?.counts;
   if (spec === undefined || counts === undefined) return [];
   return [50, 99].map((percentile) => ({
     cells: [
@@ -119,9 +122,9 @@ const buildLatencyQuantileRows = ({ plan, metrics }: Rollout): readonly TableRow
   }));
 };
 
-const buildPodRows = ({ observation, pods }: Rollout): readonly TableRow[] => {
+const buildPodRows = ({ observation, analysis: { pods } }: Rollout): readonly TableRow[] => {
   const podStatuses = VERSIONS.map((version) => observation?.[version] ?? null);
-  const failure = podStatuses.map((podStatus) => podStatus?.failure).find((reason) => reason !== undefined);
+  const failure = podStatuses.map((podStatus) => podStatus?.startFailure).find((reason) => reason !== undefined);
   const readyRow: TableRow = {
     cells: [
       'pods ready',
@@ -166,7 +169,9 @@ const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): read
 ];
 
 const formatRolloutTitle = (rollout: Rollout, now: Ms): string =>
-  inlineTextToPlain(buildReportHeadline({ kind: rollout.finishedAt === null ? 'running' : 'finished', rollout }, now));
+  inlineTextToPlain(
+    buildReportHeadline({ kind: rollout.record.finishedAt === null ? 'running' : 'finished', rollout }, now),
+  );
 
 export const renderRolloutView = (rollout: Rollout, now: Ms, paint: Colorize): string =>
   [paint('bold', formatRolloutTitle(rollout, now)), ...formatRolloutViewBody(rollout, now, paint)].join('\n');

@@ -118,7 +118,7 @@ export const withWorkflowRelease = (
   const config = loadConfiguration(withInputValues(stepRun.value, { command: 'plan' }));
   // The command reports an invalid configuration itself.
   if (config.kind !== 'release') return stepRun;
-  const paths = config.spec.application?.apply ?? [];
+  const paths = config.spec.wholeRelease?.apply ?? [];
   const edits = parseImageEdits(step.earlierScripts);
   if (paths.length === 0 || edits.length === 0)
     return problem(

@@ -110,7 +110,8 @@ export const sendRolloutCommand = async (
     return buildAlreadyPromotedResult(commandContext);
 
   if (state.lock !== null) {
-    if (wasCommandSentByEarlierAttempt(rollout, name, run)) return takeOverAndApplyCommand(commandContext);
+    if (wasCommandSentByEarlierAttempt(rollout.control.commands, name, run))
+      return takeOverAndApplyCommand(commandContext);
     const rejectionReason = findReasonCommandCannotBeForwarded(commandContext, rollout);
     if (rejectionReason !== null) return refuse(rejectionReason);
     return passCommandToLockHolder(commandContext);
@@ -119,7 +120,7 @@ export const sendRolloutCommand = async (
   const rejectionReason = findTakeoverRejectionReason(commandContext, rollout);
   if (rejectionReason !== null) return refuse(rejectionReason);
   if (name === 'resume' || name === 'promote') {
-    const missingInputs = await input.application?.explainCannotPromote(getLeadMember(rollout));
+    const missingInputs = await input.wholeRelease?.explainCannotPromote(getLeadMember(rollout));
     if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
   }
   return takeOverAndApplyCommand(commandContext);
@@ -178,7 +179,7 @@ const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
  */
 const findReasonCommandCannotBeForwarded = (commandContext: CommandContext, rollout: Rollout): string | null => {
   const { input, sender } = commandContext;
-  const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? sender.mayNotSteer(rollout);
+  const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? sender.explainRejection(rollout);
   if (rejectionReason !== null) return rejectionReason;
   if (input.spec.until === null) return null;
   return 'another run controls the rollout, and `until` applies only to the job that controls it';
@@ -190,7 +191,7 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
   const isRepeat = isCommandAlreadySent(commandContext, rollout);
   const rejectionReason =
     explainRolloutOfAnotherRun(commandContext, rollout) ??
-    sender.mayNotSteer(rollout) ??
+    sender.explainRejection(rollout) ??
     (isRepeat ? null : findUntilGateProblem(input.spec.until, rollout));
   if (rejectionReason !== null) return rejectionReason;
   if (getFailedCanaryExpiry(rollout) !== null && name !== 'abort')
@@ -228,34 +229,37 @@ const findMemberProblem = (
 /** Names the inputs that this job lacks to continue the rollout's metrics or load. Returns null if it has them all. */
 const describeInputsMissingForTakeover = (
   { spec, adapters }: OwnSettings,
-  { plan, committedAt }: Rollout,
+  { plan, promotion }: Rollout,
 ): string | null => {
   const metricInputs =
-    describeMissingProviderInputs(plan, spec.sources.store) ?? findMissingMetricInputs(adapters.source, plan.metrics);
+    describeMissingProviderInputs(plan, spec.providers.provider) ??
+    findMissingMetricInputs(adapters.provider, plan.metrics);
   if (metricInputs !== null) return `its metrics need ${metricInputs}`;
-  if (plan.load === undefined || committedAt !== null) return null;
+  if (plan.load === undefined || promotion.committedAt !== null) return null;
   const loadInput = adapters.load?.describeMissingInputs(plan.load);
   return loadInput == null ? null : `it needs ${loadInput}`;
 };
 
-const isAbortOfHaltedRollback = ({ phase, reopensAs, undoes }: Rollout, name: CommandName): boolean =>
-  name === 'abort' && ['halted', 'rolled-back'].includes(phase) && (reopensAs === 'rolling-back' || undoes);
+const isAbortOfHaltedRollback = ({ phase, control, promotion }: Rollout, name: CommandName): boolean =>
+  name === 'abort' &&
+  ['halted', 'rolled-back'].includes(phase) &&
+  (control.reopensAs === 'rolling-back' || promotion.isUndoing);
 
 /**
  * True if an earlier attempt of this step already sent the command. The command is sent again only if the rollout has
  * since halted or been cancelled.
  */
 const isCommandAlreadySent = ({ name, run }: CommandContext, rollout: Rollout): boolean =>
-  wasCommandSentByEarlierAttempt(rollout, name, run) &&
+  wasCommandSentByEarlierAttempt(rollout.control.commands, name, run) &&
   rollout.phase !== 'halted' &&
   rollout.reason?.code !== 'cancelled';
 
-const buildRolloutCommand = ({ name, sender: { by, commandId, rolloutId } }: CommandContext): RolloutCommand => ({
+const buildRolloutCommand = ({ name, sender: { login, commandId, rolloutId } }: CommandContext): RolloutCommand => ({
   name,
   rolloutId,
-  by,
+  sender: login,
   id: commandId,
-  raw: name,
+  annotationValue: name,
 });
 
 const HAND_OVER_TIMEOUT_MS: Ms = 15_000;
@@ -280,7 +284,7 @@ const APPLIED_COMMAND_TEXTS: Readonly<Record<CommandName, string>> = {
 
 const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {
   const { input, store } = commandContext;
-  const { raw: _raw, ...command } = buildRolloutCommand(commandContext);
+  const { annotationValue: _raw, ...command } = buildRolloutCommand(commandContext);
   const handOverResult = await store.submitCommand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
   if (handOverResult.kind === 'missing')
     return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
@@ -316,10 +320,10 @@ const waitForLockHolderResponse = async (commandContext: CommandContext, until: 
         `The rollout of ${target.namespace}/${target.deployment} has already ended`,
       );
     const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
-    const commandRecord = rollout?.asked.find(({ id }) => id === sender.commandId);
+    const commandRecord = rollout?.control.commands.find(({ id }) => id === sender.commandId);
     if (commandRecord !== undefined) {
-      if (commandRecord.refused !== null)
-        return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.refused));
+      if (commandRecord.rejection !== null)
+        return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.rejection));
       return buildCommandAcceptedResult(commandContext, rollout, APPLIED_COMMAND_TEXTS[commandContext.name]);
     }
     await input.clock.sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
@@ -352,10 +356,14 @@ const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending
   );
   if (takeover.kind === 'none') return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
   if (takeover.kind === 'held')
-    return rejectCommand(input, 'lock-held', `Another run controls the rollout (${takeover.runUrl ?? takeover.by})`);
+    return rejectCommand(
+      input,
+      'lock-held',
+      `Another run controls the rollout (${takeover.runUrl ?? takeover.holder})`,
+    );
   if (takeover.kind !== 'taken') return rejectCommand(input, 'command-refused', takeover.why);
   input.onLocked(target);
-  return runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  return runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.commandEvents);
 };
 
 /**
@@ -370,7 +378,7 @@ const chooseCommandTakeoverAction = (
   const { input, name } = commandContext;
   const rejectionReason = findTakeoverRejectionReason(commandContext, saved);
   if (rejectionReason !== null) return { declined: formatCommandRejection(rejectionReason) };
-  if (isCommandAlreadySent(commandContext, saved)) return { why: null, checks: saved.phase === 'left' };
+  if (isCommandAlreadySent(commandContext, saved)) return { stopReason: null, isSampleOnly: saved.phase === 'left' };
   const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(commandContext);
-  return { why: null, command, checks: name === 'pause', until: input.spec.until };
+  return { stopReason: null, command, isSampleOnly: name === 'pause', until: input.spec.until };
 };

@@ -10,14 +10,13 @@ import type { Ms } from '../../base/util/units.ts';
 import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
 import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { sendCommandToController } from '../controllers/commands.ts';
-import type { FollowContext } from '../controllers/context.ts';
+import type { ControllerContext } from '../controllers/context.ts';
 import type { ControllerListing } from '../controllers/observe.ts';
 import { withControllerReleases } from '../controllers/overview.ts';
 import { findManagingController, withControllerPermissionHints } from '../controllers/owner.ts';
 import { finishControllerRelease, type PostStepResult } from '../controllers/post-step.ts';
 import { runControllerRelease } from '../controllers/release.ts';
-import { createApplicationDriver } from '../whole-release/driver.ts';
-import { loadHelmChartOrManifests } from './application.ts';
+import { createWholeReleaseDriver } from '../whole-release/driver.ts';
 import { type ControlInput, sendRolloutCommand } from './control.ts';
 import {
   pinStableToRunningDigest,
@@ -33,6 +32,7 @@ import { addGroupOfLastRelease } from './rollback-group.ts';
 import { buildSearchScope, withScopeIfNothingFound } from './search-scope.ts';
 import { runStatusCommand } from './status.ts';
 import { runSweepCommand } from './sweep.ts';
+import { loadHelmChartOrManifests } from './whole-release.ts';
 
 /**
  * The implementations that the GitHub Action or the CLI supplies to a command, such as the routers, the metrics
@@ -49,14 +49,14 @@ export interface Adapters
  * The state for the post step holds this value instead of a lock holder's id if Flagger or Argo Rollouts runs the
  * release. No lock is taken in that case.
  */
-const FOLLOWED_RELEASE_HOLDER = 'follows';
+const CONTROLLER_RELEASE_HOLDER = 'follows';
 
 const buildCommandDependencies = (
   { log, cancelled, files, identity, reporters }: Host,
   adapters: Adapters,
-): Adapters & JobDependencies & FollowContext => ({
+): Adapters & JobDependencies & ControllerContext => ({
   ...adapters,
-  application: createApplicationDriver(adapters.files),
+  wholeRelease: createWholeReleaseDriver(adapters.files),
   hideSecrets: adapters.files.secrets.hide,
   holder: identity.holder,
   run: identity.run,
@@ -68,7 +68,7 @@ const buildCommandDependencies = (
     files.saveRun({
       target: { namespace, deployment },
       rolloutId: id,
-      holder: FOLLOWED_RELEASE_HOLDER,
+      holder: CONTROLLER_RELEASE_HOLDER,
       finished: false,
     }),
   progress: reporters.progress,
@@ -80,7 +80,7 @@ const buildCommandDependencies = (
 /** True for the spec of `run`, `plan` or `rollback`, and false for the spec of a control command such as `abort`. */
 export const isReleaseSpec = (spec: Spec | ControlSpec): spec is Spec => 'images' in spec;
 
-type ReleaseCommandInput = ReleaseInput & FollowContext;
+type ReleaseCommandInput = ReleaseInput & ControllerContext;
 
 /**
  * Runs the commands `run`, `plan` and `rollback`. A rollout that an earlier run left open is resumed or ended first,
@@ -89,7 +89,7 @@ type ReleaseCommandInput = ReleaseInput & FollowContext;
 export const runReleaseCommand = async (
   host: Host,
   adapters: Adapters,
-  { spec, sourcePermissions, sourceNotices }: Pick<ReleaseInput, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
+  { spec, providerPermissions, providerNotes }: Pick<ReleaseInput, 'spec' | 'providerPermissions' | 'providerNotes'>,
 ): Promise<JobResult> => {
   const { deployment } = spec;
   const namespace =
@@ -97,8 +97,8 @@ export const runReleaseCommand = async (
   const configured: ReleaseCommandInput = {
     ...buildCommandDependencies(host, adapters),
     spec,
-    sourcePermissions,
-    sourceNotices,
+    providerPermissions,
+    providerNotes,
     rolloutId: host.identity.rolloutId,
     store: adapters.openStateStore({ namespace, deployment }),
   };
@@ -111,8 +111,9 @@ const runReleaseInNamespace = async (
   configured: ReleaseCommandInput,
   namespace: string,
 ): Promise<JobResult> => {
-  const { followed } = configured.spec;
-  if (followed !== undefined) return runReleaseRequiringFlaggerOrArgo(host, configured, namespace, followed.otherwise);
+  const { forController } = configured.spec;
+  if (forController !== undefined)
+    return runReleaseRequiringFlaggerOrArgo(host, configured, namespace, forController.errorsWithoutController);
 
   const groupSpec = await addGroupOfLastRelease(configured, namespace);
   if (!groupSpec.ok) return groupSpec.problem;
@@ -121,8 +122,8 @@ const runReleaseInNamespace = async (
   // Determine the exact version to release: the digests of moving tags, and the chart or manifests.
   const tags = await resolveMovingTags(requested);
   if (!tags.ok) return tags.problem;
-  const sourceNotices = [...requested.sourceNotices, ...tags.value.notices];
-  const resolved = { ...requested, spec: tags.value.spec, sourceNotices };
+  const providerNotes = [...requested.providerNotes, ...tags.value.planNotes];
+  const resolved = { ...requested, spec: tags.value.spec, providerNotes };
   const loadedSpec = await loadHelmChartOrManifests(resolved, namespace);
   if (!loadedSpec.ok) return addRbacRoleToChartOrManifestRejection(requested, namespace, loadedSpec.problem);
   const input = { ...resolved, spec: loadedSpec.value };
@@ -176,7 +177,7 @@ const runReleaseRequiringFlaggerOrArgo = async (
 const withPermissionAdvice = async (
   input: ReleaseCommandInput,
   namespace: string,
-  unreadControllers: ControllerListing['unread'],
+  unreadControllers: ControllerListing['unlistedKinds'],
   result: JobResult,
 ): Promise<JobResult> => {
   const resultWithHints = await withControllerPermissionHints(input, result, unreadControllers, namespace);
@@ -190,25 +191,25 @@ export const runControlCommand = async (
   spec: ControlSpec,
   sender: CommandSender,
 ): Promise<JobResult> => {
-  const { command, engine } = spec;
+  const { command, controller } = spec;
   const namespace = spec.namespace ?? (await adapters.files.findNamespace(spec.deployment ?? ''));
   const input = { ...buildCommandDependencies(host, adapters), spec: { ...spec, namespace } };
   const controllerSpec = host.files.readForController();
-  const followedInput = {
+  const controllerInput = {
     ...input,
     spec: controllerSpec === null || isReleaseSpec(controllerSpec) ? spec : controllerSpec,
   };
   const scope = buildSearchScope(adapters.cluster, input.spec);
   if (command !== 'status' && command !== 'sweep') {
     const sendToExternalController = async (): Promise<JobResult | null> =>
-      engine === 'none' ? null : sendCommandToController(followedInput, command, sender);
+      controller === 'none' ? null : sendCommandToController(controllerInput, command, sender);
     return withScopeIfNothingFound(
       await sendRolloutCommand(input, command, sender, input.run, sendToExternalController),
       scope,
     );
   }
   const nativeResult = await (command === 'status' ? runStatusCommand(input) : runSweepCommand(input));
-  const result = engine === 'none' ? nativeResult : await withControllerReleases(followedInput, nativeResult);
+  const result = controller === 'none' ? nativeResult : await withControllerReleases(controllerInput, nativeResult);
   return withScopeIfNothingFound(result, scope);
 };
 
@@ -220,7 +221,7 @@ export const finishInterruptedRun = (
   giveUpAt: Ms,
 ): Promise<PostStepResult> => {
   const input = { ...buildCommandDependencies(host, adapters), store: adapters.openStateStore(savedRun.target) };
-  return savedRun.holder === FOLLOWED_RELEASE_HOLDER
+  return savedRun.holder === CONTROLLER_RELEASE_HOLDER
     ? finishControllerRelease(input, savedRun, giveUpAt)
     : finishRolloutInPostStep(input, giveUpAt);
 };

@@ -22,6 +22,7 @@ import { getPodSpec, listContainerStatuses } from '../../base/kube/objects/pods.
 import type { ReleaseSubject } from '../../base/model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { updateManagedFields } from '../../core/rollout/reconciler/give-back-fields.ts';
@@ -60,10 +61,10 @@ export interface ResolvedTags {
   /** The spec, with digests in place of the moving tags. */
   readonly spec: Spec;
   /** Notices about the tags that `command: plan` could not resolve. */
-  readonly notices: readonly Finding[];
+  readonly planNotes: readonly Finding[];
   readonly pins: readonly StablePin[];
   /** The tags that still point to the build that stable runs. They are left unchanged in the spec. */
-  readonly unmoved: readonly string[];
+  readonly unchangedTags: readonly string[];
 }
 
 /** `command: plan` creates no pod, so it cannot resolve a tag, and shows this placeholder digest. */
@@ -138,7 +139,7 @@ const planStableDigestPin = async (
       'its nodes do not report a registry digest',
       'Set the digest of the running build in the Deployment.',
     );
-  if (spec.conduct.until?.kind === 'promotion')
+  if (spec.policy.until?.kind === 'promotion')
     return refuse('with `until: promotion` the action never writes stable', 'Commit the digest that stable runs.');
   // Pinning causes a rolling update, so the update strategy must not stop all pods at once.
   if (resolveMaxUnavailableAndSurge(stable).unavailable >= stable.replicas)
@@ -163,7 +164,7 @@ const resolveMovingTag = async (
   tag: MovingTag,
   pods: readonly KubeObject[],
 ): Promise<Result<ResolvedTags, Finding>> => {
-  const { spec, notices } = resolvedSoFar;
+  const { spec, planNotes } = resolvedSoFar;
   const withDigest = (digest: string): Spec => ({
     ...spec,
     ...withTagPinnedToDigest(pullContext.stable, spec, tag, digest),
@@ -178,7 +179,7 @@ const resolveMovingTag = async (
     return ok({
       ...resolvedSoFar,
       spec: withDigest(UNKNOWN_DIGEST),
-      notices: [...notices, buildUnresolvedTagFinding(tag)],
+      planNotes: [...planNotes, buildUnresolvedTagFinding(tag)],
     });
   const digest = await resolveDigestByPulling(pullContext, firstContainer, tag.image);
   if (!digest.ok) {
@@ -188,7 +189,8 @@ const resolveMovingTag = async (
   logTagResolution(input, `${tag.image} points to ${digest.value}`);
   const pin = await planStableDigestPin(spec, pullContext, tag, runningImageIds, digest.value);
   if (!pin.ok) return pin;
-  if (pin.value === null && isUnpinned) return ok({ ...resolvedSoFar, unmoved: [...resolvedSoFar.unmoved, tag.image] });
+  if (pin.value === null && isUnpinned)
+    return ok({ ...resolvedSoFar, unchangedTags: [...resolvedSoFar.unchangedTags, tag.image] });
   const pins = pin.value === null ? resolvedSoFar.pins : [...resolvedSoFar.pins, pin.value];
   return ok({ ...resolvedSoFar, spec: withDigest(digest.value), pins });
 };
@@ -199,7 +201,7 @@ const resolveMovingTag = async (
  */
 export const resolveMovingTags = async (input: TagInput): Promise<Result<ResolvedTags, JobResult>> => {
   const { spec, cluster, clock, cancelled, rolloutId } = input;
-  let resolved: ResolvedTags = { spec, notices: [], pins: [], unmoved: [] };
+  let resolved: ResolvedTags = { spec, planNotes: [], pins: [], unchangedTags: [] };
   if (spec.command === 'rollback' || spec.workload !== undefined || !listRequestedImages(spec).some(hasMovingTag))
     return ok(resolved);
   const ref = buildStableDeploymentRef(input);
@@ -229,10 +231,14 @@ export const resolveMovingTags = async (input: TagInput): Promise<Result<Resolve
  * Removes the warning that a tag such as `latest` may hold an unreleased build. The warning stays unless every such tag
  * was resolved and still points to the build that stable runs.
  */
-export const withoutMovingTagWarning = ({ spec, unmoved }: ResolvedTags, result: JobResult): JobResult => {
+export const withoutMovingTagWarning = ({ spec, unchangedTags }: ResolvedTags, result: JobResult): JobResult => {
   const { outcome } = result;
   const movingImages = listRequestedImages(spec).filter(hasMovingTag);
-  if (outcome.kind !== 'unchanged' || unmoved.length === 0 || !movingImages.every((image) => unmoved.includes(image)))
+  if (
+    outcome.kind !== 'unchanged' ||
+    unchangedTags.length === 0 ||
+    !movingImages.every((image) => unchangedTags.includes(image))
+  )
     return result;
   const findings = outcome.findings.filter(({ rule }) => rule !== 'image-mutable-tag');
   return { ...result, outcome: { ...outcome, findings } };
@@ -294,7 +300,7 @@ export const pinStableToRunningDigest = async (
   if (preflightResult.kind === 'rejected') return buildRejectedResult(input, preflightResult.findings);
   if (cancelled.aborted) return buildRejectedResult(input, []);
 
-  const stable = preflightResult.kind === 'ready' ? getCachedObject(preflightResult.seen, ref) : null;
+  const stable = preflightResult.kind === 'ready' ? getCachedObject(preflightResult.cache, ref) : null;
   // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
   const liveContainers = stable === null ? [] : parseDeployment(stable).containers;
   const pendingPins = pins.filter(({ containers }) =>
@@ -327,6 +333,8 @@ export const withPinnedStableWarning = ({ spec, pins }: ResolvedTags, result: Jo
   const { outcome } = result;
   if (pins.length === 0 || outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return result;
   const warning = `Deployment ${spec.deployment} stays pinned to the digest that it ran, because its tag now points to another build`;
-  const rollout = { ...outcome.rollout, warnings: [...outcome.rollout.warnings, warning] };
+  const rollout = updateRollout(outcome.rollout, {
+    record: { warnings: [...outcome.rollout.record.warnings, warning] },
+  });
   return { ...result, outcome: { ...outcome, rollout } };
 };

@@ -14,7 +14,6 @@ import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts'
 import { sleepIgnoringCancellation } from '../../core/rollout/reconciler/retry.ts';
 import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
-import type { Application } from '../whole-release/application.ts';
 import type { HelmClient } from '../whole-release/helm/client.ts';
 import { type HelmRevision, isRevisionPending } from '../whole-release/helm/history.ts';
 import {
@@ -23,6 +22,7 @@ import {
   recoverPendingRevision,
 } from '../whole-release/helm/recover.ts';
 import { buildPendingRevisionFinding } from '../whole-release/plan/chart.ts';
+import type { WholeRelease } from '../whole-release/session.ts';
 import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 import { buildLockHeldRejection } from './recovery.ts';
 import { listOtherDeployments, type TurnInput, waitForRelatedRollouts } from './turns.ts';
@@ -30,7 +30,7 @@ import { listOtherDeployments, type TurnInput, waitForRelatedRollouts } from './
 interface PendingReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
   readonly store: StateStore;
-  readonly files: Application;
+  readonly files: WholeRelease;
 }
 
 type NamespacedSubject = ReleaseSubject & { readonly namespace: string };

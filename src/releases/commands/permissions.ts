@@ -10,13 +10,13 @@ import type { PreflightInput } from '../../preflight/context.ts';
 import type { NeededPermissions } from '../../preflight/needed-permissions.ts';
 import { discoverReleasePermissions } from '../../preflight/preflight.ts';
 import { mergeRbacRolesInAdvice } from '../../preflight/role-advice.ts';
-import type { Application } from '../whole-release/application.ts';
 import { listPermissionsForReleaseKinds } from '../whole-release/plan/permissions.ts';
-import { selectMemberInput } from './application-preflight.ts';
+import type { WholeRelease } from '../whole-release/session.ts';
 import { type ReleaseInput, toPreflightInput } from './release-input.ts';
+import { selectMemberInput } from './whole-release-preflight.ts';
 
 export type PermissionsInput = PreflightInput &
-  Pick<JobDependencies, 'findMemberSettings'> & { readonly files: Application };
+  Pick<JobDependencies, 'findMemberSettings'> & { readonly files: WholeRelease };
 
 export const listAllReleasePermissions = async (input: PermissionsInput): Promise<NeededPermissions> => {
   const members = await mapInBatches(listNamedDeployments(input.spec), (name) =>
@@ -24,7 +24,7 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
   );
   const { spec, namespace, rolloutId, signal, files } = input;
   const planning = {
-    application: files,
+    wholeRelease: files,
     spec,
     namespace,
     rolloutId,
@@ -53,7 +53,7 @@ export const addRbacRoleToChartOrManifestRejection = async (
   result: JobResult,
 ): Promise<JobResult> => {
   const { outcome } = result;
-  if (input.spec.application === undefined || outcome.kind !== 'rejected') return result;
+  if (input.spec.wholeRelease === undefined || outcome.kind !== 'rejected') return result;
   const { findings, subject } = outcome;
   const mayBeDenied = findings.some(
     ({ severity, code, rule }) =>

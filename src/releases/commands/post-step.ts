@@ -22,10 +22,10 @@ export const finishRolloutInPostStep = async (
   for (;;) {
     const takeover = await takeOverRollout(input, choosePostStepAction, createContextForRollout);
     if (takeover.kind === 'taken') {
-      const { rollout, context, first } = takeover;
-      const events = [...first];
+      const { rollout, context, commandEvents } = takeover;
+      const events = [...commandEvents];
       if (shouldKeepCanaryOnCancel(rollout))
-        events.push({ kind: 'cancel-requested', now: input.clock.now(), wayBackSent: false });
+        events.push({ kind: 'cancel-requested', now: input.clock.now(), rollbackSent: false });
       return { kind: 'finished', result: await runRolloutToEnd(input, context, rollout, events) };
     }
     if (takeover.kind !== 'failed') return { kind: 'nothing' };
@@ -35,11 +35,11 @@ export const finishRolloutInPostStep = async (
 };
 
 /** `on-cancel: keep` also applies to a rollout that the post step takes over. */
-const shouldKeepCanaryOnCancel = ({ plan, phase, committedAt }: Rollout): boolean =>
-  plan.conduct.onCancel === 'keep' && committedAt === null && phase !== 'rolling-back';
+const shouldKeepCanaryOnCancel = ({ plan, phase, promotion }: Rollout): boolean =>
+  plan.policy.onCancel === 'keep' && promotion.committedAt === null && phase !== 'rolling-back';
 
 const choosePostStepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
   if (isTerminalPhase(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
   const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
-  return { why: shouldKeepCanaryOnCancel(saved) ? null : why };
+  return { stopReason: shouldKeepCanaryOnCancel(saved) ? null : why };
 };

@@ -62,7 +62,7 @@ const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject)
     if (result.kind !== 'held') return result;
     if (input.clock.now() >= giveUpAt || input.cancelled.aborted)
       return buildRecoveryResultThatEndsRun(buildLockHeldRejection(result.held, subject));
-    const logState = { holder: `${result.held.by} ${result.held.step}`, at: input.clock.now() };
+    const logState = { holder: `${result.held.holder} ${result.held.step}`, at: input.clock.now() };
     if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_INTERVAL_MS) {
       logWaitingForLock(input, result.held, giveUpAt);
       lastLogged = logState;
@@ -88,7 +88,9 @@ export const recoverOpenRollouts = async (input: RecoveryInput, subject: Release
  * versions. The advice names a command that the rollout accepts.
  */
 const explainRollbackRejection = (rollout: Rollout): string =>
-  rollout.committedAt === null || (rollout.phase === 'halted' && canUndoPromotion(rollout)) || isAtUntilGate(rollout)
+  rollout.promotion.committedAt === null ||
+  (rollout.phase === 'halted' && canUndoPromotion(rollout)) ||
+  isAtUntilGate(rollout)
     ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
     : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
@@ -143,7 +145,7 @@ const tryRecoverOpenRollout = async (
 
   const { target } = takeover.rollout.plan;
   input.onLocked({ namespace: target.namespace, deployment: getStateOwner(target) });
-  const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.first);
+  const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.commandEvents);
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
     return { kind: 'ended', result: reconcileResult };
   logImpactOfRecoveredRollout(input, reconcileResult);
@@ -182,15 +184,15 @@ const checkOpenRolloutBlocksRun = (
 const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToStable: boolean): TakeoverOptions => {
   if (!isRolloutOfSameRelease(input.spec, saved)) {
     const text = `Replaced by a release of ${listRequestedImages(input.spec).join(', ') || 'an earlier version'}`;
-    return { why: { code: 'superseded', text, metric: null, ...(isRevertToStable && { isRevert: true }) } };
+    return { stopReason: { code: 'superseded', text, metric: null, ...(isRevertToStable && { isRevert: true }) } };
   }
-  const { until } = input.spec.conduct;
-  const isUntilAhead = until !== null && saved.untilReached && findUntilGateProblem(until, saved) === null;
+  const { until } = input.spec.policy;
+  const isUntilAhead = until !== null && saved.control.isUntilReached && findUntilGateProblem(until, saved) === null;
   if (until !== null && !isUntilAhead && isAtUntilGate(saved) && !isLaterJobOfSameRun(input.run, saved.plan.run))
-    return { why: null, checks: true, pausedBy: formatUntilGate(until) };
-  if (input.spec.onExpired === 'rollback') return { why: ORPHANED_ROLLOUT_REASON };
+    return { stopReason: null, isSampleOnly: true, pausedBy: formatUntilGate(until) };
+  if (input.spec.onExpired === 'rollback') return { stopReason: ORPHANED_ROLLOUT_REASON };
   const command = saved.phase === 'left' || isAtUserDeployStep(saved) ? buildResumeCommand(input) : null;
-  return { why: null, command, until: isUntilAhead ? until : null };
+  return { stopReason: null, command, until: isUntilAhead ? until : null };
 };
 
 /**
@@ -212,32 +214,32 @@ export const ORPHANED_ROLLOUT_REASON: Reason = {
 const buildResumeCommand = ({ run, rolloutId }: RecoveryInput): RolloutCommand => ({
   name: 'resume',
   rolloutId: null,
-  by: run.actor,
+  sender: run.actor,
   id: rolloutId,
-  raw: 'resume',
+  annotationValue: 'resume',
 });
 
 /** True if an open rollout is releasing exactly the version that this spec requests. */
 export const isRolloutOfSameRelease = (
   {
-    application,
+    wholeRelease,
     command,
     group = [],
     images,
     manifest,
     workload,
-  }: Pick<Spec, 'application' | 'command' | 'group' | 'images' | 'manifest' | 'workload'>,
+  }: Pick<Spec, 'wholeRelease' | 'command' | 'group' | 'images' | 'manifest' | 'workload'>,
   { plan }: Pick<Rollout, 'plan'>,
 ): boolean => {
   const { target } = plan;
-  if (workload !== target.succeeds?.workload) return false;
+  if (workload !== target.revisions?.workload) return false;
   if (group.some((name) => !target.group?.includes(name))) return false;
-  if (target.application !== undefined || application?.digest !== undefined) {
+  if (target.wholeRelease !== undefined || wholeRelease?.digest !== undefined) {
     if (command === 'rollback') return isRollbackRelease(target);
-    return hasSameReleaseDigest(application ?? {}, target.application?.digest);
+    return hasSameReleaseDigest(wholeRelease ?? {}, target.wholeRelease?.digest);
   }
-  if (manifest !== null) return target.manifest === hashManifestTemplate(manifest);
-  if (target.manifest !== undefined) return false;
+  if (manifest !== null) return target.manifestHash === hashManifestTemplate(manifest);
+  if (target.manifestHash !== undefined) return false;
   if ((command === 'rollback') !== (target.template !== null)) return false;
   if (command === 'rollback') return true;
   // If the same image is listed for several registries, the rollout releases only one of them.
@@ -268,23 +270,23 @@ const shouldRunEndAfterTakeover = (input: RecoveryInput, takenRollout: Rollout, 
 const logLockMessage = ({ clock, log }: RecoveryInput, text: string): void =>
   log({ at: clock.now(), group: 'Lock', level: 'info', text });
 
-const logLeaseTakeoverWait = (input: RecoveryInput, { runUrl, by }: LockHeldResult): void =>
+const logLeaseTakeoverWait = (input: RecoveryInput, { runUrl, holder }: LockHeldResult): void =>
   logLockMessage(
     input,
-    `Another rollout holds the lock (${runUrl ?? by}). This run takes over if the Lease is not renewed for 30s`,
+    `Another rollout holds the lock (${runUrl ?? holder}). This run takes over if the Lease is not renewed for 30s`,
   );
 
-const logWaitingForLock = (input: RecoveryInput, { runUrl, by, step }: LockHeldResult, giveUpAt: Ms): void =>
+const logWaitingForLock = (input: RecoveryInput, { runUrl, holder, step }: LockHeldResult, giveUpAt: Ms): void =>
   logLockMessage(
     input,
-    `Waiting up to ${Math.max(0, Math.round((giveUpAt - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? by}${step === null ? '' : `, ${step}`})`,
+    `Waiting up to ${Math.max(0, Math.round((giveUpAt - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? holder}${step === null ? '' : `, ${step}`})`,
   );
 
 /**
  * Builds the rejection for a held lock. It names the other run, its current step, and since when it has held the lock.
  */
 export const buildLockHeldRejection = (lockInfo: Omit<LockHeldResult, 'kind'>, subject: ReleaseSubject): RunOutcome => {
-  const run = lockInfo.runUrl ?? lockInfo.by;
+  const run = lockInfo.runUrl ?? lockInfo.holder;
   const since = lockInfo.since === null ? '' : ` since ${lockInfo.since}`;
   const step = lockInfo.step === null ? '' : `, ${lockInfo.step}`;
   return buildRejectedRunOutcome('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);

@@ -5,7 +5,7 @@ import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
 import type { PreflightInput } from '../../preflight/context.ts';
-import type { Application } from '../whole-release/application.ts';
+import type { WholeRelease } from '../whole-release/session.ts';
 import type { TurnInput } from './turns.ts';
 
 /** The spec and the dependencies that one release needs. */
@@ -14,12 +14,12 @@ export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStat
   readonly run: RunInfo;
   readonly rolloutId: string;
   /** The RBAC permissions that the metrics providers need in the cluster. */
-  readonly sourcePermissions: readonly Permission[];
+  readonly providerPermissions: readonly Permission[];
   /** Notices about the metrics providers, which only `command: plan` shows. */
-  readonly sourceNotices: readonly Finding[];
+  readonly providerNotes: readonly Finding[];
   readonly store: StateStore;
   /** Provides the Helm chart or the manifests of a release with the `helm` or `apply` input. */
-  readonly files: Application;
+  readonly files: WholeRelease;
 }
 
 /** Returns the input for pre-flight checks that start now, and that stop if the run is cancelled. */

@@ -8,6 +8,7 @@ import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment 
 import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { combineMembers } from '../../core/rollout/machine/group/view.ts';
 import { createInitialRollout } from '../../core/rollout/machine/start.ts';
@@ -30,18 +31,18 @@ import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
 import { withWorkflowChecks } from '../../preflight/workflows.ts';
 import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
 import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
+import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
+import { type ReleaseInput, toPreflightInput } from './release-input.ts';
+import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
+import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
 import {
   buildPlanOutcomeWithoutCanary,
   createNamespaceIfRequested,
   findOtherDeployments,
   runReleaseWithoutCanary,
-} from './application.ts';
-import type { CanaryPlans, DirectReleasePlan } from './application-preflight.ts';
-import { runReleasePreflight, selectMemberInput } from './application-preflight.ts';
-import { buildLockHeldRejection, type RecoveryResult, recoverOpenRollouts } from './recovery.ts';
-import { type ReleaseInput, toPreflightInput } from './release-input.ts';
-import { buildOlderRunWarning, rejectIfNewerRunExists, skipRepeatedRollback } from './run-order.ts';
-import { areRelatedRolloutsUnchanged, backOffAfterLockCollision, type Turn, waitForRelatedRollouts } from './turns.ts';
+} from './whole-release.ts';
+import type { CanaryPlans, DirectReleasePlan } from './whole-release-preflight.ts';
+import { runReleasePreflight, selectMemberInput } from './whole-release-preflight.ts';
 
 /** Resumes or ends any rollout that an earlier run left open, and checks the order of workflow runs. */
 export const recoverRolloutsOfEarlierRuns = (input: ReleaseInput): Promise<RecoveryResult> =>
@@ -53,8 +54,8 @@ export const recoverRolloutsOfEarlierRuns = (input: ReleaseInput): Promise<Recov
 
 /**
  * Runs the pre-flight checks, takes the lock, reconciles the rollout to its end, and cleans up. Expected failures are
- * returned as outcomes, not thrown. If the caller has already run `recoverRolloutsOfEarlierRuns`, it passes the result as
- * `recovery`, so that the first attempt does not repeat it.
+ * returned as outcomes, not thrown. If the caller has already run `recoverRolloutsOfEarlierRuns`, it passes the result
+ * as `recovery`, so that the first attempt does not repeat it.
  */
 export const runCanaryRelease = (input: ReleaseInput, recovery?: RecoveryResult): Promise<JobResult> =>
   retryDuringApiOutage(
@@ -164,12 +165,12 @@ const buildPlanOutcome = async (
     return buildFirstReleasePlan(preflight, buildReleaseSubject(input, namespace), input.rolloutId);
   const reason: Reason = { code: 'planned', text: 'The plan was created. Nothing was changed', metric: null };
   const members = await mapInBatches(preflight.members, (member) => {
-    const { cluster, workload, watchdog, source } = selectMemberInput(input, member.plan.target.deployment);
+    const { cluster, workload, watchdog, provider } = selectMemberInput(input, member.plan.target.deployment);
     return buildPlanDetails(member, {
       cluster,
       workload,
       watchdog,
-      source,
+      provider,
       now: input.clock.now(),
       signal: input.cancelled,
     });
@@ -248,7 +249,7 @@ const startAndReconcileRollout = async (
   const checked = preflight.members.map(({ plan, findings }) => {
     const allFindings = withoutAllowedWarnings(
       warning === null ? findings : [warning, ...findings],
-      input.spec.surroundings.allow,
+      input.spec.clusterOptions.allow,
     );
     return { plan, name: plan.target.deployment, messages: allFindings.filter(({ severity }) => severity !== 'error') };
   });
@@ -262,11 +263,11 @@ const startAndReconcileRollout = async (
   for (const text of listWarnings(findings)) input.log({ at: now, group: 'Prepare', level: 'warning', text });
 
   const rollout = combineMembers(
-    checked.map(({ plan, messages }) => ({
-      ...createInitialRollout(plan, now),
-      warnings: listWarnings(messages),
-      findings: toSavedFindings(messages),
-    })),
+    checked.map(({ plan, messages }) =>
+      updateRollout(createInitialRollout(plan, now), {
+        record: { warnings: listWarnings(messages), findings: toSavedFindings(messages) },
+      }),
+    ),
   );
   const context = createContextForRollout(input, rollout, token);
   if (context === null) throw new Error('the plan names a router that does not exist');

@@ -22,12 +22,12 @@ export const buildSearchScope = (
   deployments: group ?? (deployment === null ? [] : [deployment]),
 });
 
-export const withScopeIfNothingFound = (result: JobResult, searched: SearchScope): JobResult => {
+export const withScopeIfNothingFound = (result: JobResult, searchScope: SearchScope): JobResult => {
   const { outcome } = result;
   if (outcome.kind !== 'accepted' && outcome.kind !== 'rejected') return result;
   const foundNothing =
     outcome.kind === 'accepted'
       ? outcome.rollouts.length === 0 && ['listed', 'swept'].includes(outcome.reason.code)
       : NOTHING_FOUND_CODES.includes(outcome.reason.code);
-  return foundNothing ? { ...result, outcome: { ...outcome, searched } } : result;
+  return foundNothing ? { ...result, outcome: { ...outcome, searchScope } } : result;
 };

@@ -83,12 +83,12 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
 
   let chooseAction = chooseSweepAction;
   if (needsManualAction(initialEntry.rollout)) {
-    const { finishedAt } = initialEntry.rollout;
+    const { record } = initialEntry.rollout;
     const haltedAction = await findHaltedRolloutAction(deps, initialEntry.rollout);
     if (haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
     // The recovery that was chosen for the halted rollout applies only if no other run has changed that rollout in the
     // meantime.
-    chooseAction = (saved) => (saved.finishedAt === finishedAt ? haltedAction : chooseSweepAction(saved));
+    chooseAction = (saved) => (saved.record.finishedAt === record.finishedAt ? haltedAction : chooseSweepAction(saved));
   }
 
   const takeover = await takeOverRollout(deps, chooseAction, createContextForRollout);
@@ -96,7 +96,7 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
   if (takeover.kind === 'held')
     return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
   if (takeover.kind !== 'taken') return { ...initialEntry, lock: 'free', note: takeover.why, failed: true };
-  const result = await runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
+  const result = await runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.commandEvents);
   logImpactOfRecoveredRollout(deps, result);
   const { outcome } = result;
   const finalRollout = outcome.kind === 'finished' ? outcome.rollout : takeover.rollout;
@@ -140,7 +140,8 @@ const createRolloutPrefixedLog = ({ log }: ControlInput, { plan, members }: Roll
  * True if a rollout halted after stable's update had begun. The healthy version is then serving the users, and an
  * automatic retry would send them to the unhealthy version again.
  */
-const needsManualAction = ({ phase, committedAt }: Rollout): boolean => phase === 'halted' && committedAt !== null;
+const needsManualAction = ({ phase, promotion }: Rollout): boolean =>
+  phase === 'halted' && promotion.committedAt !== null;
 
 /** Every sweep reports a halted rollout as failed until a person resolves it. */
 const HALTED_ENTRY_FIELDS = { note: 'Halted. Manual action is required', failed: true } as const;
@@ -167,7 +168,7 @@ const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: VersionSt
   const stableAtHalt = observation?.stable;
   return (
     !isStableOnOldVersion(plan, stable) &&
-    (stableAtHalt?.version ?? stableAtHalt?.template) !== (stable.version ?? stable.template)
+    (stableAtHalt?.restartFreeHash ?? stableAtHalt?.template) !== (stable.restartFreeHash ?? stable.template)
   );
 };
 
@@ -185,38 +186,38 @@ const findHaltedRolloutAction = async (
     command !== null &&
     findCommandRejection(reopenSavedRollout(haltedRollout, null, input.clock.now()), command) === null
   )
-    return { why: null };
+    return { stopReason: null };
   const workload = findWorkloadAdapter(input, haltedRollout.plan);
   if (workload === null || !canUndoPromotion(haltedRollout)) return null;
   const members = listMembers(haltedRollout);
   for (const member of members) {
-    const arms = await readVersionStatuses({ cluster: input.cluster, workload }, member);
-    if (arms === null) continue;
+    const versions = await readVersionStatuses({ cluster: input.cluster, workload }, member);
+    if (versions === null) continue;
     // A hotfix of one Deployment does not show whether the others should go back, so a person decides that.
-    if (members.length === 1 && isStableRunningHotfix(member, arms.stable)) return { why: HOTFIX_REASON };
-    const stage = findNeededFailover(member, arms);
+    if (members.length === 1 && isStableRunningHotfix(member, versions.stable)) return { stopReason: HOTFIX_REASON };
+    const stage = findNeededFailover(member, versions);
     const { deployment } = member.plan.target;
-    if (stage !== null) return { why: null, checks: true, failover: { deployment, stage, arms } };
+    if (stage !== null) return { stopReason: null, isSampleOnly: true, failover: { deployment, stage, versions } };
   }
   return null;
 };
 
 const chooseSweepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
   if (needsManualAction(saved)) return { declined: HALTED_ENTRY_FIELDS.note };
-  const isPaused = saved.phase === 'left' || saved.paused !== null;
-  return isPaused ? { why: null, checks: true } : { why: ORPHANED_ROLLOUT_REASON };
+  const isPaused = saved.phase === 'left' || saved.control.paused !== null;
+  return isPaused ? { stopReason: null, isSampleOnly: true } : { stopReason: ORPHANED_ROLLOUT_REASON };
 };
 
-const describeSweptRollout = ({ phase, reason, metrics, committedAt, traffic }: Rollout): string => {
+const describeSweptRollout = ({ phase, reason, analysis, promotion, traffic }: Rollout): string => {
   switch (phase) {
     case 'promoted':
       return 'Promotion finished';
     case 'rolled-back':
       return `Rolled back: ${reason?.text ?? ''}`;
     case 'left':
-      if (committedAt !== null && traffic.wanted.canary === 0)
+      if (promotion.committedAt !== null && traffic.desired.canary === 0)
         return 'Waiting for the deploy step. The canary had no ready pods, so stable has all traffic';
-      return metrics.some(({ noDataSince }) => noDataSince !== null)
+      return analysis.metrics.some(({ noDataSince }) => noDataSince !== null)
         ? 'Paused. There was no data to analyse'
         : 'Paused. The canary is healthy';
     default:

@@ -30,7 +30,7 @@ export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | '
 
 /** A snapshot of the other Deployments in the same chart or manifests, taken when this run was allowed to proceed. */
 export interface Turn {
-  readonly others: readonly ObjectRef[];
+  readonly otherDeployments: readonly ObjectRef[];
   /**
    * The UID and resourceVersion of each Lease whose run died before saving any state. This run does not wait for those
    * Leases again.
@@ -89,7 +89,7 @@ const readBlockingRollout = async (
   if (state.kind !== 'open' || state.saved.kind !== 'rollout')
     return isHeld ? { deployment, leaseVersion, isHeld, hasState: false } : null;
   const { rollout } = state.saved;
-  const via = rollout.plan.target.application?.via;
+  const via = rollout.plan.target.wholeRelease?.via;
   if ((via !== 'helm' && via !== 'apply') || getFailedCanaryExpiry(rollout) !== null) return null;
   return { deployment, leaseVersion, isHeld, hasState: true };
 };
@@ -119,7 +119,7 @@ const readReleaseRecordFingerprint = async ({ cluster }: TurnInput, others: read
  */
 export const waitForRelatedRollouts = async (
   input: TurnInput,
-  others: readonly ObjectRef[],
+  otherDeployments: readonly ObjectRef[],
 ): Promise<Result<Turn, string>> => {
   const { clock, cancelled, spec } = input;
   const startedAt = clock.now();
@@ -127,12 +127,12 @@ export const waitForRelatedRollouts = async (
   let renewal = { leaseVersion: '', at: startedAt };
   let loggedAt: Ms | null = null;
   for (;;) {
-    const blocker = await findBlockingRollout(input, others, deadLeases);
+    const blocker = await findBlockingRollout(input, otherDeployments, deadLeases);
     if (blocker === undefined)
       return ok({
-        others,
+        otherDeployments,
         deadLeases,
-        fingerprint: await readReleaseRecordFingerprint(input, others),
+        fingerprint: await readReleaseRecordFingerprint(input, otherDeployments),
         hasWaited: loggedAt !== null,
       });
     const now = clock.now();
@@ -165,10 +165,10 @@ export const waitForRelatedRollouts = async (
  */
 export const areRelatedRolloutsUnchanged = async (
   input: TurnInput,
-  { others, deadLeases, fingerprint }: Turn,
+  { otherDeployments, deadLeases, fingerprint }: Turn,
 ): Promise<boolean> =>
-  (await findBlockingRollout(input, others, deadLeases)) === undefined &&
-  (await readReleaseRecordFingerprint(input, others)) === fingerprint;
+  (await findBlockingRollout(input, otherDeployments, deadLeases)) === undefined &&
+  (await readReleaseRecordFingerprint(input, otherDeployments)) === fingerprint;
 
 /**
  * Waits after two runs for the same chart or manifests took their locks at the same time. The wait depends on the sort
@@ -176,10 +176,10 @@ export const areRelatedRolloutsUnchanged = async (
  */
 export const backOffAfterLockCollision = async (
   { clock, cancelled, spec }: TurnInput,
-  { others }: Turn,
+  { otherDeployments }: Turn,
   namespace: string,
 ): Promise<void> => {
   const ownKey = toCacheKey(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
-  const rank = others.filter((ref) => toCacheKey(ref) < ownKey).length;
+  const rank = otherDeployments.filter((ref) => toCacheKey(ref) < ownKey).length;
   await clock.sleepUntil(clock.now() + rank * POLL_INTERVAL_MS, cancelled).catch(() => undefined);
 };

@@ -7,7 +7,7 @@ import { ok, problem } from '../../base/util/units.ts';
 import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
 import { retryUntilOk } from '../../core/rollout/reconciler/retry.ts';
 import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
-import type { ApplicationPlan, NamedDeployment } from '../whole-release/plan/application-plan.ts';
+import type { NamedDeployment, WholeReleasePlan } from '../whole-release/plan/release-plan.ts';
 import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 
 const RETRIES = { tries: 10, pauseMs: 2_000 } as const;
@@ -36,7 +36,7 @@ const verifyDeployment = async (
   if (read.value === null) return { code: 'stable-not-updated', text: `${name} does not exist`, metric: null };
 
   const images = listWorkloadImages(read.value);
-  for (const planned of listWorkloadImages(item?.next ?? live)) {
+  for (const planned of listWorkloadImages(item?.afterRelease ?? live)) {
     const image = images.find(({ container }) => container === planned.container)?.image;
     if (image !== undefined && !isOtherVersion(planned.image, image)) continue;
     const text = `${name} was changed during the release. It runs ${image ?? 'no such container'} instead of ${planned.image}`;
@@ -48,11 +48,11 @@ const verifyDeployment = async (
 /** Returns why one of the Deployments does not run the released images, or null if all do. */
 export const verifyNamedDeployments = async (
   dependencies: Pick<JobDependencies, 'cluster' | 'clock'>,
-  { named, plan }: Pick<ApplicationPlan, 'named' | 'plan'>,
+  { namedDeployments, plan }: Pick<WholeReleasePlan, 'namedDeployments' | 'plan'>,
 ): Promise<Reason | null> => {
   // A rollback deletes a service that the last release added.
   const deletedKeys = plan.changes.filter(({ action }) => action === 'delete').map(({ ref }) => toCacheKey(ref));
-  const deployments = named.filter(({ ref }) => !deletedKeys.includes(toCacheKey(ref)));
+  const deployments = namedDeployments.filter(({ ref }) => !deletedKeys.includes(toCacheKey(ref)));
   const failures = await Promise.all(deployments.map((deployment) => verifyDeployment(dependencies, deployment)));
   return failures.find((failure) => failure !== null) ?? null;
 };

@@ -1,6 +1,6 @@
 import { formatObjectRef } from '../../base/kube/objects/objects.ts';
 import type { CommandName } from '../../base/model/command.ts';
-import { isControllerReleaseOver } from '../../base/model/external.ts';
+import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import type { RolloutEntry, RunOutcome } from '../../base/model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import { isCommandForAnotherRollout } from '../../base/model/run-order.ts';
@@ -13,7 +13,7 @@ import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeExternalControllerStatus } from '../../report/controllers/describe.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
-import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
+import { type ControllerContext, type ControllerPoll, createApiCallTimeout, type TrackedRelease } from './context.ts';
 import { findControllerObjectByName, listControllerObjects, markSnapshotStale, pollController } from './observe.ts';
 import { explainUnreachableUntilWeight, listControllerPermissions } from './prepare.ts';
 import { followControllerRelease } from './reconcile.ts';
@@ -33,13 +33,16 @@ import {
 } from './track.ts';
 import { executeControllerCommand, saveControllerReleaseNote, sendFinalNotificationOfJob } from './write.ts';
 
-export type ControllerCommandInput = FollowContext & { readonly spec: ControlSpec };
+export type ControllerCommandInput = ControllerContext & { readonly spec: ControlSpec };
 
 /**
  * Returns the release that the external controller is running, even if this action did not start it. Returns null if
  * none is in progress.
  */
-export const findActiveControllerRelease = (input: FollowContext, snapshot: ControllerPoll): TrackedRelease | null => {
+export const findActiveControllerRelease = (
+  input: ControllerContext,
+  snapshot: ControllerPoll,
+): TrackedRelease | null => {
   const annotatedRelease = findAnnotatedRelease(input, snapshot);
   if (annotatedRelease !== null && !isControllerReleaseOver(getControllerStatus(annotatedRelease)))
     return annotatedRelease;
@@ -83,11 +86,11 @@ const explainCommandRejection = (
   const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
   const rejectionReason =
     explainReleaseOfAnotherRun(input, release) ??
-    sender.mayNotSteer(release.rollout) ??
+    sender.explainRejection(release.rollout) ??
     explainUnreachableUntilWeight(release.snapshot, input.spec.until);
   if (rejectionReason !== null) return rejectionReason;
-  const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
-  if (isResumingUnfollowedRelease && findMissingMetricInputs(input.source, release.note.metrics) !== null)
+  const isResumingUnfollowedRelease = name === 'resume' && release.note.lastWatchedAt !== null;
+  if (isResumingUnfollowedRelease && findMissingMetricInputs(input.provider, release.note.metrics) !== null)
     return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
   // If no job is monitoring the Flagger or Argo Rollouts release, `resume` is accepted even though nothing is paused.
   // Its only effect is that this job starts monitoring the release.
@@ -115,19 +118,19 @@ const followReleaseAfterCommand = async (
   name: CommandName,
 ): Promise<JobResult> => {
   const { note } = release;
-  const endsAt = input.clock.now() + (input.spec.followed ?? note.timings).timeoutMs;
+  const endsAt = input.clock.now() + (input.spec.forController ?? note.timings).timeoutMs;
   const shouldKeepFollowing = name === 'abort' || name === 'promote';
-  if (note.leftAt !== null && name !== 'pause') {
-    const adoptedRelease = { ...release, note: { ...note, leftAt: null } };
+  if (note.lastWatchedAt !== null && name !== 'pause') {
+    const adoptedRelease = { ...release, note: { ...note, lastWatchedAt: null } };
     await saveControllerReleaseNote(input, adoptedRelease);
     input.onReleaseStarted(release.snapshot.ref.namespace, note);
-    const { onCancel } = note.conduct;
+    const { onCancel } = note.policy;
     return followControllerRelease(input, adoptedRelease, { onCancel, until: input.spec.until, endsAt });
   }
-  const limits = { until: null, onCancel: 'keep', isGuest: true, endsAt } as const;
+  const limits = { until: null, onCancel: 'keep', isWatchOnly: true, endsAt } as const;
   if (shouldKeepFollowing) {
     const { outcome } = await followControllerRelease(
-      { ...input, source: null, progress: () => undefined },
+      { ...input, provider: null, progress: () => undefined },
       release,
       limits,
     );
@@ -143,7 +146,7 @@ const followReleaseAfterCommand = async (
   const pollResponse = await pollController(input, markSnapshotStale(release.snapshot));
   const updatedRelease =
     pollResponse.kind === 'ok' ? updateTrackedRelease(input, release, pollResponse.value) : release;
-  if (note.leftAt !== null)
+  if (note.lastWatchedAt !== null)
     await Promise.all([
       input.reportOtherRelease(updatedRelease.rollout),
       sendFinalNotificationOfJob(input, updatedRelease),
@@ -171,7 +174,7 @@ export const sendCommandToController = async (
     input,
     snapshots,
     subject.deployment,
-    spec.followed?.isKindNamed,
+    spec.forController?.isKindNamed,
   );
   if (controllerObject === null) return null;
   const rbacFindings = await checkRbacPermissions(
@@ -216,12 +219,19 @@ export const sendCommandToController = async (
   if (rejectionReason !== null)
     return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(rejectionReason), subject));
 
-  const { by, commandId: id, rolloutId } = sender;
+  const { login, commandId: id, rolloutId } = sender;
   const isRepeat = name === 'resume' && isRerunAwaitingApprovalAtUntilWeight(input, release, spec.until);
   const isNeeded = !isRepeat && buildControllerCommandRequests(release, getControllerStatus(release), name).ok;
   let updatedRelease = release;
-  if (isNeeded) updatedRelease = await executeControllerCommand(input, release, { name, by, id, rolloutId, raw: name });
-  const failureReason = updatedRelease.note.asked.find((command) => command.id === id)?.refused ?? null;
+  if (isNeeded)
+    updatedRelease = await executeControllerCommand(input, release, {
+      name,
+      sender: login,
+      id,
+      rolloutId,
+      annotationValue: name,
+    });
+  const failureReason = updatedRelease.note.commands.find((command) => command.id === id)?.rejection ?? null;
   if (failureReason !== null)
     return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(failureReason), subject));
   return followReleaseAfterCommand(input, updatedRelease, name);
@@ -232,12 +242,12 @@ export const sendCommandToController = async (
  * if there is none, or if this job may not control it.
  */
 const findFinishedReleaseOfThisRun = (
-  input: FollowContext,
+  input: ControllerContext,
   snapshot: ControllerPoll,
   sender: CommandSender,
 ): TrackedRelease | null => {
   const note = readControllerReleaseNote(snapshot.object);
   if (note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
   const release = restoreTrackedRelease(input, snapshot, note);
-  return sender.mayNotSteer(release.rollout) === null ? release : null;
+  return sender.explainRejection(release.rollout) === null ? release : null;
 };

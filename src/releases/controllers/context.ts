@@ -1,4 +1,4 @@
-import type { ReleaseNote } from '../../base/model/external-note.ts';
+import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { ControllerSnapshot, ExternalController } from '../../base/ports/external-controller.ts';
@@ -6,11 +6,11 @@ import type { Ms } from '../../base/util/units.ts';
 import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
 
 /** The dependencies that a job needs to follow a release that Flagger or Argo Rollouts runs. */
-export interface FollowContext
+export interface ControllerContext
   extends Pick<
     JobDependencies,
     | 'cluster'
-    | 'source'
+    | 'provider'
     | 'workload'
     | 'presets'
     | 'clock'
@@ -61,14 +61,14 @@ export const createApiCallTimeout = (): AbortSignal => AbortSignal.timeout(API_C
  * Creates a timeout signal that also aborts when the run is cancelled. Calls made after the cancellation get only the
  * timeout, so that cleanup can still run.
  */
-export const createCancellableTimeout = ({ cancelled }: Pick<FollowContext, 'cancelled'>): AbortSignal =>
+export const createCancellableTimeout = ({ cancelled }: Pick<ControllerContext, 'cancelled'>): AbortSignal =>
   cancelled.aborted ? createApiCallTimeout() : AbortSignal.any([cancelled, createApiCallTimeout()]);
 
-export const sleepUnlessCancelled = (input: FollowContext, ms: Ms): Promise<void> =>
+export const sleepUnlessCancelled = (input: ControllerContext, ms: Ms): Promise<void> =>
   input.clock.sleepUntil(input.clock.now() + ms, createCancellableTimeout(input)).catch(() => undefined);
 
 export const logControllerReleaseMessage = (
-  { log, clock }: FollowContext,
+  { log, clock }: ControllerContext,
   text: string,
   level: 'info' | 'warning' = 'info',
 ): void => log({ at: clock.now(), group: 'Follow', level, text });

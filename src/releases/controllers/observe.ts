@@ -26,9 +26,14 @@ import { MATCH_NO_PODS_SELECTOR, toLabelSelectorQuery } from '../../core/workloa
 import { parseDeployment } from '../../core/workloads/deployment/read/shape.ts';
 import { hashPodTemplate } from '../../core/workloads/deployment/read/template.ts';
 import { listPodTemplateImages } from './adapters/shared.ts';
-import { type ControllerPoll, createApiCallTimeout, createCancellableTimeout, type FollowContext } from './context.ts';
+import {
+  type ControllerContext,
+  type ControllerPoll,
+  createApiCallTimeout,
+  createCancellableTimeout,
+} from './context.ts';
 
-type PollContext = Pick<FollowContext, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
+type PollContext = Pick<ControllerContext, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
 
 /** Creates a snapshot that holds only the controller's object, without its related objects. */
 const createInitialSnapshot = (controller: ExternalController, object: KubeObject): ControllerPoll => {
@@ -42,7 +47,7 @@ export const findPodTemplateObject = (snapshot: ControllerPoll): KubeObject | nu
 export interface ControllerListing {
   readonly snapshots: readonly ControllerPoll[];
   /** The controller kinds that the cluster serves, but that could not be listed. */
-  readonly unread: readonly { readonly controller: ExternalController; readonly problem: CallProblem }[];
+  readonly unlistedKinds: readonly { readonly controller: ExternalController; readonly problem: CallProblem }[];
 }
 
 /** Lists the Flagger Canaries and Argo Rollouts in a namespace. An empty `namespace` means all namespaces. */
@@ -68,11 +73,11 @@ export const listControllerObjects = async (
     })),
   );
   const snapshots: ControllerPoll[] = [];
-  const unread: ControllerListing['unread'][number][] = [];
+  const unlistedKinds: ControllerListing['unlistedKinds'][number][] = [];
   for (const { controller, answer } of responses) {
     if (answer.kind === 'missing') continue;
     if (answer.kind !== 'ok') {
-      unread.push({ controller, problem: answer });
+      unlistedKinds.push({ controller, problem: answer });
       continue;
     }
     for (const object of answer.value) {
@@ -82,7 +87,7 @@ export const listControllerObjects = async (
       snapshots.push(createInitialSnapshot(owner ?? controller, object));
     }
   }
-  return { snapshots, unread };
+  return { snapshots, unlistedKinds };
 };
 
 /**
@@ -204,7 +209,7 @@ const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): Ver
     images: listPodTemplateImages(owner),
     imageIds: [],
     problem: arePodsOnlyStarting(pods) ? null : describeWorstPodProblem(pods),
-    lives: buildRestartFingerprintsByPod(pods),
+    restartFingerprints: buildRestartFingerprintsByPod(pods),
   };
 };
 
@@ -214,14 +219,14 @@ const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): Ver
  */
 export const summariseControllerPods = (snapshot: ControllerPoll): Observation => ({
   at: snapshot.at,
-  asked: buildTrafficSplitFromWeight(0),
+  desiredTraffic: buildTrafficSplitFromWeight(0),
   traffic: null,
   trafficProblem: null,
   changedBy: null,
-  asWanted: true,
+  hasDesiredTraffic: true,
   verification: null,
   progress: null,
-  restored: false,
+  isRouteRestored: false,
   stable: buildVersionStatus(snapshot, 'stable'),
   canary: buildVersionStatus(snapshot, 'canary'),
   health: {

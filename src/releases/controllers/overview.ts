@@ -1,5 +1,5 @@
-import { isControllerReleaseOver } from '../../base/model/external.ts';
-import type { ReleaseNote } from '../../base/model/external-note.ts';
+import { isControllerReleaseOver } from '../../base/model/controller.ts';
+import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import type { RolloutEntry } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
@@ -7,8 +7,8 @@ import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-t
 import { createOutcomeReason } from './adapters/shared.ts';
 import { type ControllerCommandInput, findActiveControllerRelease, toControllerRolloutEntry } from './commands.ts';
 import {
+  type ControllerContext,
   type ControllerPoll,
-  type FollowContext,
   logControllerReleaseMessage,
   type TrackedRelease,
 } from './context.ts';
@@ -31,10 +31,10 @@ import {
  */
 const MAX_REPORT_ATTEMPTS = 5;
 
-const belongsToThisRepository = ({ run }: FollowContext, note: ReleaseNote): boolean =>
+const belongsToThisRepository = ({ run }: ControllerContext, note: ReleaseNote): boolean =>
   note.run.repository === null || note.run.repository.toLowerCase() === run.repository?.toLowerCase();
 
-const sweepFinishedRelease = async (input: FollowContext, release: TrackedRelease): Promise<RolloutEntry> => {
+const sweepFinishedRelease = async (input: ControllerContext, release: TrackedRelease): Promise<RolloutEntry> => {
   const { note } = release;
   if (!belongsToThisRepository(input, note))
     return toControllerRolloutEntry(
@@ -43,15 +43,15 @@ const sweepFinishedRelease = async (input: FollowContext, release: TrackedReleas
     );
   await sendFinalNotificationOfJob(input, release);
   const isReported = await input.reportOtherRelease(release.rollout);
-  const shouldRetryReport = !isReported && note.tries + 1 < MAX_REPORT_ATTEMPTS;
+  const shouldRetryReport = !isReported && note.failedReports + 1 < MAX_REPORT_ATTEMPTS;
   if (shouldRetryReport)
-    await saveControllerReleaseNote(input, { ...release, note: { ...note, tries: note.tries + 1 } });
+    await saveControllerReleaseNote(input, { ...release, note: { ...note, failedReports: note.failedReports + 1 } });
   const cleanedRelease = await cleanUpControllerObject(input, release, shouldRetryReport);
 
   let text = isReported ? 'Finished. The result was reported' : 'Finished. The result could not be reported';
   if (shouldRetryReport) text += '. The next sweep tries again';
   const isCleanedUp = cleanedRelease === release;
-  if (!isCleanedUp) text += `; ${cleanedRelease.rollout.warnings.at(-1)}`;
+  if (!isCleanedUp) text += `; ${cleanedRelease.rollout.record.warnings.at(-1)}`;
   return {
     ...toControllerRolloutEntry(cleanedRelease, text),
     failed: !isCleanedUp || release.rollout.phase === 'halted',
@@ -59,7 +59,7 @@ const sweepFinishedRelease = async (input: FollowContext, release: TrackedReleas
 };
 
 const sweepControllerRelease = async (
-  input: FollowContext,
+  input: ControllerContext,
   snapshot: ControllerPoll,
   note: ReleaseNote,
 ): Promise<RolloutEntry> => {
@@ -79,15 +79,15 @@ const sweepControllerRelease = async (
       : toUnfinishedRollout(release, failure ?? continuesReason, now);
   // `sweep` only posts reports for a release that no job is monitoring, because a monitoring job has more complete
   // information.
-  if (note.leftAt !== null && belongsToThisRepository(input, note)) {
+  if (note.lastWatchedAt !== null && belongsToThisRepository(input, note)) {
     await sendFinalNotificationOfJob(input, { ...release, rollout });
     const statusKey = getReleaseStatusKey(rollout);
-    if (statusKey !== note.told) {
+    if (statusKey !== note.reportedFingerprint) {
       const isReported = await input.reportOtherRelease(rollout);
       if (isReported)
         await saveControllerReleaseNote(input, {
           snapshot,
-          note: { ...release.note, told: statusKey, steps: rollout.steps },
+          note: { ...release.note, reportedFingerprint: statusKey, steps: rollout.record.steps },
         });
     }
   }
@@ -147,8 +147,8 @@ export const withControllerReleases = async (
   if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden'))
     return nativeResult;
   const namespace = spec.namespace ?? cluster.defaultNamespace;
-  const { snapshots, unread } = await listControllerObjects(input, namespace === '*' ? '' : namespace);
-  for (const { controller, problem } of unread)
+  const { snapshots, unlistedKinds } = await listControllerObjects(input, namespace === '*' ? '' : namespace);
+  for (const { controller, problem } of unlistedKinds)
     logControllerReleaseMessage(
       input,
       `Could not list the releases of ${controller.title}: ${problem.message}`,
@@ -156,7 +156,7 @@ export const withControllerReleases = async (
     );
   let matchingSnapshots = snapshots;
   if (spec.deployment !== null) {
-    const match = await findControllerObjectByName(input, snapshots, spec.deployment, spec.followed?.isKindNamed);
+    const match = await findControllerObjectByName(input, snapshots, spec.deployment, spec.forController?.isKindNamed);
     matchingSnapshots = match === null ? [] : [match];
   }
   if (matchingSnapshots.length === 0) return nativeResult;

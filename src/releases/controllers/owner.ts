@@ -52,23 +52,25 @@ const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: Co
 /**
  * Finds the Flagger Canary or Argo Rollout that manages the workload. `owner` is null if there is none, and this action
  * then runs the release itself. Kinds that could not be listed are assumed not to manage the workload, and are returned
- * in `unread`.
+ * in `unlistedKinds`.
  */
 export const findManagingController = async (
   input: ControllerReleaseInput,
   namespace: string,
-): Promise<{ readonly owner: ControllerPoll | null; readonly unread: ControllerListing['unread'] }> => {
-  const { engine, workload, deployment, followed } = input.spec;
-  if (engine === 'none' || workload !== undefined) return { owner: null, unread: [] };
+): Promise<{ readonly owner: ControllerPoll | null; readonly unread: ControllerListing['unlistedKinds'] }> => {
+  const { controller, workload, deployment, forController } = input.spec;
+  if (controller === 'none' || workload !== undefined) return { owner: null, unread: [] };
   // Cancelling the workflow run aborts the search for Flagger and Argo Rollouts objects, so that the job ends
   // immediately. The search continues if the inputs are meant for one of those controllers.
   const signal =
-    followed === undefined ? () => AbortSignal.any([input.cancelled, createApiCallTimeout()]) : createApiCallTimeout;
-  const { snapshots, unread } = await listControllerObjects(input, namespace, signal);
-  const snapshot = await findControllerObjectByName(input, snapshots, deployment, followed?.isKindNamed);
-  if (snapshot !== null && followed === undefined && (await isDeploymentUnmanaged(input, snapshot)))
-    return { owner: null, unread };
-  return { owner: snapshot, unread };
+    forController === undefined
+      ? () => AbortSignal.any([input.cancelled, createApiCallTimeout()])
+      : createApiCallTimeout;
+  const { snapshots, unlistedKinds } = await listControllerObjects(input, namespace, signal);
+  const snapshot = await findControllerObjectByName(input, snapshots, deployment, forController?.isKindNamed);
+  if (snapshot !== null && forController === undefined && (await isDeploymentUnmanaged(input, snapshot)))
+    return { owner: null, unread: unlistedKinds };
+  return { owner: snapshot, unread: unlistedKinds };
 };
 
 /** The reason codes that pre-flight typically gives when it checks a workload that Flagger or Argo Rollouts manages. */
@@ -85,7 +87,7 @@ const CONTROLLER_SYMPTOM_CODES: readonly ReasonCode[] = [
 export const withControllerPermissionHints = async (
   { cluster }: ControllerReleaseInput,
   { outcome }: JobResult,
-  unread: ControllerListing['unread'],
+  unread: ControllerListing['unlistedKinds'],
   namespace: string,
 ): Promise<JobResult | null> => {
   if (outcome.kind !== 'rejected' || unread.length === 0) return null;

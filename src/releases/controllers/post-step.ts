@@ -1,6 +1,6 @@
 import type { Ms } from '../../base/util/units.ts';
 import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import type { FollowContext } from './context.ts';
+import type { ControllerContext } from './context.ts';
 import { listControllerObjects } from './observe.ts';
 import { followControllerRelease } from './reconcile.ts';
 import { readControllerReleaseNote } from './release-note.ts';
@@ -18,19 +18,19 @@ const REPORT_RESERVE_MS: Ms = 45_000;
 
 /** Runs in the post step, and finishes handling a cancellation if the main step was killed before it could. */
 export const finishControllerRelease = async (
-  input: FollowContext,
+  input: ControllerContext,
   savedState: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
   giveUpAt: Ms,
 ): Promise<PostStepResult> => {
-  const { snapshots, unread } = await listControllerObjects(input, savedState.target.namespace);
+  const { snapshots, unlistedKinds } = await listControllerObjects(input, savedState.target.namespace);
   const snapshot = snapshots.find(({ object }) => readControllerReleaseNote(object)?.id === savedState.rolloutId);
   const note = snapshot === undefined ? null : readControllerReleaseNote(snapshot.object);
   if (snapshot === undefined || note === null) {
-    const listFailure = unread.find(({ problem }) => problem.kind !== 'forbidden');
+    const listFailure = unlistedKinds.find(({ problem }) => problem.kind !== 'forbidden');
     return listFailure === undefined ? { kind: 'nothing' } : { kind: 'failed', why: listFailure.problem.message };
   }
   const release = restoreTrackedRelease(input, snapshot, note);
-  const limits = { ...note.conduct, until: null, endsAt: giveUpAt - REPORT_RESERVE_MS };
+  const limits = { ...note.policy, until: null, endsAt: giveUpAt - REPORT_RESERVE_MS };
   const result = await followControllerRelease({ ...input, cancelled: AbortSignal.abort() }, release, limits);
   return { kind: 'finished', result };
 };

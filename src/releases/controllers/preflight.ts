@@ -5,7 +5,7 @@ import { describeManagingTool } from '../../base/kube/objects/owner.ts';
 import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
 import { listPathsDifferingFromManifest } from '../../base/kube/objects/written-paths.ts';
 import { collectConfigChanges } from '../../base/model/config-changes.ts';
-import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '../../base/model/external-note.ts';
+import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '../../base/model/controller-note.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import { parseDeployment, toJson } from '../../core/workloads/deployment/read/shape.ts';
 import { areTemplatesSameVersion } from '../../core/workloads/deployment/read/template.ts';
@@ -52,22 +52,22 @@ export type ControllerPreflightResult =
 const checkControllerCompatibility = (
   { spec }: ControllerReleaseInput,
   snapshot: ControllerPoll,
-  { holder, images }: ReleaseVersion,
+  { templateHolder, images }: ReleaseVersion,
   report: ReportFinding,
 ): void => {
   const where = formatObjectRef(snapshot.ref);
-  const untilProblem = explainUnreachableUntilWeight(snapshot, spec.conduct.until);
+  const untilProblem = explainUnreachableUntilWeight(snapshot, spec.policy.until);
   if (untilProblem !== null) {
     const advice = 'Use one of those weights, or `promotion`';
     report('controller-until-weight', { where: 'until', message: untilProblem, advice });
   }
 
-  if (spec.judgement.pods !== undefined) {
+  if (spec.analysis.pods !== undefined) {
     const message = `${snapshot.controller.title} already monitors the pods of ${where}, so \`preset: pods\` is not supported`;
     report('controller-pods-preset', { where: 'metrics', message, advice: 'Remove `preset: pods`' });
   }
 
-  if (spec.judgement.logs !== undefined) {
+  if (spec.analysis.logs !== undefined) {
     const message = `${snapshot.controller.title} runs the release of ${where}, where \`preset: logs\` is not supported`;
     report('controller-logs-preset', { where: 'metrics', message, advice: 'Remove `preset: logs`' });
   }
@@ -77,7 +77,7 @@ const checkControllerCompatibility = (
   // or another tool is never lifted, so it blocks the new release.
   const isPausedByAction = previousNote !== null && listActiveCommands(previousNote).includes('pause');
   const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
-  if (isPaused && !isPausedByAction && !podTemplateMatchesRevision(holder, { images, mark: null })) {
+  if (isPaused && !isPausedByAction && !podTemplateMatchesRevision(templateHolder, { images, annotationValue: null })) {
     const message = `${where} is paused or suspended, so nothing would be released`;
     report('controller-paused', { where, message, advice: 'Resume it, then re-run the job' });
   }
@@ -94,24 +94,25 @@ const dryRunTemplateWrite = async (
   report: ReportFinding,
 ): Promise<Pick<ControllerPreflight, 'isTemplateApplied'> & Pick<ReleaseNote, 'configChanges'>> => {
   const { cluster, spec } = input;
-  const { holder, images, owner, template } = version;
-  const liveTemplate = parseDeployment(holder).template;
-  if (owner !== null) {
-    const isTemplateApplied = podTemplateMatchesRevision(holder, { images, mark: null });
+  const { templateHolder, images, gitOpsTool, template } = version;
+  const liveTemplate = parseDeployment(templateHolder).template;
+  if (gitOpsTool !== null) {
+    const isTemplateApplied = podTemplateMatchesRevision(templateHolder, { images, annotationValue: null });
     const isAlreadyStable =
-      isTemplateApplied && podTemplateMatchesRevision(findVersionPodOwner(snapshot, 'stable'), { images, mark: null });
+      isTemplateApplied &&
+      podTemplateMatchesRevision(findVersionPodOwner(snapshot, 'stable'), { images, annotationValue: null });
     if (
       isAlreadyStable &&
       spec.manifest !== null &&
       listPathsDifferingFromManifest(liveTemplate, template, '').length > 0
     ) {
-      const message = `${describeManagingTool(owner)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
+      const message = `${describeManagingTool(gitOpsTool)} manages the pod template, so releases are detected by their images. The manifest does not change any image`;
       const advice = 'Run the action only for releases that change an image';
       report('controller-manifest-same-images', { where: spec.manifest.file, message, advice });
     }
     return { isTemplateApplied };
   }
-  const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(holder));
+  const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(templateHolder));
   const response = await cluster.send(write, { dryRun: true, signal: createApiCallTimeout() });
   if (response.kind !== 'ok') {
     const rejection = toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server);
@@ -173,10 +174,10 @@ export const runControllerPreflight = async (
 
   const versionFindings: Finding[] = [];
   const version = resolveReleaseVersion(spec, snapshot, holder, reportTo(versionFindings));
-  const startsRelease = version.owner === null;
+  const startsRelease = version.gitOpsTool === null;
   const permissions = [
     ...listControllerPermissions(snapshot, { starts: startsRelease, steers: startsRelease || spec.metrics.length > 0 }),
-    ...input.sourcePermissions,
+    ...input.providerPermissions,
   ];
   const earlyFindings = [...obstacles, ...versionFindings];
   checkControllerCompatibility(input, snapshot, version, reportTo(earlyFindings));
@@ -184,7 +185,7 @@ export const runControllerPreflight = async (
     ...(await checkRbacPermissions(cluster, permissions, snapshot.ref.namespace, createApiCallTimeout())),
   );
   if (hasErrors(earlyFindings))
-    return { kind: 'rejected', findings: withoutAllowedWarnings(earlyFindings, spec.surroundings.allow) };
+    return { kind: 'rejected', findings: withoutAllowedWarnings(earlyFindings, spec.clusterOptions.allow) };
 
   const writeFindings: Finding[] = [];
   const { isTemplateApplied, configChanges } = await dryRunTemplateWrite(
@@ -216,8 +217,8 @@ export const runControllerPreflight = async (
     ...(configChanges && { configChanges }),
   });
   const findings = withoutAllowedWarnings(
-    [...earlyFindings, ...downgradeAllowedErrors(writeFindings, spec.surroundings.allow), ...analysis.findings],
-    spec.surroundings.allow,
+    [...earlyFindings, ...downgradeAllowedErrors(writeFindings, spec.clusterOptions.allow), ...analysis.findings],
+    spec.clusterOptions.allow,
   );
   if (hasErrors(findings)) return { kind: 'rejected', findings };
   return { kind: 'ready', snapshot, version, isTemplateApplied, note: analysis.note, permissions, findings };
@@ -250,11 +251,11 @@ export const buildControllerPlanOutcome = ({
       plan,
       findings,
       durationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
-      touches: version.owner === null ? [templateChange, noteChange] : [noteChange],
+      writtenObjects: version.gitOpsTool === null ? [templateChange, noteChange] : [noteChange],
       role: formatRoleYaml(permissions, snapshot.ref.namespace),
       watchdogRole: null,
       peak: null,
-      foresight: null,
+      forecast: null,
     },
   };
 };

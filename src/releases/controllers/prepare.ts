@@ -1,6 +1,6 @@
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
 import { DEPLOYMENT, formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
-import type { ReleaseNote } from '../../base/model/external-note.ts';
+import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../base/model/placeholders.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -8,16 +8,16 @@ import type { Target } from '../../base/model/target.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import { buildRolloutPlan } from '../../core/rollout/machine/make-plan.ts';
 import { validateMetrics } from '../../preflight/validate-metrics.ts';
-import type { ControllerPoll, FollowContext } from './context.ts';
+import type { ControllerContext, ControllerPoll } from './context.ts';
 import { hasSplitTraffic } from './machine/analysis.ts';
 import { createWorkloadFromControllerPods, withControllerObjectNames } from './observe.ts';
 import { buildControllerPlan } from './track.ts';
 
 /** The inputs and dependencies for starting and following one release through an external controller. */
-export interface ControllerReleaseInput extends FollowContext {
+export interface ControllerReleaseInput extends ControllerContext {
   readonly spec: Spec;
   readonly rolloutId: string;
-  readonly sourcePermissions: readonly Permission[];
+  readonly providerPermissions: readonly Permission[];
 }
 
 /**
@@ -46,7 +46,7 @@ export const listControllerPermissions = (
 /** Explains why the `until` weight is never reached in the controller's steps. Returns null if it is. */
 export const explainUnreachableUntilWeight = (
   snapshot: ControllerPoll,
-  until: Spec['conduct']['until'],
+  until: Spec['policy']['until'],
 ): string | null => {
   const weights = snapshot.controller.listSteps(snapshot).map(({ weight }) => weight);
   if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
@@ -110,10 +110,10 @@ export const prepareMetricAnalysis = async (
     ...preset,
     variants: preset.variants.filter(({ requests }) => canQuerySeparateVersions(requests, target)),
   }));
-  const { source, clock, log, cancelled: signal } = input;
+  const { provider, clock, log, cancelled: signal } = input;
   const workload = createWorkloadFromControllerPods(input.workload, snapshot);
   const metricsResult = await validateMetrics(
-    { spec, source, presets, workload, clock, log, now: clock.now(), signal },
+    { spec, provider, presets, workload, clock, log, now: clock.now(), signal },
     target,
     snapshot.cache,
   );
@@ -121,16 +121,16 @@ export const prepareMetricAnalysis = async (
     ...basePlan,
     ...metricsResult,
     settleMs: 0,
-    revertMs: 0,
+    revertWaitMs: 0,
     readsPerPoll: 1,
     smoke: [],
   });
   if (!planResult.ok) return { note, findings: [planResult.problem] };
-  const { metrics, judgement, timings, conduct, ahead } = planResult.value.plan;
+  const { metrics, analysis, timings, policy, directScrape } = planResult.value.plan;
   const findings = [...metricsResult.findings];
   for (const metric of metrics) checkMetricSeparatesVersions(metric, target, snapshot, reportTo(findings));
   return {
-    note: { ...note, metrics, judgement, timings, conduct, ...(ahead && { ahead }) },
+    note: { ...note, metrics, analysis, timings, policy, ...(directScrape && { directScrape }) },
     findings: [...findings, ...planResult.value.findings],
   };
 };

@@ -1,11 +1,12 @@
 import { formatObjectRef } from '../../base/kube/objects/objects.ts';
-import { isControllerReleaseOver } from '../../base/model/external.ts';
+import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
 import type { PodNote } from '../../base/model/outcome.ts';
 import type { PodDiagnostics } from '../../base/model/pod-diagnostics.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { Until } from '../../base/model/spec.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { CallProblem } from '../../base/ports/cluster.ts';
 import { formatDuration, formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
@@ -22,9 +23,9 @@ import {
 } from '../../report/controllers/describe.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
 import {
+  type ControllerContext,
   type ControllerPoll,
   createCancellableTimeout,
-  type FollowContext,
   sleepUnlessCancelled,
   type TrackedRelease,
 } from './context.ts';
@@ -50,7 +51,7 @@ import {
 } from './write.ts';
 
 /** Determines when a job stops monitoring a Flagger or Argo Rollouts release, and how it reacts to a cancellation. */
-export interface FollowLimits {
+export interface WatchLimits {
   readonly until: Until | null;
   readonly endsAt: Ms;
   readonly onCancel: 'rollback' | 'keep';
@@ -58,7 +59,7 @@ export interface FollowLimits {
    * True if this job only watches the release, while another job reports it and updates its annotation on the Canary or
    * Rollout.
    */
-  readonly isGuest?: true;
+  readonly isWatchOnly?: true;
 }
 
 export const CONTROLLER_POLL_MS: Ms = 2_000;
@@ -76,7 +77,7 @@ const CANCELLED_REASON = createOutcomeReason('cancelled', 'The workflow run was 
 
 /** Samples the metrics that are due, for the pods in `snapshot`. */
 const sampleReleaseMetrics = async (
-  input: FollowContext,
+  input: ControllerContext,
   release: TrackedRelease,
   snapshot: ControllerPoll,
   isFinalSample = false,
@@ -84,10 +85,10 @@ const sampleReleaseMetrics = async (
   const { rollout } = release;
   const queriedAt = input.clock.now();
   const sampleRequest = buildDueSampleRequest(rollout, queriedAt, isFinalSample);
-  if (sampleRequest === null || input.source === null || input.cancelled.aborted) return release;
+  if (sampleRequest === null || input.provider === null || input.cancelled.aborted) return release;
   const metrics = rollout.plan.metrics.filter(({ name }) => sampleRequest.metrics.includes(name));
   const target = withControllerObjectNames(rollout.plan.target, snapshot);
-  const during = { rollout, now: queriedAt, isJoined: release.note.revision.wasThere };
+  const during = { rollout, now: queriedAt, hasJoinedLate: release.note.revision.wasAlreadyApplied };
   const queries = bindMetricQueries(
     metrics,
     createWorkloadFromControllerPods(input.workload, snapshot),
@@ -98,7 +99,7 @@ const sampleReleaseMetrics = async (
       during,
     },
   );
-  const samples = await input.source.sample(queries, sampleRequest.from, queriedAt, createCancellableTimeout(input));
+  const samples = await input.provider.sample(queries, sampleRequest.from, queriedAt, createCancellableTimeout(input));
   const now = input.clock.now();
   const updatedRollout = updateCurrentStepRecord(
     recordMetricSamples(rollout, sampleRequest.metrics, samples, now, queriedAt),
@@ -107,7 +108,9 @@ const sampleReleaseMetrics = async (
   );
   // If a metric's counter decreased, only the pods' restart counts can show whether a restart reset it. The snapshot is
   // marked as stale, so that the next poll re-reads the pods.
-  const hasUnexplainedCounterDrop = updatedRollout.metrics.some(({ doubts }) => doubts.length > 0);
+  const hasUnexplainedCounterDrop = updatedRollout.analysis.metrics.some(
+    ({ suspectedResets }) => suspectedResets.length > 0,
+  );
   return {
     ...release,
     rollout: updatedRollout,
@@ -116,15 +119,15 @@ const sampleReleaseMetrics = async (
 };
 
 const handleCommandsAndMetrics = async (
-  input: FollowContext,
+  input: ControllerContext,
   polledRelease: TrackedRelease,
-  limits: FollowLimits,
+  limits: WatchLimits,
 ): Promise<TrackedRelease> => {
   if (isControllerReleaseOver(getControllerStatus(polledRelease))) return polledRelease;
   let release = await handleCommandAnnotation(input, polledRelease);
   release = await sendPendingAbort(input, release);
   release = await sampleReleaseMetrics(input, release, polledRelease.snapshot);
-  if (release.note.stop !== null) return release;
+  if (release.note.abortReason !== null) return release;
   const isCancelled = input.cancelled.aborted && limits.onCancel === 'rollback';
   const abortReason = isCancelled ? CANCELLED_REASON : findAbortReason(release.rollout, input.clock.now());
   return abortReason === null ? release : abortControllerRelease(input, release, abortReason);
@@ -135,16 +138,16 @@ const handleCommandsAndMetrics = async (
  * `timeout` or `until`. Returns null if the job keeps monitoring.
  */
 const findReasonToStopFollowing = (
-  input: FollowContext,
+  input: ControllerContext,
   release: TrackedRelease,
-  { until, endsAt, onCancel }: FollowLimits,
+  { until, endsAt, onCancel }: WatchLimits,
 ): string | null => {
   const { phase, step } = getControllerStatus(release);
   if (input.cancelled.aborted && onCancel === 'keep') return 'The workflow run was cancelled';
   if (input.clock.now() >= endsAt) return 'The job reached its `timeout`';
   // After `abort` or `promote`, the job does not stop at `until`. It must keep resending the abort until the controller
   // acts, or undo the spec change made by `promote` when the release ends.
-  if (until === null || release.rollout.phase === 'rolling-back' || release.rollout.skipsSteps) return null;
+  if (until === null || release.rollout.phase === 'rolling-back' || release.rollout.control.skipsSteps) return null;
   const weight = release.rollout.plan.steps[step]?.weight ?? -1;
   const isUntilReached = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
   if (!isUntilReached) return null;
@@ -164,7 +167,8 @@ export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason
       `The release continues, because the job lacks RBAC permissions to abort it: ${release.abortDeniedMessage}`,
     );
   if (phase === 'stuck' && unchangedMs >= STUCK_GRACE_MS) return reason;
-  if (wait !== null || unchangedMs < note.timings.readyMs + 2 * snapshot.controller.paceMs(snapshot)) return null;
+  if (wait !== null || unchangedMs < note.timings.readyTimeoutMs + 2 * snapshot.controller.minPollIntervalMs(snapshot))
+    return null;
   if (phase === 'starting' && rollout.plan.steps.length === 0 && rollout.observation?.canary?.rolledOut === true)
     return createOutcomeReason(
       'engine-failed',
@@ -183,12 +187,12 @@ export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason
  */
 const describeOverdueStep = (release: TrackedRelease, unchangedMs: Ms): string | null => {
   const { snapshot, rollout } = release;
-  const { phase, step, wait, doing } = getControllerStatus(release);
+  const { phase, step, wait, activity } = getControllerStatus(release);
   const dueMs =
     (rollout.plan.steps[step]?.intervalMs ?? 0) +
-    2 * snapshot.controller.paceMs(snapshot) +
-    rollout.plan.timings.readyMs;
-  const isOverdue = phase === 'stepping' && wait === null && doing === null && unchangedMs > dueMs;
+    2 * snapshot.controller.minPollIntervalMs(snapshot) +
+    rollout.plan.timings.readyTimeoutMs;
+  const isOverdue = phase === 'stepping' && wait === null && activity === null && unchangedMs > dueMs;
   if (!isOverdue) return null;
   return `${snapshot.controller.title} has been at step ${step + 1} much longer than planned. Check that the controller is running`;
 };
@@ -199,7 +203,7 @@ const explainPollFailure = (
   now: Ms,
 ): Reason | null => {
   if (kind === 'missing') return createOutcomeReason('stable-changed', `${formatObjectRef(snapshot.ref)} was deleted`);
-  if (now - rollout.lookedAt < MAX_API_OUTAGE_MS) return null;
+  if (now - rollout.effects.polledAt < MAX_API_OUTAGE_MS) return null;
   return createOutcomeReason('cluster-unreachable', `Could not read the status of the release: ${message}`);
 };
 
@@ -213,20 +217,29 @@ export const toUnfinishedRollout = ({ rollout, snapshot }: TrackedRelease, cause
     stop !== null && cause.code === 'paused'
       ? { ...stop, text: `${stop.text}. ${snapshot.controller.title} has not rolled it back yet` }
       : cause;
-  return { ...rollout, phase: reason.code === 'paused' ? 'left' : 'halted', reason, finishedAt: now };
+  return updateRollout(rollout, {
+    phase: reason.code === 'paused' ? 'left' : 'halted',
+    reason,
+    record: { finishedAt: now },
+  });
 };
 
 const stopFollowingRelease = async (
-  input: FollowContext,
+  input: ControllerContext,
   release: TrackedRelease,
   cause: Reason,
-  limits: FollowLimits,
+  limits: WatchLimits,
 ): Promise<Rollout> => {
   const now = input.clock.now();
   const rollout = toUnfinishedRollout(release, cause, now);
   let saveProblem: CallProblem | null = null;
-  if (!limits.isGuest) {
-    const note = { ...release.note, leftAt: now, steps: release.rollout.steps, told: getReleaseStatusKey(rollout) };
+  if (!limits.isWatchOnly) {
+    const note = {
+      ...release.note,
+      lastWatchedAt: now,
+      steps: release.rollout.record.steps,
+      reportedFingerprint: getReleaseStatusKey(rollout),
+    };
     saveProblem = await saveControllerReleaseNote(input, { ...release, note });
     await sendFinalNotificationOfJob(input, { ...release, rollout });
   }
@@ -242,12 +255,12 @@ const stopFollowingRelease = async (
  */
 export const withWarningsAboutUnverifiedPromotion = (release: TrackedRelease): TrackedRelease => {
   if (release.rollout.phase !== 'promoted') return release;
-  const { stop } = release.note;
-  if (stop === null) return withReleaseWarnings(release, ...describeUnanalysedMetrics(release.rollout));
-  const text = `${stop.text}. ${release.snapshot.controller.title} promoted the release before the abort took effect`;
-  if (stop.metric === null) return withReleaseWarnings(release, text);
+  const { abortReason } = release.note;
+  if (abortReason === null) return withReleaseWarnings(release, ...describeUnanalysedMetrics(release.rollout));
+  const text = `${abortReason.text}. ${release.snapshot.controller.title} promoted the release before the abort took effect`;
+  if (abortReason.metric === null) return withReleaseWarnings(release, text);
   // If a metric failed but the version was promoted anyway, the rollout is halted rather than successful.
-  return { ...release, rollout: { ...release.rollout, phase: 'halted', reason: { ...stop, text } } };
+  return { ...release, rollout: { ...release.rollout, phase: 'halted', reason: { ...abortReason, text } } };
 };
 
 /** Formats the controller's status, with the action's own metrics while it analyses them. */
@@ -262,7 +275,7 @@ const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
  * Creates a function that logs a release's changes, plus a heartbeat once a minute. It also updates progress reports,
  * such as the pull request comment, when the status changes.
  */
-const createProgressReporter = ({ log, progress, watch, clock }: FollowContext): ((rollout: Rollout) => void) => {
+const createProgressReporter = ({ log, progress, watch, clock }: ControllerContext): ((rollout: Rollout) => void) => {
   let previousRollout: Rollout | null = null;
   let lastEntry: JournalEntry | null = null;
   let lastReport = { turn: '', details: '', at: 0 };
@@ -275,20 +288,20 @@ const createProgressReporter = ({ log, progress, watch, clock }: FollowContext):
     lastEntry = entries.at(-1) ?? lastEntry;
     previousRollout = rollout;
     watch?.(rollout);
-    const verdicts = rollout.steps.at(-1)?.metrics.map(({ verdict }) => verdict);
-    const details = JSON.stringify([rollout.followed?.standing.doing, verdicts, rollout.warnings]);
+    const verdicts = rollout.record.steps.at(-1)?.metrics.map(({ verdict }) => verdict);
+    const details = JSON.stringify([rollout.controllerState?.status.activity, verdicts, rollout.record.warnings]);
     const currentReport = { turn: getReleaseStatusKey(rollout), details, at: now };
     const shouldReport =
       currentReport.turn !== lastReport.turn ||
       (details !== lastReport.details && currentReport.at - lastReport.at >= DETAIL_REPORT_INTERVAL_MS);
-    if (!shouldReport || rollout.finishedAt !== null) return;
+    if (!shouldReport || rollout.record.finishedAt !== null) return;
     progress(rollout);
     lastReport = currentReport;
   };
 };
 
 const readCanaryPodFailureDetails = async (
-  input: FollowContext,
+  input: ControllerContext,
   snapshot: ControllerPoll,
   { phase, reason }: Rollout,
 ): Promise<readonly PodNote[]> => {
@@ -300,7 +313,7 @@ const readCanaryPodFailureDetails = async (
  * Reads pod diagnostics as soon as a rollback or promotion starts, because the controller deletes pods without notice.
  */
 const startPodDiagnostics = (
-  input: FollowContext,
+  input: ControllerContext,
   snapshot: ControllerPoll,
   rollout: Rollout,
 ): Promise<PodDiagnostics> | null => {
@@ -315,7 +328,7 @@ const startPodDiagnostics = (
  */
 const getNextPollDelayMs = ({ rollout }: TrackedRelease, now: Ms): Ms => {
   const isSampleDueSoon = buildDueSampleRequest(rollout, now + CONTROLLER_POLL_MS / 2) !== null;
-  const isBeforeFirstStep = rollout.metrics.length > 0 && rollout.step < 0;
+  const isBeforeFirstStep = rollout.analysis.metrics.length > 0 && rollout.step < 0;
   return isSampleDueSoon || isBeforeFirstStep ? CONTROLLER_POLL_MS / 2 : CONTROLLER_POLL_MS;
 };
 
@@ -324,9 +337,9 @@ const getNextPollDelayMs = ({ rollout }: TrackedRelease, now: Ms): Ms => {
  * progress. The release continues even if this loop stops, because the controller holds its state.
  */
 export const followControllerRelease = async (
-  input: FollowContext,
+  input: ControllerContext,
   initialRelease: TrackedRelease,
-  limits: FollowLimits,
+  limits: WatchLimits,
 ): Promise<JobResult> => {
   const reportProgress = createProgressReporter(input);
   let release = initialRelease;
@@ -336,7 +349,7 @@ export const followControllerRelease = async (
   const finishFollowing = async (rollout: Rollout): Promise<JobResult> => {
     reportProgress(rollout);
     return {
-      outcome: { kind: 'finished', rollout, ...(diagnostics && { signs: await diagnostics }) },
+      outcome: { kind: 'finished', rollout, ...(diagnostics && { diagnostics: await diagnostics }) },
       pods: await readCanaryPodFailureDetails(input, lastSnapshotWithPods, rollout),
     };
   };
@@ -358,7 +371,7 @@ export const followControllerRelease = async (
         lastSnapshotWithPods,
         release.rollout.phase === 'rolled-back',
       );
-      const keepsNote = limits.isGuest === true && release.note.run.repository !== null;
+      const keepsNote = limits.isWatchOnly === true && release.note.run.repository !== null;
       release = await cleanUpControllerObject(input, withWarningsAboutUnverifiedPromotion(release), keepsNote);
       return finishFollowing(release.rollout);
     }
@@ -384,7 +397,7 @@ export const followControllerRelease = async (
     }
 
     reportProgress(release.rollout);
-    if (!limits.isGuest && readControllerReleaseNote(release.snapshot.object)?.id === release.note.id)
+    if (!limits.isWatchOnly && readControllerReleaseNote(release.snapshot.object)?.id === release.note.id)
       await saveNotifierState(input, release);
     await sleepUnlessCancelled(input, getNextPollDelayMs(release, now));
   }

@@ -11,7 +11,7 @@ import {
 } from '../../base/kube/objects/json-patch.ts';
 import { LAST_RELEASE_ANNOTATION } from '../../base/kube/objects/last-release.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../base/kube/objects/objects.ts';
-import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../../base/model/external-note.ts';
+import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../../base/model/controller-note.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import { planSchema } from '../../base/model/plan.ts';
 import { rolloutSchema } from '../../base/model/rollout.ts';
@@ -24,36 +24,38 @@ import {
   stringMapSchema,
   textSchema,
 } from '../../base/model/schema.ts';
-import type { FollowContext } from './context.ts';
+import { RELEASE_NOTE_KEYS } from '../../base/stored/keys.ts';
+import { toModelFields, toStoredKeys } from '../../base/stored/translate-keys.ts';
+import type { ControllerContext } from './context.ts';
 
-const { run, fromImages, metrics, judgement, timings, conduct, ahead, configChanges } = planSchema.shape;
-const { asked, steps, reason } = rolloutSchema.shape;
+const { run, fromImages, metrics, analysis, timings, policy, directScrape, configChanges } = planSchema.shape;
+const { reason, control, record } = rolloutSchema.shape;
 
 export const noteSchema = z.object({
   id: objectNameSchema,
   deployment: objectNameSchema,
   revision: z.object({
     images: z.array(containerImageSchema).min(1).max(100),
-    mark: textSchema.nullable(),
-    baseline: stringMapSchema,
-    wasThere: z.boolean(),
+    annotationValue: textSchema.nullable(),
+    initialStatus: stringMapSchema,
+    wasAlreadyApplied: z.boolean(),
   }),
   startedAt: instantSchema,
-  leftAt: instantSchema.nullable(),
-  stop: reason,
-  told: textSchema,
-  tries: countSchema,
-  memos: rolloutSchema.shape.memos,
+  lastWatchedAt: instantSchema.nullable(),
+  abortReason: reason,
+  reportedFingerprint: textSchema,
+  failedReports: countSchema,
+  notifierState: record.shape.notifierState,
   run,
   fromImages,
   metrics,
-  judgement,
+  analysis,
   timings,
-  conduct,
-  ahead,
+  policy,
+  directScrape,
   configChanges,
-  asked,
-  steps,
+  commands: control.shape.commands,
+  steps: record.shape.steps,
 });
 
 /**
@@ -62,7 +64,8 @@ export const noteSchema = z.object({
  */
 export const readControllerReleaseNote = (object: KubeObject): ReleaseNote | null => {
   try {
-    return noteSchema.parse(JSON.parse(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? ''));
+    const stored: unknown = JSON.parse(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? '');
+    return noteSchema.parse(toModelFields(stored, RELEASE_NOTE_KEYS));
   } catch {
     return null;
   }
@@ -75,9 +78,10 @@ export const readControllerReleaseNote = (object: KubeObject): ReleaseNote | nul
 const MAX_NOTE_LENGTH = 64 * 1024;
 
 const serializeControllerReleaseNote = (note: ReleaseNote): string => {
-  const json = JSON.stringify(note);
+  const json = JSON.stringify(toStoredKeys(note, RELEASE_NOTE_KEYS));
   if (json.length <= MAX_NOTE_LENGTH) return json;
-  return JSON.stringify({ ...note, steps: note.steps.map((step) => ({ ...step, metrics: [] })) });
+  const steps = note.steps.map((step) => ({ ...step, metrics: [] }));
+  return JSON.stringify(toStoredKeys({ ...note, steps }, RELEASE_NOTE_KEYS));
 };
 
 /**
@@ -106,7 +110,7 @@ const buildAnnotationPatch = (
  * annotation if `note` is null.
  */
 export const buildControllerReleaseNotePatch = (
-  { hideSecrets }: Pick<FollowContext, 'hideSecrets'>,
+  { hideSecrets }: Pick<ControllerContext, 'hideSecrets'>,
   ref: ObjectRef,
   object: KubeObject,
   note: ReleaseNote | null,

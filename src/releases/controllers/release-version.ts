@@ -5,7 +5,7 @@ import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '..
 import { getManifestPodTemplate } from '../../base/kube/objects/manifest.ts';
 import { formatObjectRef, type KubeObject, type WriteRequest } from '../../base/kube/objects/objects.ts';
 import { findManagingTool, type ManagingTool } from '../../base/kube/objects/owner.ts';
-import { REVISION_ANNOTATION } from '../../base/model/external-note.ts';
+import { REVISION_ANNOTATION } from '../../base/model/controller-note.ts';
 import type { ContainerImage } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { asRecord, type UnknownRecord } from '../../base/util/shape.ts';
@@ -21,10 +21,10 @@ import type { ControllerPoll } from './context.ts';
 /** The version to release, together with the object that holds its pod template. */
 export interface ReleaseVersion {
   readonly images: readonly ContainerImage[];
-  readonly holder: KubeObject;
+  readonly templateHolder: KubeObject;
   readonly template: UnknownRecord;
   /** The GitOps tool that would revert the pod template, or null if the action may write it. */
-  readonly owner: ManagingTool | null;
+  readonly gitOpsTool: ManagingTool | null;
 }
 
 const withContainerImages = (template: UnknownRecord, images: readonly ContainerImage[]): UnknownRecord => {
@@ -43,31 +43,36 @@ const withContainerImages = (template: UnknownRecord, images: readonly Container
 export const resolveReleaseVersion = (
   spec: Spec,
   snapshot: ControllerPoll,
-  holder: KubeObject,
+  templateHolder: KubeObject,
   report: ReportFinding,
 ): ReleaseVersion => {
   const { manifest } = spec;
-  const liveState = parseDeployment(holder);
+  const liveState = parseDeployment(templateHolder);
   const ref = snapshot.controller.getTemplateOwner(snapshot);
-  const managingTool = findManagingTool(holder, [['spec', 'template']]);
+  const managingTool = findManagingTool(templateHolder, [['spec', 'template']]);
   // Helm on its own does not count as a GitOps tool that owns the pod template, because it does not revert changes
   // until its next upgrade.
-  const owner = managingTool?.tool === 'helm' ? null : managingTool;
+  const gitOpsTool = managingTool?.tool === 'helm' ? null : managingTool;
   if (manifest === null) {
     const images = assignImagesToContainers({ ...liveState, title: ref.kind }, spec.images, report);
-    return { images, holder, owner, template: withContainerImages(liveState.template, images) };
+    return { images, templateHolder, gitOpsTool, template: withContainerImages(liveState.template, images) };
   }
   const template = withStableRestartMarkers(getManifestPodTemplate(manifest), liveState);
   if (manifest.deployment['kind'] === ref.kind) {
     checkManifestAgainstCluster(manifest, liveState, ref.namespace, report);
   } else {
     report('controller-manifest-kind', {
-      where: `${manifest.file}:${manifest.places.deployment.line}`,
+      where: `${manifest.file}:${manifest.positions.deployment.line}`,
       message: `The pod template is defined in ${formatObjectRef(ref)}`,
       advice: `Use a manifest that contains that ${ref.kind}`,
     });
   }
-  return { holder, owner, template, images: listPodTemplateImages({ ...holder, spec: { template } }) };
+  return {
+    templateHolder,
+    gitOpsTool,
+    template,
+    images: listPodTemplateImages({ ...templateHolder, spec: { template } }),
+  };
 };
 
 /**
@@ -76,7 +81,7 @@ export const resolveReleaseVersion = (
  */
 export const buildPodTemplatePatch = (
   snapshot: ControllerPoll,
-  { holder, template }: ReleaseVersion,
+  { templateHolder, template }: ReleaseVersion,
   revisionAnnotation: string | null,
 ): WriteRequest => {
   const metadata = asRecord(template['metadata']);
@@ -85,7 +90,7 @@ export const buildPodTemplatePatch = (
     revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION_ANNOTATION]: revisionAnnotation };
   const annotations = Object.keys(allAnnotations).length === 0 ? undefined : allAnnotations;
   return buildJsonPatchRequest(snapshot.controller.getTemplateOwner(snapshot), [
-    buildTestOperation('/spec/template', toJson(parseDeployment(holder).template)),
+    buildTestOperation('/spec/template', toJson(parseDeployment(templateHolder).template)),
     buildAddOperation('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
   ]);
 };

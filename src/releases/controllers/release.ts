@@ -16,10 +16,10 @@ import { CONTROLLER_POLL_MS, followControllerRelease } from './reconcile.ts';
 import { startOrJoinRelease } from './start.ts';
 
 const listUnsupportedInputIssues = (
-  { followed }: Spec,
+  { forController }: Spec,
   { controller, ref }: ControllerPoll,
 ): readonly ConfigFinding[] =>
-  (followed?.foreign ?? []).map((issue) => ({
+  (forController?.overriddenInputs ?? []).map((issue) => ({
     ...issue,
     message: `${controller.title} manages this workload through ${formatObjectRef(ref)}. ${issue.message}`,
   }));
@@ -38,7 +38,10 @@ const runPreflightAfterControllerCatchesUp: typeof runControllerPreflight = asyn
     input,
     `The pod template differs from stable's. Waiting one interval for ${snapshot.controller.title} to start a release`,
   );
-  const waitMs = Math.min(snapshot.controller.paceMs(snapshot) + 2 * CONTROLLER_POLL_MS, input.spec.timeoutMs);
+  const waitMs = Math.min(
+    snapshot.controller.minPollIntervalMs(snapshot) + 2 * CONTROLLER_POLL_MS,
+    input.spec.timeoutMs,
+  );
   await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelled).catch(() => undefined);
   return runControllerPreflight(input, initialSnapshot);
 };
@@ -78,5 +81,5 @@ export const runControllerRelease = async (
   const endsAt = input.clock.now() + spec.timeoutMs;
   const startResult = await startOrJoinRelease(input, preflightResult);
   if (!startResult.ok) return toJobResult(buildRejectionFromFindings([startResult.problem], subject));
-  return followControllerRelease(input, startResult.value, { ...spec.conduct, endsAt });
+  return followControllerRelease(input, startResult.value, { ...spec.policy, endsAt });
 };

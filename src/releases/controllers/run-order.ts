@@ -3,7 +3,7 @@
 import type { Finding } from '../../base/findings/finding.ts';
 import { type LastRelease, parseLastReleaseAnnotation } from '../../base/kube/objects/last-release.ts';
 import { formatObjectRef } from '../../base/kube/objects/objects.ts';
-import { isControllerReleaseOver } from '../../base/model/external.ts';
+import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import {
   describeWorkflowRun,
   isCommandForAnotherRollout,
@@ -12,7 +12,7 @@ import {
 } from '../../base/model/run-order.ts';
 import type { Until } from '../../base/model/spec.ts';
 import { checkWorkflowRunOrder } from '../../preflight/rules/run-order.ts';
-import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
+import type { ControllerContext, ControllerPoll, TrackedRelease } from './context.ts';
 import { readControllerReleaseNote } from './release-note.ts';
 import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
 
@@ -20,7 +20,7 @@ import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from
  * Returns the current state of the release that this action recorded in an annotation on the Flagger Canary or Argo
  * Rollout. Returns null if there is no such annotation.
  */
-export const findAnnotatedRelease = (input: FollowContext, snapshot: ControllerPoll): TrackedRelease | null => {
+export const findAnnotatedRelease = (input: ControllerContext, snapshot: ControllerPoll): TrackedRelease | null => {
   const note = readControllerReleaseNote(snapshot.object);
   return note === null ? null : updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, note));
 };
@@ -29,7 +29,7 @@ export const isTrackedReleasePromoted = (release: TrackedRelease): boolean =>
   getControllerStatus(release).phase === 'promoted';
 
 /** Returns the workflow run of the release in progress, or else of the last promoted one. */
-const findLatestReleaseRun = (input: FollowContext, snapshot: ControllerPoll): LastRelease => {
+const findLatestReleaseRun = (input: ControllerContext, snapshot: ControllerPoll): LastRelease => {
   const annotatedRelease = findAnnotatedRelease(input, snapshot);
   const isActiveOrPromoted =
     annotatedRelease !== null &&
@@ -38,14 +38,17 @@ const findLatestReleaseRun = (input: FollowContext, snapshot: ControllerPoll): L
   return parseLastReleaseAnnotation(snapshot.object);
 };
 
-export const checkControllerRunOrder = (input: FollowContext, snapshot: ControllerPoll): Finding | null =>
+export const checkControllerRunOrder = (input: ControllerContext, snapshot: ControllerPoll): Finding | null =>
   checkWorkflowRunOrder(input.run, findLatestReleaseRun(input, snapshot), formatObjectRef(snapshot.ref));
 
 /**
  * Explains why this job may not control the current release. Returns null if the release belongs to its run, or if the
  * job may control any release.
  */
-export const explainReleaseOfAnotherRun = (input: FollowContext, { snapshot, note }: TrackedRelease): string | null => {
+export const explainReleaseOfAnotherRun = (
+  input: ControllerContext,
+  { snapshot, note }: TrackedRelease,
+): string | null => {
   const currentNote = readControllerReleaseNote(snapshot.object);
   const advice = 'To control the current release, use its own run, a manual dispatch or a comment';
   if (isCommandForAnotherRollout(input.run, note.run))
@@ -60,7 +63,7 @@ export const explainReleaseOfAnotherRun = (input: FollowContext, { snapshot, not
 };
 
 /** True if the release of this job's own workflow run was promoted, even if another release is now in progress. */
-export const wasReleaseOfThisRunPromoted = (input: FollowContext, snapshot: ControllerPoll): boolean => {
+export const wasReleaseOfThisRunPromoted = (input: ControllerContext, snapshot: ControllerPoll): boolean => {
   const annotatedRelease = findAnnotatedRelease(input, snapshot);
   return (
     isSameWorkflowRun(input.run, parseLastReleaseAnnotation(snapshot.object)) ||
@@ -75,7 +78,7 @@ export const wasReleaseOfThisRunPromoted = (input: FollowContext, snapshot: Cont
  * first attempt of the `resume` job stopped at that manual gate on purpose, so the re-run must not approve it.
  */
 export const isRerunAwaitingApprovalAtUntilWeight = (
-  { run }: FollowContext,
+  { run }: ControllerContext,
   release: TrackedRelease,
   until: Until | null,
 ): boolean => {

@@ -6,13 +6,18 @@ import { toSavedFindings } from '../../base/findings/saved.ts';
 import { readCommandAnnotation } from '../../base/kube/objects/command-annotation.ts';
 import { formatObjectRef, type WriteRequest } from '../../base/kube/objects/objects.ts';
 import { describeManagingTool } from '../../base/kube/objects/owner.ts';
-import { isControllerReleaseInProgress, isControllerReleaseOver, UNNOTICED_STATUS } from '../../base/model/external.ts';
 import {
-  type FollowedRevision,
+  isControllerReleaseInProgress,
+  isControllerReleaseOver,
+  UNNOTICED_STATUS,
+} from '../../base/model/controller.ts';
+import {
+  type ControllerRevision,
   isReleaseRecordForRevision,
   pickNotifierState,
   type ReleaseNote,
-} from '../../base/model/external-note.ts';
+} from '../../base/model/controller-note.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
@@ -55,10 +60,10 @@ const describeStartBlocker = (
   snapshot: ControllerPoll,
 ): string | null => {
   const { controller } = snapshot;
-  if (version.owner !== null) {
-    if (podTemplateMatchesRevision(findPodTemplateObject(snapshot), { images: version.images, mark: null }))
+  if (version.gitOpsTool !== null) {
+    if (podTemplateMatchesRevision(findPodTemplateObject(snapshot), { images: version.images, annotationValue: null }))
       return null;
-    return `${describeManagingTool(version.owner)} to sync the image to ${formatObjectRef(controller.getTemplateOwner(snapshot))}`;
+    return `${describeManagingTool(version.gitOpsTool)} to sync the image to ${formatObjectRef(controller.getTemplateOwner(snapshot))}`;
   }
   const isBusy =
     !controller.startsWhilePromoting && controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoting';
@@ -99,7 +104,7 @@ const waitUntilReleaseCanStart = async (
     if (message !== lastMessage) {
       lastMessage = message;
       logControllerReleaseMessage(input, message);
-      const waitingState = { standing: { ...UNNOTICED_STATUS, doing: message }, commands: [] };
+      const waitingState = { status: { ...UNNOTICED_STATUS, activity: message }, acceptedCommands: [] };
       const { rollout } = restoreTrackedRelease(input, before, note);
       input.progress(applyControllerStatus(rollout, waitingState, note, input.clock.now()));
     }
@@ -120,17 +125,20 @@ const chooseRevisionToFollow = (
   input: ControllerReleaseInput,
   preflight: ControllerPreflight,
   { snapshot, before }: StartSnapshots,
-): { readonly revision: FollowedRevision; readonly shouldWrite: boolean } => {
-  const { images, owner } = preflight.version;
+): { readonly revision: ControllerRevision; readonly shouldWrite: boolean } => {
+  const { images, gitOpsTool } = preflight.version;
   const { controller } = snapshot;
-  if (owner !== null) {
-    const baseline = controller.readBaseline(before);
-    return { revision: { images, mark: null, baseline, wasThere: preflight.isTemplateApplied }, shouldWrite: false };
+  if (gitOpsTool !== null) {
+    const initialStatus = controller.readBaseline(before);
+    return {
+      revision: { images, annotationValue: null, initialStatus, wasAlreadyApplied: preflight.isTemplateApplied },
+      shouldWrite: false,
+    };
   }
 
   const currentRevision = { ...readCurrentRevision(snapshot), images };
   const isBusy = isControllerReleaseInProgress(controller.read(snapshot, readCurrentRevision(snapshot)));
-  const isStopped = (readControllerReleaseNote(snapshot.object)?.stop ?? null) !== null;
+  const isStopped = (readControllerReleaseNote(snapshot.object)?.abortReason ?? null) !== null;
   const isTemplateCurrent =
     preflight.isTemplateApplied && podTemplateMatchesRevision(findPodTemplateObject(snapshot), currentRevision);
   if (isTemplateCurrent && isBusy && !isStopped) return { revision: currentRevision, shouldWrite: false };
@@ -140,16 +148,19 @@ const chooseRevisionToFollow = (
   // template is then identical to stable's, so the controller needs no canary analysis.
   const isReturnToStable =
     input.spec.manifest === null &&
-    podTemplateMatchesRevision(stable, { images, mark: null }) &&
+    podTemplateMatchesRevision(stable, { images, annotationValue: null }) &&
     (controller.returnsToStable || !isBusy);
   // The pod template already equals stable's, so nothing is written. The job only reports the result that Flagger or
   // Argo Rollouts has for the current configuration.
-  if (isReturnToStable && isTemplateCurrent && currentRevision.mark === getRevisionAnnotation(stable))
+  if (isReturnToStable && isTemplateCurrent && currentRevision.annotationValue === getRevisionAnnotation(stable))
     return { revision: currentRevision, shouldWrite: false };
   const revisionAnnotation = isReturnToStable
     ? getRevisionAnnotation(stable)
     : controller.buildRevisionAnnotation(snapshot, images, input.rolloutId);
-  return { revision: { ...currentRevision, mark: revisionAnnotation, wasThere: false }, shouldWrite: true };
+  return {
+    revision: { ...currentRevision, annotationValue: revisionAnnotation, wasAlreadyApplied: false },
+    shouldWrite: true,
+  };
 };
 
 /**
@@ -173,7 +184,7 @@ const reportPreviousRelease = async (
 const writePodTemplate = async (
   input: ControllerReleaseInput,
   snapshot: ControllerPoll,
-  revision: FollowedRevision,
+  revision: ControllerRevision,
 ): Promise<Finding | null> => {
   const templateObject = findPodTemplateObject(snapshot);
   const where = formatObjectRef(snapshot.controller.getTemplateOwner(snapshot));
@@ -186,7 +197,7 @@ const writePodTemplate = async (
     requests.push(...snapshot.controller.undo(snapshot, 'promote'));
   // Pre-flight has already reported the findings about this version.
   const version = resolveReleaseVersion(input.spec, snapshot, templateObject, () => {});
-  requests.push(buildPodTemplatePatch(snapshot, version, revision.mark));
+  requests.push(buildPodTemplatePatch(snapshot, version, revision.annotationValue));
   const writeProblem = await sendRequestsInOrder(input, requests);
   if (writeProblem === null) return null;
   // The write of the pod template may have succeeded even though its response was lost, so the template is read again
@@ -214,7 +225,7 @@ const replaceControllerReleaseNote = async (
     if (previousRelease !== null && isTrackedReleasePromoted(previousRelease))
       requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, previousRelease.note.run));
     requests.push(buildControllerReleaseNotePatch(input, ref, object, note));
-    if (readCommandAnnotation(object) !== null && !note.revision.wasThere)
+    if (readCommandAnnotation(object) !== null && !note.revision.wasAlreadyApplied)
       requests.push(buildCommandAnnotationRemovalPatch(ref, object));
     return requests;
   });
@@ -232,17 +243,23 @@ export const startOrJoinRelease = async (
   const { snapshot, before } = waitResult.value;
   // If a GitOps tool writes the pod template, the order of commits determines which version is released last. The check
   // that an older workflow run does not overwrite a newer release is then skipped.
-  const orderProblem = preflight.version.owner === null ? checkControllerRunOrder(input, snapshot) : null;
+  const orderProblem = preflight.version.gitOpsTool === null ? checkControllerRunOrder(input, snapshot) : null;
   if (orderProblem?.severity === 'error') return problem(orderProblem);
 
   const { revision, shouldWrite } = chooseRevisionToFollow(input, preflight, waitResult.value);
   const existingNote = readControllerReleaseNote(snapshot.object);
   const joinedNote =
-    existingNote !== null && !shouldWrite && revision.wasThere && isReleaseRecordForRevision(existingNote, revision)
+    existingNote !== null &&
+    !shouldWrite &&
+    revision.wasAlreadyApplied &&
+    isReleaseRecordForRevision(existingNote, revision)
       ? existingNote
       : null;
   const previousNote = joinedNote === null ? existingNote : null;
-  const { id, startedAt, asked, steps, leftAt } = joinedNote ?? { ...preflight.note, startedAt: input.clock.now() };
+  const { id, startedAt, commands, steps, lastWatchedAt } = joinedNote ?? {
+    ...preflight.note,
+    startedAt: input.clock.now(),
+  };
   const fromImages = (joinedNote?.fromImages ?? listPodTemplateImages(findVersionPodOwner(before, 'stable'))).filter(
     ({ container }) => revision.images.some((image) => image.container === container),
   );
@@ -254,7 +271,7 @@ export const startOrJoinRelease = async (
     fromImages,
     id,
     startedAt,
-    asked,
+    commands,
     steps,
   };
 
@@ -270,7 +287,8 @@ export const startOrJoinRelease = async (
   // If a GitOps tool writes the pod template, the Canary or Rollout is only annotated when necessary. That is when
   // `/canary` comments on a pull request must find the release, or when an earlier release's annotation must be
   // replaced.
-  const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
+  const shouldAnnotate =
+    preflight.version.gitOpsTool === null || note.run.pullRequest !== null || existingNote !== null;
   const annotationWarnings = shouldAnnotate
     ? await replaceControllerReleaseNote(input, snapshot, note, previousNote)
     : [];
@@ -281,10 +299,10 @@ export const startOrJoinRelease = async (
     await reportPreviousRelease(input, previousNote, snapshots);
   }
 
-  const release = { ...restoreTrackedRelease(input, markSnapshotStale(snapshot), { ...note, leftAt }), note };
+  const release = { ...restoreTrackedRelease(input, markSnapshotStale(snapshot), { ...note, lastWatchedAt }), note };
   const findings = [...preflight.findings];
   if (orderProblem !== null) findings.push(orderProblem);
-  const warnings = withoutAllowedWarnings(findings, input.spec.surroundings.allow);
-  const rollout = { ...release.rollout, findings: toSavedFindings(warnings) };
+  const warnings = withoutAllowedWarnings(findings, input.spec.clusterOptions.allow);
+  const rollout = updateRollout(release.rollout, { record: { findings: toSavedFindings(warnings) } });
   return ok(withReleaseWarnings({ ...release, rollout }, ...warnings.map(formatWarningText), ...annotationWarnings));
 };

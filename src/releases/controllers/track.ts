@@ -1,16 +1,17 @@
 import { isSameImage } from '../../base/kube/objects/image-name.ts';
 import type { WriteRequest } from '../../base/kube/objects/objects.ts';
 import { type CommandName, ROLLOUT_COMMANDS } from '../../base/model/command.ts';
-import { type ExternalReleaseStatus, isControllerReleaseOver, UNNOTICED_STATUS } from '../../base/model/external.ts';
+import { type ControllerStatus, isControllerReleaseOver, UNNOTICED_STATUS } from '../../base/model/controller.ts';
 import {
-  type FollowedRevision,
+  type ControllerRevision,
   isReleaseRecordForRevision,
   pickNotifierState,
   type ReleaseNote,
   withMergedCommands,
-} from '../../base/model/external-note.ts';
+} from '../../base/model/controller-note.ts';
 import type { Plan, RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import { type Ms, problem, type Result } from '../../base/util/units.ts';
 import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../core/analysis/comparison/verdict.ts';
 import { recordPodRestarts } from '../../core/rollout/machine/metrics.ts';
@@ -18,25 +19,25 @@ import { recordObservedPods } from '../../core/rollout/machine/pods.ts';
 import { createStageState } from '../../core/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../core/rollout/machine/start.ts';
 import { getRevisionAnnotation, listPodTemplateImages, podTemplateMatchesRevision } from './adapters/shared.ts';
-import type { ControllerPoll, FollowContext, TrackedRelease } from './context.ts';
+import type { ControllerContext, ControllerPoll, TrackedRelease } from './context.ts';
 import { applyControllerStatus } from './machine/apply-status.ts';
 import { findPodTemplateObject, findVersionPodOwner, summariseControllerPods } from './observe.ts';
 import { readControllerReleaseNote } from './release-note.ts';
 
 /** Returns the revision that the pod template currently has. */
-export const readCurrentRevision = (snapshot: ControllerPoll): FollowedRevision => ({
+export const readCurrentRevision = (snapshot: ControllerPoll): ControllerRevision => ({
   images: listPodTemplateImages(findPodTemplateObject(snapshot)),
-  mark: getRevisionAnnotation(findPodTemplateObject(snapshot)),
-  baseline: snapshot.controller.readBaseline(snapshot),
-  wasThere: true,
+  annotationValue: getRevisionAnnotation(findPodTemplateObject(snapshot)),
+  initialStatus: snapshot.controller.readBaseline(snapshot),
+  wasAlreadyApplied: true,
 });
 
 const MINUTE: Ms = 60_000;
 
 /** The settings for a release that this action did not start, and therefore does not analyse. */
-const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'judgement' | 'timings' | 'conduct'> = {
+const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'analysis' | 'timings' | 'policy'> = {
   metrics: [],
-  judgement: {
+  analysis: {
     ...ODDS_THRESHOLDS.balanced,
     minFailures: MIN_FAILURES_FOR_ROLLBACK,
     minRequests: 0,
@@ -47,19 +48,19 @@ const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'judgement' | 'timings
   },
   timings: {
     timeoutMs: 60 * MINUTE,
-    readyMs: 5 * MINUTE,
-    noDataMs: 5 * MINUTE,
+    readyTimeoutMs: 5 * MINUTE,
+    noDataTimeoutMs: 5 * MINUTE,
     drainMs: 0,
     settleMs: 0,
-    standMs: 0,
-    verifyMs: MINUTE,
-    observeMs: MINUTE,
-    counterMs: MINUTE,
-    sampleMs: MINUTE,
+    revertWaitMs: 0,
+    verifyTimeoutMs: MINUTE,
+    pollIntervalMs: MINUTE,
+    counterIntervalMs: MINUTE,
+    queryIntervalMs: MINUTE,
     minWindowMs: MINUTE,
-    returnMs: 0,
+    finalHoldMs: 0,
   },
-  conduct: { until: null, holdMs: 0, onCancel: 'keep', approval: { approvers: [], selfApproval: true, timeoutMs: 0 } },
+  policy: { until: null, holdMs: 0, onCancel: 'keep', approval: { approvers: [], selfApproval: true, timeoutMs: 0 } },
 };
 
 const UNKNOWN_RUN: RunInfo = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
@@ -76,12 +77,12 @@ export const createControllerReleaseNoteFromCluster = (snapshot: ControllerPoll,
   revision: readCurrentRevision(snapshot),
   fromImages: listPodTemplateImages(findVersionPodOwner(snapshot, 'stable')),
   startedAt: snapshot.at,
-  leftAt: null,
+  lastWatchedAt: null,
   steps: [],
-  asked: [],
-  stop: null,
-  told: '',
-  tries: 0,
+  commands: [],
+  abortReason: null,
+  reportedFingerprint: '',
+  failedReports: 0,
 });
 
 /**
@@ -89,10 +90,10 @@ export const createControllerReleaseNoteFromCluster = (snapshot: ControllerPoll,
  * time, because users may edit them during a release.
  */
 export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote): Plan => {
-  const { run, fromImages, metrics, judgement, timings, conduct, deployment } = note;
+  const { run, fromImages, metrics, analysis, timings, policy, deployment } = note;
   const { controller, ref } = snapshot;
   return {
-    engine: { title: controller.title, object: ref },
+    controller: { title: controller.title, object: ref },
     target: {
       rolloutId: note.id,
       namespace: ref.namespace,
@@ -103,54 +104,56 @@ export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote)
       router: controller.title,
       routes: [ref],
       images: note.revision.images,
-      relabel: {},
+      labelOverrides: {},
       template: null,
-      companions: [],
+      copiedResources: [],
       autoscaler: null,
-      pair: null,
+      existingCanary: null,
       annotations: {},
     },
-    abilities: {
-      unit: 'requests',
+    capabilities: {
+      splitUnit: 'requests',
       granularity: 1,
-      rung: 'V0',
+      verificationLevel: 'V0',
       settleMs: 0,
-      zeroWeightEntry: true,
-      allTraffic: true,
-      header: false,
-      cookie: false,
-      mirror: false,
+      allowsZeroWeight: true,
+      supportsAllTraffic: true,
+      supportsHeader: false,
+      supportsCookie: false,
+      supportsMirror: false,
     },
-    steps: controller.listSteps(snapshot).map((step) => ({ ...step, asked: step.weight, canaryReplicas: 1 })),
+    steps: controller
+      .listSteps(snapshot)
+      .map((step) => ({ ...step, configuredWeight: step.weight, canaryReplicas: 1 })),
     run,
     fromImages,
     metrics,
-    judgement,
+    analysis,
     timings,
-    conduct,
+    policy,
     stableReplicas: 1,
-    stableTemplate: '',
+    stableTemplateHash: '',
     uids: {},
-    original: null,
+    originalRoutes: null,
     watchdog: null,
-    beside: [],
-    ...(note.ahead && { ahead: note.ahead }),
+    bypassingObjects: [],
+    ...(note.directScrape && { directScrape: note.directScrape }),
     ...(note.configChanges && { configChanges: note.configChanges }),
     promoteAt: 'all-traffic',
   };
 };
 
-export const getControllerStatus = ({ rollout }: TrackedRelease): ExternalReleaseStatus =>
-  rollout.followed?.standing ?? UNNOTICED_STATUS;
+export const getControllerStatus = ({ rollout }: TrackedRelease): ControllerStatus =>
+  rollout.controllerState?.status ?? UNNOTICED_STATUS;
 
 /** Returns the API requests that carry out a command, or the reason why it cannot be carried out. */
 export const buildControllerCommandRequests = (
   { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
-  status: ExternalReleaseStatus,
+  status: ControllerStatus,
   name: CommandName,
 ): Result<readonly WriteRequest[], string> => {
   if (isControllerReleaseOver(status)) return problem('the release has ended');
-  if (name !== 'abort' && (note.stop !== null || status.phase === 'returning'))
+  if (name !== 'abort' && (note.abortReason !== null || status.phase === 'returning'))
     return problem('the release is already rolling back');
   if (name === 'pause' && status.wait === 'paused') return problem('the release is already paused');
   // Until the controller has detected the new revision, a command would affect the previous one.
@@ -164,9 +167,9 @@ export const buildControllerCommandRequests = (
  * identifies the release, but `helm upgrade --force` and `kubectl replace` remove it. The release is then identified by
  * its images, unless stable already had the same ones.
  */
-const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: ReleaseNote): ExternalReleaseStatus => {
+const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: ReleaseNote): ControllerStatus => {
   const reportedStatus = snapshot.controller.read(snapshot, revision);
-  const revisionByImages = { ...revision, mark: null, wasThere: true };
+  const revisionByImages = { ...revision, annotationValue: null, wasAlreadyApplied: true };
   const isAnnotationMissing = [findPodTemplateObject(snapshot), findVersionPodOwner(snapshot, 'stable')].some(
     (object) => getRevisionAnnotation(object) === null && podTemplateMatchesRevision(object, revisionByImages),
   );
@@ -185,10 +188,10 @@ const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: R
  * After the last step, replaces the planned steps with those that actually ran, if they differ. Otherwise Flagger's
  * default iterations would vanish from the report, because the Canary only shows them while they run.
  */
-const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ExternalReleaseStatus): Plan => {
+const withExecutedSteps = (plan: Plan, { record: { steps } }: Rollout, status: ControllerStatus): Plan => {
   const areStepsOver = isControllerReleaseOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
   if (!areStepsOver || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
-  const executedSteps = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, asked: weight }));
+  const executedSteps = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, configuredWeight: weight }));
   return { ...plan, steps: executedSteps.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
 };
 
@@ -197,7 +200,7 @@ const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ExternalRelea
  * other jobs recorded in the annotation on the Canary or Rollout.
  */
 export const updateTrackedRelease = (
-  { clock }: FollowContext,
+  { clock }: ControllerContext,
   previous: TrackedRelease,
   snapshot: ControllerPoll = previous.snapshot,
 ): TrackedRelease => {
@@ -213,26 +216,25 @@ export const updateTrackedRelease = (
   const status = {
     ...reportedStatus,
     wait: isControllerReleaseOver(reportedStatus) ? null : reportedStatus.wait,
-    doing: podProblem ?? reportedStatus.doing,
+    activity: podProblem ?? reportedStatus.activity,
   };
-  const commands = ROLLOUT_COMMANDS.filter(
+  const acceptedCommands = ROLLOUT_COMMANDS.filter(
     (name) => buildControllerCommandRequests({ snapshot, note }, status, name).ok,
   );
-  const metrics = recordPodRestarts(previous.rollout.metrics, observation);
+  const metrics = recordPodRestarts(previous.rollout.analysis.metrics, observation);
   // Pod health is recorded only during the traffic steps. Before and after them, the canary pods of Flagger or Argo
   // Rollouts may run a different version.
   const observedRollout =
     previous.rollout.phase === 'progressing' ? recordObservedPods(previous.rollout, observation) : previous.rollout;
-  const updatedRollout = {
-    ...observedRollout,
+  const updatedRollout = updateRollout(observedRollout, {
     plan: withExecutedSteps(buildControllerPlan(snapshot, note), observedRollout, status),
     observation,
-    metrics,
-  };
+    analysis: { metrics },
+  });
   return {
     snapshot,
     note,
-    rollout: applyControllerStatus(updatedRollout, { standing: status, commands }, note, clock.now()),
+    rollout: applyControllerStatus(updatedRollout, { status, acceptedCommands }, note, clock.now()),
   };
 };
 
@@ -241,25 +243,25 @@ export const updateTrackedRelease = (
  * controller's current status is not applied yet.
  */
 export const restoreTrackedRelease = (
-  { clock }: FollowContext,
+  { clock }: ControllerContext,
   snapshot: ControllerPoll,
   note: ReleaseNote,
 ): TrackedRelease => {
-  const { steps, startedAt, leftAt } = note;
+  const { steps, startedAt, lastWatchedAt } = note;
   const now = clock.now();
-  const rollout = {
-    ...createInitialRollout(buildControllerPlan(snapshot, note), startedAt),
-    steps,
-    ...pickNotifierState(note),
+  const rollout = updateRollout(createInitialRollout(buildControllerPlan(snapshot, note), startedAt), {
+    record: { steps, ...pickNotifierState(note) },
     step: steps.length - 1,
     stage: createStageState('bake', now, now),
-    lookedAt: leftAt ?? startedAt,
-    unwatched: leftAt === null ? [] : [{ from: leftAt, to: now }],
-  };
+    effects: { polledAt: lastWatchedAt ?? startedAt },
+    analysis: { unanalysedPeriods: lastWatchedAt === null ? [] : [{ from: lastWatchedAt, to: now }] },
+  });
   return { snapshot, note, rollout };
 };
 
 export const withReleaseWarnings = (release: TrackedRelease, ...warnings: readonly string[]): TrackedRelease => ({
   ...release,
-  rollout: { ...release.rollout, warnings: [...new Set([...release.rollout.warnings, ...warnings])] },
+  rollout: updateRollout(release.rollout, {
+    record: { warnings: [...new Set([...release.rollout.record.warnings, ...warnings])] },
+  }),
 });

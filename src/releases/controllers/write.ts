@@ -6,11 +6,11 @@ import {
   pickNotifierState,
   type ReleaseNote,
   withMergedCommands,
-} from '../../base/model/external-note.ts';
+} from '../../base/model/controller-note.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import type { CallProblem } from '../../base/ports/cluster.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
-import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
+import { type ControllerContext, type ControllerPoll, createApiCallTimeout, type TrackedRelease } from './context.ts';
 import {
   buildCommandAnnotationRemovalPatch,
   buildControllerReleaseNotePatch,
@@ -27,7 +27,7 @@ import {
 
 /** Sends the requests in order, and stops at the first failure. Returns that failure, or null if all succeeded. */
 export const sendRequestsInOrder = async (
-  { cluster }: FollowContext,
+  { cluster }: ControllerContext,
   requests: readonly WriteRequest[],
 ): Promise<CallProblem | null> => {
   for (const request of requests) {
@@ -44,7 +44,7 @@ const MAX_WRITE_ATTEMPTS = 4;
  * it.
  */
 export const updateControllerObject = async (
-  input: FollowContext,
+  input: ControllerContext,
   snapshot: ControllerPoll,
   buildRequests: (freshSnapshot: ControllerPoll, savedNote: ReleaseNote | null) => readonly WriteRequest[],
 ): Promise<CallProblem | null> => {
@@ -63,7 +63,7 @@ export const updateControllerObject = async (
  * overwritten.
  */
 export const saveControllerReleaseNote = (
-  input: FollowContext,
+  input: ControllerContext,
   { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
 ): Promise<CallProblem | null> =>
   updateControllerObject(input, snapshot, ({ ref, object }, savedNote) => {
@@ -83,8 +83,8 @@ export const saveControllerReleaseNote = (
  * Lists the commands, such as `pause` or `promote`, whose changes may still be set in the spec of the Flagger Canary or
  * Argo Rollout. These are the last accepted command and any accepted `promote`.
  */
-export const listActiveCommands = ({ asked }: ReleaseNote): readonly CommandName[] => {
-  const acceptedCommands = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
+export const listActiveCommands = ({ commands }: ReleaseNote): readonly CommandName[] => {
+  const acceptedCommands = commands.filter(({ rejection }) => rejection === null).map(({ name }) => name);
   return acceptedCommands.filter((name, index) => name === 'promote' || index === acceptedCommands.length - 1);
 };
 
@@ -96,7 +96,7 @@ export const buildUndoCommandRequests = (snapshot: ControllerPoll, note: Release
  * run was promoted. With `keepsNote`, the release's annotation stays too, so that its result can still be reported.
  */
 export const cleanUpControllerObject = async (
-  input: FollowContext,
+  input: ControllerContext,
   release: TrackedRelease,
   keepsNote = false,
 ): Promise<TrackedRelease> => {
@@ -120,9 +120,9 @@ export const cleanUpControllerObject = async (
  * Resends the abort at each poll until the controller has acted, because the controller may overwrite the request or
  * not be ready for it.
  */
-export const sendPendingAbort = async (input: FollowContext, release: TrackedRelease): Promise<TrackedRelease> => {
+export const sendPendingAbort = async (input: ControllerContext, release: TrackedRelease): Promise<TrackedRelease> => {
   const requests = buildControllerCommandRequests(release, getControllerStatus(release), 'abort');
-  if (release.note.stop === null || !requests.ok) return release;
+  if (release.note.abortReason === null || !requests.ok) return release;
   const writeProblem = await sendRequestsInOrder(input, requests.value);
   if (writeProblem === null || writeProblem.kind === 'conflict') return release;
   if (writeProblem.kind === 'forbidden') return { ...release, abortDeniedMessage: writeProblem.message };
@@ -134,13 +134,16 @@ export const sendPendingAbort = async (input: FollowContext, release: TrackedRel
  * The abort goes first, because the annotation only serves to explain it to other jobs.
  */
 export const abortControllerRelease = async (
-  input: FollowContext,
+  input: ControllerContext,
   release: TrackedRelease,
   reason: Reason,
 ): Promise<TrackedRelease> => {
   const updatedRelease = await sendPendingAbort(
     input,
-    updateTrackedRelease(input, { ...release, note: withMergedCommands(release.note, { asked: [], stop: reason }) }),
+    updateTrackedRelease(input, {
+      ...release,
+      note: withMergedCommands(release.note, { commands: [], abortReason: reason }),
+    }),
   );
   await saveControllerReleaseNote(input, updatedRelease);
   return updatedRelease;
@@ -148,29 +151,29 @@ export const abortControllerRelease = async (
 
 /**
  * Sends a command such as `pause` to Flagger or Argo Rollouts, and records its result as the last entry of the
- * release's `asked` list.
+ * release's `commands` list.
  */
 export const executeControllerCommand = async (
-  input: FollowContext,
+  input: ControllerContext,
   release: TrackedRelease,
   command: RolloutCommand,
 ): Promise<TrackedRelease> => {
-  const { name, by, rolloutId } = command;
+  const { name, sender, rolloutId } = command;
   const at = input.clock.now();
   const recordCommand = (rejectionReason: string | null): TrackedRelease => {
     const recordedCommand: RecordedCommand = {
       ...command,
       id: command.id ?? `by-hand-${at}`,
       at,
-      refused: rejectionReason,
-      acknowledged: true,
+      rejection: rejectionReason,
+      isAcknowledged: true,
     };
-    const text = `Aborted by ${by ?? 'a cluster user'}`;
-    const stop =
+    const text = `Aborted by ${sender ?? 'a cluster user'}`;
+    const abortReason =
       name === 'abort' && rejectionReason === null ? ({ code: 'aborted-by-user', text, metric: null } as const) : null;
     return updateTrackedRelease(input, {
       ...release,
-      note: withMergedCommands(release.note, { asked: [recordedCommand], stop }),
+      note: withMergedCommands(release.note, { commands: [recordedCommand], abortReason }),
     });
   };
   if (rolloutId !== null && rolloutId !== release.note.id) return recordCommand('the command is for another release');
@@ -191,7 +194,7 @@ export const executeControllerCommand = async (
  * carries it out.
  */
 export const handleCommandAnnotation = async (
-  input: FollowContext,
+  input: ControllerContext,
   release: TrackedRelease,
 ): Promise<TrackedRelease> => {
   const { ref, object } = release.snapshot;
@@ -204,15 +207,17 @@ export const handleCommandAnnotation = async (
 
 /** Saves the notifier state in the release's annotation, if it has one. A failure at worst duplicates a message. */
 export const saveNotifierState = async (
-  input: FollowContext,
+  input: ControllerContext,
   { snapshot, note, rollout }: TrackedRelease,
 ): Promise<void> => {
-  const memos = input.notifier?.memos(rollout) ?? {};
+  const notifierState = input.notifier?.notifierState(rollout) ?? {};
   const isAlreadySaved =
-    toCanonicalJson(readControllerReleaseNote(snapshot.object)?.memos ?? {}) === toCanonicalJson(memos);
-  if (isAlreadySaved || Object.keys(memos).length === 0) return;
+    toCanonicalJson(readControllerReleaseNote(snapshot.object)?.notifierState ?? {}) === toCanonicalJson(notifierState);
+  if (isAlreadySaved || Object.keys(notifierState).length === 0) return;
   await updateControllerObject(input, snapshot, ({ ref, object }, savedNote) =>
-    savedNote?.id === note.id ? [buildControllerReleaseNotePatch(input, ref, object, { ...savedNote, memos })] : [],
+    savedNote?.id === note.id
+      ? [buildControllerReleaseNotePatch(input, ref, object, { ...savedNote, notifierState })]
+      : [],
   );
 };
 
@@ -220,7 +225,7 @@ export const saveNotifierState = async (
  * Sends a notification with the release's current state before this job stops monitoring it. The notification is
  * recorded, so that the next job does not send it again.
  */
-export const sendFinalNotificationOfJob = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
+export const sendFinalNotificationOfJob = async (input: ControllerContext, release: TrackedRelease): Promise<void> => {
   await input.notifier?.reportAndFlush(release.rollout);
   await saveNotifierState(input, release);
 };

@@ -1,7 +1,7 @@
 // Reads the Argo CD and Helm hook annotations of the Jobs in `apply`. The rules are those of
 // https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/ and https://helm.sh/docs/topics/charts_hooks/
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
-import type { PlannedMigration } from '../../base/model/application.ts';
+import type { PlannedMigration } from '../../base/model/whole-release.ts';
 import { getObjectAnnotation } from './objects/apply.ts';
 import { isJobKind } from './objects/workloads.ts';
 

@@ -1,6 +1,6 @@
 import { createFinding } from '../../base/findings/finding.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
-import type { ApplicationSpec, GeneratedDocument, PlannedMigration } from '../../base/model/application.ts';
+import type { GeneratedDocument, PlannedMigration, WholeReleaseSpec } from '../../base/model/whole-release.ts';
 import { asArray, asString, type UnknownRecord } from '../../base/util/shape.ts';
 import { ok, problem } from '../../base/util/units.ts';
 import type { HelmClient } from './helm/client.ts';
@@ -100,13 +100,13 @@ export const readRollbackHooks = async (reader: SourceReader, release: HelmRelea
  */
 const parseRenderedChart = async (
   reader: SourceReader,
-  spec: ApplicationSpec,
+  spec: WholeReleaseSpec,
   chart: UnparsedChart,
 ): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'> & { readonly chart: RenderedChart }>> => {
   const hooks = await parseReleaseHooks(reader, chart);
   if (!hooks.ok) return hooks;
   const objects = await parseManifestAndRegisterSecrets(reader, 'helm', 'the rendered chart', chart.release.manifest, {
-    mayRound: true,
+    mayRoundIntegers: true,
   });
   if (!objects.ok) return objects;
   const guardsHooks = hooks.value.some(({ object }) => isHookProtectedFromDeletion(object));
@@ -121,13 +121,13 @@ const parseRenderedChart = async (
 
 export const loadHelmChart = async (
   reader: SourceReader,
-  spec: ApplicationSpec,
+  spec: WholeReleaseSpec,
   helm: HelmClient,
   isInstall: boolean,
 ): Promise<ResultOrFindings<ReleaseSource>> => {
-  const { unset, args, has } = helm.command;
-  if (unset.length > 0) {
-    const message = `The variable ${[...new Set(unset)].join(', ')} is not set`;
+  const { unsetVariables, args, hasFlag } = helm.command;
+  if (unsetVariables.length > 0) {
+    const message = `The variable ${[...new Set(unsetVariables)].join(', ')} is not set`;
     const advice = 'Set it under `env` of this step';
     return problem([createFinding('helm-arguments', { where: 'helm', message, advice })]);
   }
@@ -142,7 +142,7 @@ export const loadHelmChart = async (
   const parsed = await parseRenderedChart(reader, spec, {
     release,
     isInstall,
-    skipsHooks: has('--no-hooks'),
+    skipsHooks: hasFlag('--no-hooks'),
     generated: [],
   });
   if (!parsed.ok) return parsed;
@@ -158,7 +158,7 @@ export const loadHelmChart = async (
 /** Renders the chart again, and detects the values that it generates anew on each render, such as random passwords. */
 export const rerenderChartAndDetectGeneratedValues = async (
   reader: SourceReader,
-  spec: ApplicationSpec,
+  spec: WholeReleaseSpec,
   helm: HelmClient,
   isInstall: boolean,
   earlierSource: ReleaseSource,
@@ -185,7 +185,7 @@ export const rerenderChartAndDetectGeneratedValues = async (
 
 export const withSavedGeneratedChartValues = async (
   reader: SourceReader,
-  spec: ApplicationSpec,
+  spec: WholeReleaseSpec,
   source: ReleaseSource,
   generated: readonly GeneratedDocument[],
 ): Promise<ResultOrFindings<ReleaseSource>> => {

@@ -1,11 +1,12 @@
 // Runs a release that needs no canary: a first install, or changes that do not affect stable's pods. No state is saved.
 // If the run is killed, the next run applies the remaining differences.
-import {
-  type ApplicationProgress,
-  type ApplicationStep,
-  NO_APPLICATION_PROGRESS,
-} from '../../base/model/application.ts';
+
 import type { Reason } from '../../base/model/reason.ts';
+import {
+  NO_WHOLE_RELEASE_PROGRESS,
+  type WholeReleaseProgress,
+  type WholeReleaseStep,
+} from '../../base/model/whole-release.ts';
 import type { Ms } from '../../base/util/units.ts';
 import type { LockLossCheck } from '../../core/rollout/reconciler/lease.ts';
 import { sleepIgnoringCancellation } from '../../core/rollout/reconciler/retry.ts';
@@ -27,7 +28,7 @@ const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
 interface PhaseResult {
   /** Why the phase stopped, or null if it completed. */
   readonly reason: Reason | null;
-  readonly progress: ApplicationProgress;
+  readonly progress: WholeReleaseProgress;
 }
 
 /** Runs the tasks of one phase of a release without a canary, such as `prepare` or `promote`. */
@@ -37,8 +38,8 @@ const runReleaseTasksUntilDone = async (
   options: DirectReleaseOptions,
   giveUpAt: Ms,
 ): Promise<PhaseResult> => {
-  const { clock } = context.application;
-  let progress: ApplicationProgress = NO_APPLICATION_PROGRESS;
+  const { clock } = context.wholeRelease;
+  let progress: WholeReleaseProgress = NO_WHOLE_RELEASE_PROGRESS;
   let lastResponseAt = clock.now();
   const isCancelled = (): boolean => options.cancelled.aborted;
   const stop = (code: Reason['code'], text: string, remainingTasks: readonly Task[] = []): PhaseResult => ({
@@ -79,13 +80,13 @@ export const applyWithoutCanary = async (
   context: TaskContext,
   options: DirectReleaseOptions,
 ): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
-  const giveUpAt = context.application.clock.now() + options.timeoutMs;
+  const giveUpAt = context.wholeRelease.clock.now() + options.timeoutMs;
   // The clean-up depends on which tasks have started, such as a migration or Helm.
-  let started: ApplicationProgress['started'] = {};
-  const runPhase = async (step: ApplicationStep): Promise<Reason | null> => {
-    const tasks = listTasksForReleasePhase(context, step, NO_APPLICATION_PROGRESS, false);
+  let startTimes: WholeReleaseProgress['startTimes'] = {};
+  const runPhase = async (step: WholeReleaseStep): Promise<Reason | null> => {
+    const tasks = listTasksForReleasePhase(context, step, NO_WHOLE_RELEASE_PROGRESS, false);
     const { reason, progress } = await runReleaseTasksUntilDone(context, tasks, options, giveUpAt);
-    started = { ...started, ...progress.started };
+    startTimes = { ...startTimes, ...progress.startTimes };
     return reason;
   };
   const prepareFailure = await runPhase('prepare');
@@ -107,7 +108,7 @@ export const applyWithoutCanary = async (
   // A cancellation does not stop the clean-up.
   const { reason: cleanUpFailure } = await runReleaseTasksUntilDone(
     context,
-    listTasksForReleasePhase(context, 'clean-up', { ...NO_APPLICATION_PROGRESS, started }, isRolledBack),
+    listTasksForReleasePhase(context, 'clean-up', { ...NO_WHOLE_RELEASE_PROGRESS, startTimes }, isRolledBack),
     { ...options, cancelled: new AbortController().signal },
     Number.POSITIVE_INFINITY,
   );

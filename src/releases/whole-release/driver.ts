@@ -2,20 +2,20 @@
 // The rollout's reconcile loop calls this code and saves the progress.
 import { hasHashedEnvValues, withEnvValuesRestored } from '../../base/kube/objects/env-digests.ts';
 import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../base/kube/objects/objects.ts';
-import {
-  type ApplicationProgress,
-  type ApplicationStep,
-  NO_APPLICATION_PROGRESS,
-} from '../../base/model/application.ts';
 import type { Plan } from '../../base/model/plan.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../base/model/rollout-events.ts';
-import type { ApplicationDriver } from '../../base/ports/application.ts';
+import {
+  NO_WHOLE_RELEASE_PROGRESS,
+  type WholeReleaseProgress,
+  type WholeReleaseStep,
+} from '../../base/model/whole-release.ts';
+import type { WholeReleaseDriver } from '../../base/ports/whole-release.ts';
 import { asRecord, toCanonicalJson } from '../../base/util/shape.ts';
 import { type Json, ok } from '../../base/util/units.ts';
-import type { Application } from './application.ts';
 import { getWorkloadPodTemplate } from './objects/workloads.ts';
+import type { WholeRelease } from './session.ts';
 import { buildStartMigrationTaskKey } from './tasks/migrations.ts';
 import { loadNextVersion } from './tasks/next-version.ts';
 import {
@@ -46,10 +46,10 @@ export const appendUnfinishedTasksToFailureReason = (reason: Reason, remainingTa
 };
 
 const convertTaskResultToWriteOutcome = (
-  step: ApplicationStep,
+  step: WholeReleaseStep,
   { progress, result, remainingTasks }: TaskRunResult,
 ): WriteOutcome => {
-  const buildDoneOutcome = (progress: ApplicationProgress, extraFields = {}, note?: string): WriteOutcome => ({
+  const buildDoneOutcome = (progress: WholeReleaseProgress, extraFields = {}, note?: string): WriteOutcome => ({
     kind: 'done',
     notes: note === undefined ? [] : [note],
     advanced: { progress, waitingFor: null, ...extraFields },
@@ -64,52 +64,52 @@ const convertTaskResultToWriteOutcome = (
   if (step === 'finish')
     return buildDoneOutcome({
       ...progress,
-      done: [...progress.done, 'record'],
+      finishedTasks: [...progress.finishedTasks, 'record'],
       failure: appendUnfinishedTasksToFailureReason({ ...reason, code: 'release-incomplete' }, remainingTasks),
     });
   if (step === 'clean-up' || step === 'revert')
     return buildDoneOutcome(
-      { ...progress, done: [...progress.done, remainingTasks[0]?.key ?? ''] },
+      { ...progress, finishedTasks: [...progress.finishedTasks, remainingTasks[0]?.key ?? ''] },
       {},
       `Could not ${remainingTasks[0]?.title ?? 'clean up'}. ${reason.text}`,
     );
-  if (result.undoes) return buildDoneOutcome(progress, { undoes: reason });
+  if (result.undoes) return buildDoneOutcome(progress, { undoReason: reason });
   return { kind: 'refused', code: reason.code, reason: reason.text, final: true };
 };
 
 /** Loads the objects whose pod templates have the `env` values for which the saved state has only digests. */
 const loadTemplateSources = async (context: TaskContext): Promise<TaskInput<readonly (KubeObject | null)[]>> => {
-  if (context.plan.undoes === undefined) return loadReleaseObjects(context);
+  if (context.plan.undoneDigest === undefined) return loadReleaseObjects(context);
   const stable = await readLiveObject(context, context.stable);
   const restored = stable.ok ? await loadNextVersion(context, context.stable, stable.value) : stable;
   return restored.ok ? ok([restored.value]) : restored;
 };
 
-export const createApplicationDriver = (application: Application): ApplicationDriver => {
+export const createWholeReleaseDriver = (wholeRelease: WholeRelease): WholeReleaseDriver => {
   const buildTaskContext = (
     { plan: rollout }: Rollout,
     log: TaskContext['log'],
     members: readonly Plan[] = [rollout],
   ): TaskContext | null => {
-    const { application: plan, namespace, deployment, rolloutId } = rollout.target;
+    const { wholeRelease: plan, namespace, deployment, rolloutId } = rollout.target;
     if (plan === undefined) return null;
     const stable = createObjectRef(DEPLOYMENT, namespace, deployment);
     const { timings, run } = rollout;
-    return { application, plan, stable, rolloutId, readyMs: timings.readyMs, rollout, run, members, log };
+    return { wholeRelease, plan, stable, rolloutId, readyMs: timings.readyTimeoutMs, rollout, run, members, log };
   };
   return {
-    advance: async (rollout, step, { isWanted, log, members }) => {
+    advance: async (rollout, step, { shouldContinue, log, members }) => {
       const context = buildTaskContext(rollout, log, members);
       if (context === null) return null;
-      const progress = rollout.application ?? NO_APPLICATION_PROGRESS;
+      const progress = rollout.wholeRelease ?? NO_WHOLE_RELEASE_PROGRESS;
       const tasks = listTasksForReleasePhase(
         context,
         step,
         progress,
-        rollout.phase === 'rolling-back' || rollout.undoes,
+        rollout.phase === 'rolling-back' || rollout.promotion.isUndoing,
       );
-      if (tasks.every(({ key }) => progress.done.includes(key))) return null;
-      const taskRun = await runTasksUntilBlocked(context, tasks, progress, isWanted);
+      if (tasks.every(({ key }) => progress.finishedTasks.includes(key))) return null;
+      const taskRun = await runTasksUntilBlocked(context, tasks, progress, shouldContinue);
       const isStuck = taskRun.progress === progress && taskRun.result.kind === 'done';
       if (isStuck) return { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' };
       return convertTaskResultToWriteOutcome(step, taskRun);
@@ -125,16 +125,18 @@ export const createApplicationDriver = (application: Application): ApplicationDr
         objects.value.map(getWorkloadPodTemplate),
       ) as Json;
       if (toCanonicalJson(template) === toCanonicalJson(savedTemplate)) return null;
-      const advanced = { progress: rollout.application ?? NO_APPLICATION_PROGRESS, waitingFor: null, template };
+      const advanced = { progress: rollout.wholeRelease ?? NO_WHOLE_RELEASE_PROGRESS, waitingFor: null, template };
       return { kind: 'done', notes: [], advanced };
     },
     explainCannotPromote: async (rollout) => {
       const context = buildTaskContext(rollout, () => undefined);
-      if (context === null || context.plan.undoes !== undefined) return null;
+      if (context === null || context.plan.undoneDigest !== undefined) return null;
       const { via, helm, migrations } = context.plan;
       if (
         via === 'followers' &&
-        migrations.every((migration) => rollout.application?.done.includes(buildStartMigrationTaskKey(migration)))
+        migrations.every((migration) =>
+          rollout.wholeRelease?.finishedTasks.includes(buildStartMigrationTaskKey(migration)),
+        )
       )
         return null;
       const hasFiles =

@@ -1,4 +1,4 @@
-import type { Tools } from '../../base/ports/application.ts';
+import type { Tools } from '../../base/ports/whole-release.ts';
 import type { SecretMasker } from '../../config/secrets/masker.ts';
 
 /** The dependencies for reading a Helm chart or manifests. */

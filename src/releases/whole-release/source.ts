@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { createFinding, type Finding } from '../../base/findings/finding.ts';
 import type { ReadOptions } from '../../base/kube/manifests/read.ts';
 import type { KubeObject } from '../../base/kube/objects/objects.ts';
-import type { ApplicationSpec, GeneratedDocument, PlannedMigration } from '../../base/model/application.ts';
 import type { ContainerImage } from '../../base/model/plan.ts';
+import type { GeneratedDocument, PlannedMigration, WholeReleaseSpec } from '../../base/model/whole-release.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
@@ -15,7 +15,7 @@ import { readManifestObjects } from './objects/convert.ts';
 import { isJobKind, isJobOrPod, matchImagesByRepository, withWorkloadImages } from './objects/workloads.ts';
 import type { SourceReader } from './source-reader.ts';
 
-/** A migration together with its Kubernetes object. */
+/** A migration together with its Kubernetes object. Its field names are part of the stored digest of a release. */
 export interface SourceMigration extends Pick<PlannedMigration, 'when' | 'replaces' | 'deleteOn'> {
   readonly object: KubeObject;
   readonly origin: 'hook' | 'release' | 'file';
@@ -188,7 +188,7 @@ const hasPreUpgradeHookAnnotation = (job: KubeObject): boolean =>
  */
 export const separateMigrationJobsFromObjects = async (
   reader: SourceReader,
-  { migrations: entries, helm }: ApplicationSpec,
+  { migrations: entries, helm }: WholeReleaseSpec,
   objects: readonly KubeObject[],
   { images = [], hooks = [] }: { readonly images?: readonly string[]; readonly hooks?: readonly SourceMigration[] },
 ): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'>>> => {
@@ -230,7 +230,7 @@ export const separateMigrationJobsFromObjects = async (
 };
 
 /** Turns each run of an annotated Job into a migration. The existing migrations keep their positions. */
-const withAnnotatedJobsAsMigrations = (source: ReleaseSource, spec: ApplicationSpec): ReleaseSource => {
+const withAnnotatedJobsAsMigrations = (source: ReleaseSource, spec: WholeReleaseSpec): ReleaseSource => {
   const namedJobs = spec.migrations.map(parseJobReference);
   const migrations = [...source.migrations];
   for (const object of listManifestObjects(source)) {
@@ -254,7 +254,7 @@ const withAnnotatedJobsAsMigrations = (source: ReleaseSource, spec: ApplicationS
 
 export const loadManifests = async (
   reader: SourceReader,
-  spec: ApplicationSpec,
+  spec: WholeReleaseSpec,
 ): Promise<ResultOrFindings<ReleaseSource>> => {
   const readResult = await readManifestPaths(reader, 'apply', spec.apply);
   if (!readResult.ok) return readResult;

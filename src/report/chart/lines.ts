@@ -14,10 +14,10 @@ interface Period {
   readonly to: Ms;
 }
 
-const listWatchedPeriods = ({ unwatched }: Rollout, axis: ChartTimeAxis): readonly Period[] => {
+const listWatchedPeriods = ({ analysis }: Rollout, axis: ChartTimeAxis): readonly Period[] => {
   const periods: Period[] = [];
   let from = axis.from;
-  for (const gap of [...unwatched, { from: axis.to, to: axis.to }]) {
+  for (const gap of [...analysis.unanalysedPeriods, { from: axis.to, to: axis.to }]) {
     const to = Math.min(gap.from, axis.to);
     if (from < to) periods.push({ from, to });
     from = Math.max(from, gap.to);
@@ -27,7 +27,9 @@ const listWatchedPeriods = ({ unwatched }: Rollout, axis: ChartTimeAxis): readon
 
 /** Draws the weights as steps. While no job ran the weight is unknown, because the watchdog may have reset it. */
 export const buildWeightLines = (rollout: Rollout, axis: ChartTimeAxis): readonly ChartLine[] => {
-  const { weightChanges = [] } = rollout;
+  const {
+    record: { weightChanges = [] },
+  } = rollout;
   const canaryLines = listWatchedPeriods(rollout, axis).map(({ from, to }) => {
     let weight = weightChanges.findLast(({ at }) => at <= from)?.weight ?? 0;
     const points: ChartPoint[] = [[axis.toX(from), weight]];

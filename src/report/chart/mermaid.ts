@@ -73,8 +73,9 @@ const toBlockYaml = (object: object): readonly string[] =>
 
 /**
  * Mermaid has no syntax for a missing value (https://github.com/mermaid-js/mermaid/issues/5293). But a line takes its x
- * values from the `x-axis` before it, and is drawn on the last one (`transformDataWithoutCategory` in its xychartDb.ts).
- * Each line therefore gets an `x-axis` of its own. This is undocumented, and holds in Mermaid 10.9, 11 and 13.0.
+ * values from the `x-axis` before it, and is drawn on the last one (`transformDataWithoutCategory` in its
+ * xychartDb.ts). Each line therefore gets an `x-axis` of its own. This is undocumented, and holds in Mermaid 10.9, 11
+ * and 13.0.
  */
 export const renderMermaidChart = (chart: LineChart): string => {
   const source = ['---', ...toBlockYaml({ config: buildChartConfig(chart) }), '---', 'xychart-beta'];

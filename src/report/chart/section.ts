@@ -47,10 +47,10 @@ const selectQuantity = (spec: MetricSpec, state: MetricState): Quantity => {
   return { label: `Value${formatUnitSuffix(toSafeUnit(spec.unit))}`, getValue: ({ sum, count }) => sum / count };
 };
 
-const listMetricCharts = ({ plan, metrics }: Rollout, axis: ChartTimeAxis): readonly MetricChart[] => {
+const listMetricCharts = ({ plan, analysis }: Rollout, axis: ChartTimeAxis): readonly MetricChart[] => {
   const charts: MetricChart[] = [];
   for (const [index, spec] of plan.metrics.entries()) {
-    const state = metrics.find(({ name }) => name === spec.name);
+    const state = analysis.metrics.find(({ name }) => name === spec.name);
     if (state?.timeline === undefined) continue;
     const { label, getValue } = selectQuantity(spec, state);
     const lines = buildMetricLines(state.timeline, axis, getValue);
@@ -60,7 +60,9 @@ const listMetricCharts = ({ plan, metrics }: Rollout, axis: ChartTimeAxis): read
   return charts;
 };
 
-/** Selects the metric that ended the rollout, an error rate and a latency. Other metrics replace those that are missing. */
+/**
+ * Selects the metric that ended the rollout, an error rate and a latency. Other metrics replace those that are missing.
+ */
 const selectMainCharts = ({ reason }: Rollout, charts: readonly MetricChart[]): readonly MetricChart[] => {
   const selected = new Set(charts.filter(({ spec }) => spec.name === reason?.metric));
   for (const kind of ['counted', 'latency']) {
@@ -71,7 +73,7 @@ const selectMainCharts = ({ reason }: Rollout, charts: readonly MetricChart[]): 
   return charts.filter((chart) => selected.has(chart));
 };
 
-const formatChartCaption = ({ committedAt }: Rollout, axis: ChartTimeAxis): string => {
+const formatChartCaption = ({ promotion: { committedAt } }: Rollout, axis: ChartTimeAxis): string => {
   const parts = [CHART_LEGEND, 'no line means no data'];
   if (committedAt === axis.to) parts.push('shown until the promotion began');
   else if (committedAt !== null) parts.push(`the promotion began at ${formatTime(committedAt)}`);

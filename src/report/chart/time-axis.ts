@@ -21,10 +21,10 @@ const MIN_CHART_DURATION_MS: Ms = 1_000;
  * While a promotion goes well, the charts end where it began. Both Deployments then get the new version, and the return
  * of traffic to stable would look like a rollback.
  */
-const findChartEnd = ({ phase, reason, committedAt, finishedAt, steps, followed }: Rollout, now: Ms): Ms => {
+const findChartEnd = ({ phase, reason, promotion, record, controllerState }: Rollout, now: Ms): Ms => {
   const isPromotionFine = phase === 'promoted' || (phase === 'promoting' && reason === null);
-  const promotedAt = followed === undefined ? committedAt : steps.at(-1)?.endedAt;
-  return (isPromotionFine ? promotedAt : null) ?? finishedAt ?? now;
+  const promotedAt = controllerState === undefined ? promotion.committedAt : record.steps.at(-1)?.endedAt;
+  return (isPromotionFine ? promotedAt : null) ?? record.finishedAt ?? now;
 };
 
 const selectTimeUnit = (durationMs: Ms): readonly [name: string, ms: Ms] => {
@@ -34,11 +34,11 @@ const selectTimeUnit = (durationMs: Ms): readonly [name: string, ms: Ms] => {
 
 /** Returns null if no weight was recorded, as before the first step or in the state of an earlier version. */
 export const buildChartTimeAxis = (rollout: Rollout, now: Ms): ChartTimeAxis | null => {
-  const from = rollout.weightChanges?.[0]?.at;
+  const from = rollout.record.weightChanges?.[0]?.at;
   const to = findChartEnd(rollout, now);
   if (from === undefined || to - from < MIN_CHART_DURATION_MS) return null;
 
-  const longPauses = rollout.unwatched.filter(
+  const longPauses = rollout.analysis.unanalysedPeriods.filter(
     (pause) => pause.from >= from && pause.to <= to && pause.to - pause.from > MAX_PAUSE_TO_SCALE_MS,
   );
   const computeShownMs = (at: Ms): Ms => {

@@ -1,4 +1,4 @@
-import { UNNOTICED_STATUS } from '../../base/model/external.ts';
+import { UNNOTICED_STATUS } from '../../base/model/controller.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
@@ -7,8 +7,8 @@ import { formatWeight } from '../../base/util/format.ts';
  * Describes the current activity of the external controller (Flagger or Argo Rollouts), as a clause that starts with
  * its name.
  */
-export const describeExternalControllerStatus = ({ plan, followed, paused }: Rollout): string => {
-  const { phase, weight, wait, doing } = followed?.standing ?? UNNOTICED_STATUS;
+export const describeExternalControllerStatus = ({ plan, controllerState, control: { paused } }: Rollout): string => {
+  const { phase, weight, wait, activity: doing } = controllerState?.status ?? UNNOTICED_STATUS;
   const activity = {
     unnoticed: 'has not picked it up yet',
     starting: 'is starting the canary',
@@ -23,7 +23,7 @@ export const describeExternalControllerStatus = ({ plan, followed, paused }: Rol
   let waitText = '';
   if (paused !== null) waitText = `, paused by ${paused.by}`;
   else if (wait === 'approval') waitText = ', waiting for approval';
-  return `${plan.engine?.title ?? ''} ${activity}${waitText}${doing === null ? '' : `: ${doing}`}`;
+  return `${plan.controller?.title ?? ''} ${activity}${waitText}${doing === null ? '' : `: ${doing}`}`;
 };
 
 const getLogGroupTitle = ({ phase, step, plan }: Rollout): string => {
@@ -41,25 +41,25 @@ const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => {
   const lines: LogLine[] = [];
   if (rollout.reason !== null) lines.push({ level: 'info', text: rollout.reason.text });
   lines.push({ level: 'info', text: describeExternalControllerStatus(rollout) });
-  for (const text of rollout.warnings) lines.push({ level: 'warning', text });
+  for (const text of rollout.record.warnings) lines.push({ level: 'warning', text });
   return lines;
 };
 
 /** Builds log entries for the changes between two polls of a release that Flagger or Argo Rollouts runs. */
 export const buildExternalControllerLogEntries = (before: Rollout | null, after: Rollout): readonly JournalEntry[] => {
   const previousTexts = before === null ? [] : listReleaseStatusLines(before).map(({ text }) => text);
-  const commandLines = after.asked
-    .filter(({ id }) => before?.asked.some((command) => command.id === id) !== true)
+  const commandLines = after.control.commands
+    .filter(({ id }) => before?.control.commands.some((command) => command.id === id) !== true)
     .map(
-      ({ name, by, refused }): LogLine => ({
+      ({ name, sender, rejection }): LogLine => ({
         level: 'info',
-        text: `${by ?? 'someone with cluster access'} requested ${name}${refused === null ? '' : `; refused: ${refused}`}`,
+        text: `${sender ?? 'someone with cluster access'} requested ${name}${rejection === null ? '' : `; refused: ${rejection}`}`,
       }),
     );
   const newLines = listReleaseStatusLines(after).filter(({ text }) => !previousTexts.includes(text));
   return [...commandLines, ...newLines].map((line) => ({
     ...line,
-    at: after.lookedAt,
+    at: after.effects.polledAt,
     group: getLogGroupTitle(after),
   }));
 };

@@ -1,9 +1,10 @@
 import { markdownTable } from 'markdown-table';
 import { getNextStepAfterRollback } from '../../base/findings/advice-by-reason.ts';
 import { formatObjectRef, getApiGroup } from '../../base/kube/objects/objects.ts';
-import type { ControllerCheck, PlannedController } from '../../base/model/external.ts';
+import type { ControllerCheck, PlannedController } from '../../base/model/controller.ts';
 import type { Plan } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
+import { updateRollout } from '../../base/model/update-rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { describeWaysToSendCommand, isShellSafeResourceName } from '../commands.ts';
@@ -71,12 +72,12 @@ const formatNextStepAdvice = (text: string | null): InlineText | null =>
   text === null ? null : inlineText`${boldText(inlineText`What to do next`)}: ${messageToInlineText(text)}.`;
 
 const describeExternalControllerRollback = (rollout: Rollout, title: string): readonly (InlineText | null)[] => {
-  const { reason, plan, metrics } = rollout;
+  const { reason, plan, analysis } = rollout;
   if (reason === null || reason.code === 'superseded') return [];
   return [
     plan.metrics.some(({ name }) => name === reason.metric) ? inlineText`${messageToInlineText(reason.text)}.` : null,
     inlineText`${title} reports all traffic on ${formatOldAndNewVersion(plan).from} again. The pod template keeps the new version until the next release.`,
-    metrics.some(({ sampledAt }) => sampledAt !== null) ? describeUserImpact(rollout) : null,
+    analysis.metrics.some(({ sampledAt }) => sampledAt !== null) ? describeUserImpact(rollout) : null,
     formatNextStepAdvice(getNextStepAfterRollback(reason)),
   ];
 };
@@ -85,7 +86,7 @@ const describeExternalControllerRelease = (
   rollout: Rollout,
   { title }: PlannedController,
 ): readonly (InlineText | null)[] => {
-  const { weight = null, phase, doing = null } = rollout.followed?.standing ?? {};
+  const { weight = null, phase, activity = null } = rollout.controllerState?.status ?? {};
   switch (rollout.phase) {
     case 'rolled-back':
       return describeExternalControllerRollback(rollout, title);
@@ -96,7 +97,7 @@ const describeExternalControllerRelease = (
     case 'halted':
       return [
         weight === null ? null : inlineText`At the last poll the canary had ${formatWeight(weight)} of the traffic.`,
-        doing === null ? null : inlineText`Last status: ${messageToInlineText(doing)}.`,
+        activity === null ? null : inlineText`Last status: ${messageToInlineText(activity)}.`,
         formatNextStepAdvice(
           phase === 'promoted'
             ? 'Release the previous image'
@@ -104,16 +105,25 @@ const describeExternalControllerRelease = (
         ),
       ];
     default:
-      return rollout.metrics.flatMap(({ name, noDataWhy }) =>
-        noDataWhy === null || rollout.finishedAt !== null
+      return rollout.analysis.metrics.flatMap(({ name, noDataReason }) =>
+        noDataReason === null || rollout.record.finishedAt !== null
           ? []
-          : [inlineText`${inlineCode(name)} is not being analysed: ${messageToInlineText(noDataWhy)}.`],
+          : [inlineText`${inlineCode(name)} is not being analysed: ${messageToInlineText(noDataReason)}.`],
       );
   }
 };
 
-const describeUnmonitoredPeriod = ({ unwatched: [gap], followed, phase }: Rollout, now: Ms): InlineText | null => {
-  if (followed?.wasWatched === false && (phase === 'promoted' || phase === 'rolled-back'))
+const describeUnmonitoredPeriod = (
+  {
+    analysis: {
+      unanalysedPeriods: [gap],
+    },
+    controllerState,
+    phase,
+  }: Rollout,
+  now: Ms,
+): InlineText | null => {
+  if (controllerState?.wasWatched === false && (phase === 'promoted' || phase === 'rolled-back'))
     return inlineText`No job was following the release when it ended. The result was read at ${formatUtcTimeToMinute(now, now)}${phase === 'promoted' ? '' : ', and the release may have reached a later step than shown here'}.`;
   return gap === undefined
     ? null
@@ -125,14 +135,14 @@ const describeUnmonitoredPeriod = ({ unwatched: [gap], followed, phase }: Rollou
  */
 const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedController): string | null => {
   const [firstCommand, ...otherCommands] =
-    rollout.phase === 'rolling-back' ? [] : (rollout.followed?.commands ?? []).toReversed();
+    rollout.phase === 'rolling-back' ? [] : (rollout.controllerState?.acceptedCommands ?? []).toReversed();
   if (firstCommand === undefined) return null;
   const { rolloutId } = rollout.plan.target;
   const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${getApiGroup(object)} ${object.name} --overwrite canary-rollout.github.io/command=${firstCommand}@${rolloutId}`;
   const parts = [inlineText`Commands: ${describeWaysToSendCommand(rollout, firstCommand)}`];
   if (otherCommands.length > 0) parts.push(inlineText`also ${joinInlineText(otherCommands.map(inlineCode), ', ')}`);
   if ([object.namespace, object.name, rolloutId].every(isShellSafeResourceName)) {
-    const when = rollout.finishedAt === null ? '' : ', at the next sweep';
+    const when = rollout.record.finishedAt === null ? '' : ', at the next sweep';
     parts.push(inlineText`with kubectl${when}: ${inlineCode(kubectl)}`);
   }
   return `<sub>${inlineTextToMarkdown(joinInlineText(parts, ' · '))}</sub>`;
@@ -142,14 +152,16 @@ const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedContr
  * Returns the rollout as a report shows it after the job has ended. Flagger or Argo Rollouts keeps going without the
  * job, so the rollout is shown as progressing instead of paused. Metrics whose verdict is still pending are left out.
  */
-const toRolloutDisplayedAsProgressing = (rollout: Rollout): Rollout => ({
-  ...rollout,
-  phase: 'progressing',
-  steps: rollout.steps.map((step) => ({
-    ...step,
-    metrics: step.metrics.filter(({ verdict }) => verdict !== 'pending'),
-  })),
-});
+const toRolloutDisplayedAsProgressing = (rollout: Rollout): Rollout =>
+  updateRollout(rollout, {
+    phase: 'progressing',
+    record: {
+      steps: rollout.record.steps.map((step) => ({
+        ...step,
+        metrics: step.metrics.filter(({ verdict }) => verdict !== 'pending'),
+      })),
+    },
+  });
 
 /** Builds the always-visible report sections for a release that Flagger or Argo Rollouts runs. */
 export const buildExternalControllerReportSections = (
@@ -163,7 +175,8 @@ export const buildExternalControllerReportSections = (
     describeWhatExternalControllerRuns(rollout.plan, controller),
   ];
   const displayedRollout: Rollout = rollout.phase === 'left' ? toRolloutDisplayedAsProgressing(rollout) : rollout;
-  const hasSteps = rollout.plan.steps.length > 0 && (rollout.steps.length > 0 || rollout.phase !== 'rolled-back');
+  const hasSteps =
+    rollout.plan.steps.length > 0 && (rollout.record.steps.length > 0 || rollout.phase !== 'rolled-back');
   return [
     buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, now)]),
     buildReportSection(null, [
@@ -172,7 +185,7 @@ export const buildExternalControllerReportSections = (
     ]),
     buildReportSection(null, [
       hasSteps ? renderStepTable(displayedRollout, now) : null,
-      renderControllerChecksTable(rollout.followed?.standing.checks ?? [], controller.title),
+      renderControllerChecksTable(rollout.controllerState?.status.checks ?? [], controller.title),
       renderControllerCommandsHint(rollout, controller),
     ]),
   ];

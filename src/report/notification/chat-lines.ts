@@ -53,15 +53,15 @@ const formatAdviceSentence = (text: string | null): InlineText | null =>
   text === null ? null : inlineText`${messageToInlineText(text)}.`;
 
 const buildRollbackChatLines = (rollout: Rollout): readonly (InlineText | null)[] => {
-  const { reason, phase, plan, metrics } = rollout;
+  const { reason, phase, plan, analysis } = rollout;
   // While the rollback is in progress, the chat message needs no line about traffic, because its headline says where
   // the traffic is.
   if (phase !== 'rolled-back') return [explainMetricFailure(rollout)];
-  const isFollowed = plan.engine !== undefined;
-  const isCounted = !isFollowed || metrics.some(({ sampledAt }) => sampledAt !== null);
+  const isFollowed = plan.controller !== undefined;
+  const isCounted = !isFollowed || analysis.metrics.some(({ sampledAt }) => sampledAt !== null);
   const isTrafficBack = isFollowed
     ? reason?.code !== 'superseded'
-    : isTrafficConfirmedOnStable(rollout) || rollout.traffic.firstAt === null;
+    : isTrafficConfirmedOnStable(rollout) || rollout.traffic.firstTrafficAt === null;
   const traffic =
     explainStableOutage(rollout) ??
     (isTrafficBack ? inlineText`All traffic is on ${formatRollbackTargetVersion(rollout)}.` : null);
@@ -72,14 +72,15 @@ const buildRollbackChatLines = (rollout: Rollout): readonly (InlineText | null)[
 };
 
 const buildStatusChatLines = (rollout: Rollout): readonly (InlineText | null)[] => {
-  const { phase, waits, plan, undoes } = rollout;
-  if (phase === 'rolled-back' || phase === 'rolling-back' || undoes) return buildRollbackChatLines(rollout);
+  const { phase, control, plan, promotion } = rollout;
+  if (phase === 'rolled-back' || phase === 'rolling-back' || promotion.isUndoing)
+    return buildRollbackChatLines(rollout);
   if (phase === 'halted')
     return [
-      plan.engine === undefined ? describeHaltedState(rollout) : null,
+      plan.controller === undefined ? describeHaltedState(rollout) : null,
       inlineText`This rollout needs manual action. The report lists the steps.`,
     ];
-  const isWaiting = phase === 'left' || waits.some(({ kind }) => kind === 'approval' || kind === 'paused');
+  const isWaiting = phase === 'left' || control.waits.some(({ kind }) => kind === 'approval' || kind === 'paused');
   const resumeHint = isWaiting ? inlineText`To continue, use ${describeWaysToSendCommand(rollout, 'resume')}.` : null;
   return [describeDryRunRollbacks(rollout)[0] ?? summariseMetricValues(rollout), resumeHint];
 };

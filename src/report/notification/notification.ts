@@ -17,8 +17,8 @@ import { buildReportHeadline } from '../headline.ts';
 import { findShortenedMessage, type InlineText, inlineText, inlineTextToPlain } from '../inline.ts';
 import { buildResultOutput, getFinalWeightPercent } from '../result.ts';
 import {
-  formatCohortOrMirrorSuffix,
   formatDeploymentInCluster,
+  formatMatchOrMirrorSuffix,
   formatOldAndNewVersion,
   type ReportSubject,
   wasRolloutAborted,
@@ -31,7 +31,7 @@ const buildReleaseStartedEvent = (at: Ms, line: InlineText): ReleaseEvent => ({
   kind: 'started',
   at,
   text: inlineTextToPlain(line),
-  calls: false,
+  needsAttention: false,
 });
 
 const buildReleaseEndedEvent = (kind: ReleaseEvent['kind'], at: Ms, text: string): ReleaseEvent => ({
@@ -39,16 +39,16 @@ const buildReleaseEndedEvent = (kind: ReleaseEvent['kind'], at: Ms, text: string
   kind,
   at,
   text,
-  calls: kind !== 'promoted',
+  needsAttention: kind !== 'promoted',
 });
 
 const listFirstReleaseEvents = (
-  { times, subject, status, application }: FirstRelease,
+  { times, subject, status, wholeRelease }: FirstRelease,
   run: RunInfo,
   headline: string,
 ): readonly ReleaseEvent[] => {
   if (times === null || status === 'planned') return [];
-  const isFirst = application === undefined || application.isFirst;
+  const isFirst = wholeRelease === undefined || wholeRelease.isFirst;
   const releaseKind = isFirst ? inlineText`first release` : inlineText`release without a canary`;
   const deployment = formatDeploymentInCluster(subject.deployment, run.cluster);
   return [
@@ -61,14 +61,14 @@ const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonl
   const { plan } = rollout;
   const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
   const { from, to } = formatOldAndNewVersion(plan);
-  const steps = rollout.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
+  const steps = rollout.record.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
     const step = { number: index + 1, weight: weight / 100 };
-    const share = inlineText`${formatWeight(weight)} of traffic on ${to}${formatCohortOrMirrorSuffix(plan.steps[index] ?? {})}`;
+    const share = inlineText`${formatWeight(weight)} of traffic on ${to}${formatMatchOrMirrorSuffix(plan.steps[index] ?? {})}`;
     const text = inlineTextToPlain(inlineText`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
-    return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, calls: false, step }];
+    return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, needsAttention: false, step }];
   });
   return [
-    buildReleaseStartedEvent(rollout.startedAt, inlineText`${name}: starting canary ${to} next to ${from}`),
+    buildReleaseStartedEvent(rollout.record.startedAt, inlineText`${name}: starting canary ${to} next to ${from}`),
     ...steps,
     ...listOutcomeOrWaitEvents(rollout, headline, now),
   ];
@@ -79,32 +79,37 @@ const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonl
  * an event contains the step, not the time at which the wait began. These controllers do not report that time, so each
  * job would compute a different key for the same wait.
  */
-const listExternalControllerWaitEvents = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
-  waits.flatMap((wait): readonly ReleaseEvent[] => {
+const listExternalControllerWaitEvents = ({ control, step }: Rollout, text: string): readonly ReleaseEvent[] =>
+  control.waits.flatMap((wait): readonly ReleaseEvent[] => {
     if (wait.kind !== 'approval' && wait.kind !== 'paused') return [];
     const needsAttention = wait.kind === 'approval';
-    const pauses = needsAttention ? '' : `-${asked.filter(({ name }) => name === 'pause').length}`;
-    return [{ key: `${wait.kind}-${step + 1}${pauses}`, kind: wait.kind, at: wait.since, text, calls: needsAttention }];
+    const pauses = needsAttention ? '' : `-${control.commands.filter(({ name }) => name === 'pause').length}`;
+    return [{ key: `${wait.kind}-${step + 1}${pauses}`, kind: wait.kind, at: wait.since, text, needsAttention }];
   });
 
 /** Lists the events for how a rollout ended, or for the pause or approval that it is waiting on. */
 const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEvent[] => {
-  const { phase, reason, paused, approval } = rollout;
-  const at = rollout.finishedAt ?? now;
+  const {
+    phase,
+    reason,
+    control: { paused, approval },
+  } = rollout;
+  const at = rollout.record.finishedAt ?? now;
   if (phase === 'promoted') return [buildReleaseEndedEvent(phase, at, text)];
   if (phase === 'rolled-back')
     return [
       {
         ...buildReleaseEndedEvent(wasRolloutAborted(rollout) ? 'aborted' : phase, at, text),
-        calls: reason?.code !== 'superseded',
+        needsAttention: reason?.code !== 'superseded',
       },
     ];
   // The event's deduplication key contains the number of user commands so far. A `sweep` that finds the same halt every
   // few minutes therefore alerts only once. A new command that ends in a halt alerts again.
   if (phase === 'halted')
-    return [{ ...buildReleaseEndedEvent(phase, at, text), key: `halted-${rollout.asked.length}` }];
-  if (rollout.followed !== undefined) return listExternalControllerWaitEvents(rollout, text);
-  const hasWaitOfKind = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
+    return [{ ...buildReleaseEndedEvent(phase, at, text), key: `halted-${rollout.control.commands.length}` }];
+  if (rollout.controllerState !== undefined) return listExternalControllerWaitEvents(rollout, text);
+  const hasWaitOfKind = (kind: string): boolean =>
+    phase === 'left' || rollout.control.waits.some((wait) => wait.kind === kind);
   const events: ReleaseEvent[] = [];
   if (paused !== null && hasWaitOfKind('paused')) {
     // A pause raises an alert only if a cancelled run caused it. After a pause by the `until` input, a later job of the
@@ -115,11 +120,17 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
       kind: 'paused',
       at: paused.since,
       text,
-      calls: needsAttention,
+      needsAttention,
     });
   }
   if (approval !== null && isAwaitingApproval(rollout) && hasWaitOfKind('approval'))
-    events.push({ key: `approval-${approval.step + 1}`, kind: 'approval', at: approval.since, text, calls: true });
+    events.push({
+      key: `approval-${approval.step + 1}`,
+      kind: 'approval',
+      at: approval.since,
+      text,
+      needsAttention: true,
+    });
   return events;
 };
 
@@ -140,14 +151,15 @@ export const buildReleaseNotification = (subject: ReportSubject, run: RunInfo, n
       fullReason !== null && !lines.some((line) => inlineTextToPlain(line).includes(inlineTextToPlain(fullReason)));
     const allLines = isReasonMissing ? [fullReason, ...lines] : lines;
     const blocks = [{ kind: 'lines', lines: allLines.map(toNotificationLine) }] as const;
-    return { facts, headline, blocks, moments: listEvents(toPlainTextLine(headline)), at: now };
+    return { facts, headline, blocks, events: listEvents(toPlainTextLine(headline)), at: now };
   };
   switch (subject.kind) {
     case 'running':
     case 'finished':
       // No notification is sent until Flagger or Argo Rollouts has picked up the release. The release may still end
       // without changes, and its chat message would then show it as in progress forever.
-      if (subject.rollout.followed?.standing.phase === 'unnoticed' && subject.rollout.finishedAt === null) return null;
+      if (subject.rollout.controllerState?.status.phase === 'unnoticed' && subject.rollout.record.finishedAt === null)
+        return null;
       return assembleNotification(
         buildRolloutNotificationFields(subject.rollout),
         buildRolloutChatLines(subject.rollout),

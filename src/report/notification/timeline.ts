@@ -5,8 +5,8 @@ import type { Ms } from '../../base/util/units.ts';
 
 /** The trace spans that show how a release spent its time, as far as one job observed it. */
 export interface ReleaseTimeline {
-  readonly open: readonly Omit<TimelineSpan, 'to'>[];
-  readonly over: readonly TimelineSpan[];
+  readonly openSpans: readonly Omit<TimelineSpan, 'to'>[];
+  readonly endedSpans: readonly TimelineSpan[];
 }
 
 const PHASE_SPAN_NAMES: Readonly<Partial<Record<Phase, string>>> = {
@@ -22,15 +22,15 @@ const WAIT_SPAN_NAMES: Readonly<Record<Wait['kind'], string>> = {
   approval: 'wait for approval',
 };
 
-export const listActiveTimelineSpans = ({ phase, step, stage, waits, plan }: Rollout): readonly Activity[] => {
+export const listActiveTimelineSpans = ({ phase, step, stage, control, plan }: Rollout): readonly Activity[] => {
   const isStep = phase === 'progressing';
   const name = isStep ? `step ${step + 1}: ${formatWeight(plan.steps[step]?.weight ?? 0)}` : PHASE_SPAN_NAMES[phase];
   if (name === undefined) return [];
   const childNames = new Set<string>();
-  if (plan.engine === undefined) childNames.add(stage.name);
-  for (const { kind } of waits) childNames.add(WAIT_SPAN_NAMES[kind]);
-  const children = [...childNames].map((childName) => ({ name: childName, within: name }));
-  return [{ name, within: null, ...(isStep ? { step } : {}) }, ...children];
+  if (plan.controller === undefined) childNames.add(stage.name);
+  for (const { kind } of control.waits) childNames.add(WAIT_SPAN_NAMES[kind]);
+  const children = [...childNames].map((childName) => ({ name: childName, parent: name }));
+  return [{ name, parent: null, ...(isStep ? { step } : {}) }, ...children];
 };
 
 /**
@@ -38,10 +38,10 @@ export const listActiveTimelineSpans = ({ phase, step, stage, waits, plan }: Rol
  * begins with the gap since the previous job.
  */
 export const createReleaseTimeline = (rollout: Rollout | null, jobAt: Ms): ReleaseTimeline => ({
-  open: [],
-  over: (rollout === null || rollout.phase === 'left' ? [] : rollout.unwatched)
+  openSpans: [],
+  endedSpans: (rollout === null || rollout.phase === 'left' ? [] : rollout.analysis.unanalysedPeriods)
     .filter(({ to }) => to >= jobAt)
-    .map((time) => ({ ...time, name: 'between two jobs', within: null, withinFrom: null })),
+    .map((time) => ({ ...time, name: 'between two jobs', parent: null, parentFrom: null })),
 });
 
 /**
@@ -55,29 +55,29 @@ const MIN_CHILD_SPAN_MS: Ms = 250;
  */
 const MAX_TIMELINE_SPANS = 2_000;
 
-const isSameActivity = (a: Activity, b: Activity): boolean => a.name === b.name && a.within === b.within;
+const isSameActivity = (a: Activity, b: Activity): boolean => a.name === b.name && a.parent === b.parent;
 
 export const advanceReleaseTimeline = (
-  { open, over }: ReleaseTimeline,
+  { openSpans, endedSpans: over }: ReleaseTimeline,
   activities: readonly Activity[],
   now: Ms,
 ): ReleaseTimeline => {
-  const continuingSpans = open.filter((span) => activities.some((activity) => isSameActivity(span, activity)));
-  const endedSpans = open
+  const continuingSpans = openSpans.filter((span) => activities.some((activity) => isSameActivity(span, activity)));
+  const endedSpans = openSpans
     .filter((span) => !continuingSpans.includes(span))
     .filter(
-      ({ within, from }) => within === null || (now - from >= MIN_CHILD_SPAN_MS && over.length < MAX_TIMELINE_SPANS),
+      ({ parent, from }) => parent === null || (now - from >= MIN_CHILD_SPAN_MS && over.length < MAX_TIMELINE_SPANS),
     );
   const newSpans = activities
     .filter((activity) => !continuingSpans.some((span) => isSameActivity(activity, span)))
     .map((activity) => ({
       ...activity,
       from: now,
-      withinFrom:
-        activity.within === null ? null : (continuingSpans.find(({ name }) => name === activity.within)?.from ?? now),
+      parentFrom:
+        activity.parent === null ? null : (continuingSpans.find(({ name }) => name === activity.parent)?.from ?? now),
     }));
   return {
-    open: [...continuingSpans, ...newSpans],
-    over: [...over, ...endedSpans.map((span) => ({ ...span, to: now }))],
+    openSpans: [...continuingSpans, ...newSpans],
+    endedSpans: [...over, ...endedSpans.map((span) => ({ ...span, to: now }))],
   };
 };

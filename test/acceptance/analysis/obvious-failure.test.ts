@@ -10,7 +10,7 @@ const parseResult = ({ run }: AppReleaseResult) => JSON.parse(run.outputs['resul
 const waitSeconds = (seconds: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
 
 // Odd seeds are scraped every 15s. At 30s, a single scrape already holds 18 requests.
-// test/bench/judgement/app/incidents.ts measures the other cases.
+// test/bench/analysis/app/incidents.ts measures the other cases.
 describe('a release after an incident on stable', () => {
   test.each([
     ['50% for 2m', 'traefik', 2],

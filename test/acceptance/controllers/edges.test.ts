@@ -7,7 +7,7 @@ import {
   hashWorkloadTemplate,
   patchClusterObject,
   withMergePatch,
-} from '../../sandbox/engines/mock-controller.ts';
+} from '../../sandbox/controllers/mock-controller.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import {
   type ControllerShop,
@@ -106,7 +106,7 @@ describe('a release that Argo Rollouts runs', () => {
       const release = await runRelease();
       expect(release.outputs).toMatchObject({ status: 'promoted', 'steps-completed': '2' });
       expect(release.summary).toContain('(config: `annotations.colour`)');
-      expect(getWorkloadTemplate(shop.engine.holder()).metadata?.annotations).toMatchObject({ colour: 'green' });
+      expect(getWorkloadTemplate(shop.controller.holder()).metadata?.annotations).toMatchObject({ colour: 'green' });
       expectStatus(await runRelease(), 'unchanged', 'already-running', 0);
     }),
   );
@@ -116,9 +116,9 @@ describe('a release that Argo Rollouts runs', () => {
     inControllerShop('Argo with workloadRef', async (shop) => {
       await shop.users();
       expectStatus(await (await shop.underWay({ 'on-cancel': 'keep' })).cancel(), 'paused', 'paused', 0);
-      const hash = hashWorkloadTemplate(shop.engine.holder());
+      const hash = hashWorkloadTemplate(shop.controller.holder());
       expectStatus(await shop.start({ timeout: '3s', metrics: ERRORS_METRIC }).ended, 'paused', 'paused', 0);
-      expect(hashWorkloadTemplate(shop.engine.holder())).toBe(hash);
+      expect(hashWorkloadTemplate(shop.controller.holder())).toBe(hash);
       const resumed = await shop.give('resume');
       expectStatus(resumed, 'promoted', 'completed', 0);
       expect(resumed.result.steps[1]?.metrics).toMatchObject([{ name: 'errors', verdict: 'pass' }]);
@@ -144,7 +144,7 @@ describe('a release that Argo Rollouts runs', () => {
     inControllerShop('Argo', async (shop) => {
       const running = await shop.underWay();
       const annotate = (command: string): void =>
-        patchClusterObject(shop.cluster, shop.engine.object(), {
+        patchClusterObject(shop.cluster, shop.controller.object(), {
           metadata: { annotations: { 'canary-rollout.github.io/command': command } },
         });
       annotate('promote@other');
@@ -158,10 +158,10 @@ describe('a release that Argo Rollouts runs', () => {
   test(
     'halts if the controller is down, and a later sweep reports the outcome once GitHub accepts it',
     inControllerShop('Argo', async (shop) => {
-      shop.engine.isDown = true;
+      shop.controller.isDown = true;
       expectStatus(await shop.start({ 'ready-timeout': '10s' }).ended, 'halted', 'engine-failed', 1);
       expectStatus(await shop.give('sweep'), 'accepted', 'sweep-failed', 1);
-      shop.engine.isDown = false;
+      shop.controller.isDown = false;
       await letTimePass(60_000);
       expect(getRolloutEntries(await shop.give('sweep', { 'github-token': 'ghs_revoked0000' }))[0]?.note).toContain(
         'tries again',
@@ -177,7 +177,7 @@ describe('a release that Argo Rollouts runs', () => {
       await shop.users();
       const metrics = ERRORS_METRIC.replaceAll(
         'pod=~',
-        `pod=~"checkout-${hashWorkloadTemplate(shop.engine.holder())}-.*", pod=~`,
+        `pod=~"checkout-${hashWorkloadTemplate(shop.controller.holder())}-.*", pod=~`,
       );
       expectStatus(await shop.start({ metrics, 'no-data-timeout': '30s' }).ended, 'rolled-back', 'metric-no-data', 1);
       const unanalysedRelease = await shop.start({ metrics }).ended;
@@ -190,13 +190,13 @@ describe('a release that Argo Rollouts runs', () => {
   test(
     'aborts an Argo release that the action did not start, even if its release annotation is corrupt',
     inControllerShop('Argo', async (shop) => {
-      patchClusterObject(shop.cluster, shop.engine.object(), {
+      patchClusterObject(shop.cluster, shop.controller.object(), {
         metadata: { annotations: { 'canary-rollout.github.io/release': '{"id":' } },
       });
       shop.setImage(GOOD_IMAGE);
       await letTimePass(8_000);
       expectStatus(await shop.give('abort'), 'accepted', 'handed-over', 0);
-      expect(shop.engine.object().status).toMatchObject({ abort: true });
+      expect(shop.controller.object().status).toMatchObject({ abort: true });
       expectControllerRolloutEnded(shop, STABLE_IMAGE);
     }),
   );
@@ -207,11 +207,11 @@ describe('a Canary and primary left by an uninstalled Flagger', () => {
    * Stops Flagger, scales the Deployment up again, and applies a route and a Service that selects the pods of `app`.
    */
   const simulateUninstalledFlagger = async (shop: ControllerShop, app: string): Promise<void> => {
-    shop.engine.isDown = true;
+    shop.controller.isDown = true;
     shop.cluster.delete('gateway.networking.k8s.io/v1', 'HTTPRoute', 'shop', 'checkout');
     shop.cluster.delete('v1', 'Service', 'shop', 'checkout-canary');
     const [, service = {}, route = {}] = buildShopObjects();
-    patchClusterObject(shop.cluster, shop.engine.holder(), { spec: { replicas: 3 } });
+    patchClusterObject(shop.cluster, shop.controller.holder(), { spec: { replicas: 3 } });
     shop.cluster.apply([withMergePatch(service, { spec: { selector: { app } } }), route]);
     await shop.ready('shop', 'checkout');
     await shop.until('the gateway', () => (shop.cluster.dataPlane.endpoints.get('shop/checkout')?.length ?? 0) > 0);
@@ -223,7 +223,7 @@ describe('a Canary and primary left by an uninstalled Flagger', () => {
     "ignores Flagger's leftovers and releases natively if the Service selects the Deployment again",
     inControllerShop('Flagger', async (shop) => {
       await simulateUninstalledFlagger(shop, 'checkout');
-      const readLeftovers = () => [shop.engine.object(), shop.object('Deployment', 'checkout-primary')];
+      const readLeftovers = () => [shop.controller.object(), shop.object('Deployment', 'checkout-primary')];
       const before = structuredClone(readLeftovers());
       const release = await shop.release(NATIVE_INPUTS, { timeoutMs: 600_000 });
 

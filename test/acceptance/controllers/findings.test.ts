@@ -1,6 +1,6 @@
 // Tests the pre-flight rules for releases that Flagger or Argo Rollouts runs.
 import { describe, expect, test } from 'vitest';
-import { patchClusterObject, withMergePatch } from '../../sandbox/engines/mock-controller.ts';
+import { patchClusterObject, withMergePatch } from '../../sandbox/controllers/mock-controller.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { type ControllerShop, inControllerShop } from '../harness/controller-shop.ts';
 import { expectFinding } from '../harness/findings.ts';
@@ -9,11 +9,11 @@ import { createWorkspaceWithObject } from '../harness/workspace.ts';
 
 const ROLLOUT_INPUTS = { deployment: 'rollout/checkout' };
 
-const patchCustomResource = ({ cluster, engine }: ControllerShop, patch: object): void =>
-  void patchClusterObject(cluster, engine.object(), patch);
+const patchCustomResource = ({ cluster, controller }: ControllerShop, patch: object): void =>
+  void patchClusterObject(cluster, controller.object(), patch);
 
-const handTemplateToFlux = ({ cluster, engine }: ControllerShop): void =>
-  void patchClusterObject(cluster, engine.holder(), {
+const handTemplateToFlux = ({ cluster, controller }: ControllerShop): void =>
+  void patchClusterObject(cluster, controller.holder(), {
     metadata: { labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps' } },
   });
 
@@ -61,7 +61,7 @@ describe('pre-flight rules for an Argo Rollout', () => {
   test(
     'rejects a Rollout whose spec Argo Rollouts reports as invalid',
     inControllerShop('Argo', async (shop) => {
-      shop.engine.isDown = true;
+      shop.controller.isDown = true;
       const conditions = [{ type: 'InvalidSpec', status: 'True', message: 'service "checkout" not found' }];
       patchCustomResource(shop, { status: { conditions } });
 
@@ -72,7 +72,7 @@ describe('pre-flight rules for an Argo Rollout', () => {
   test(
     'rejects a Rollout whose `workloadRef` is not a Deployment',
     inControllerShop('Argo with workloadRef', async (shop) => {
-      shop.engine.isDown = true;
+      shop.controller.isDown = true;
       patchCustomResource(shop, { spec: { workloadRef: { kind: 'PodTemplate' } } });
 
       expectRejectedByRule(shop, await shop.start(ROLLOUT_INPUTS).ended, 'controller-target-kind', 'PodTemplate');
@@ -82,7 +82,7 @@ describe('pre-flight rules for an Argo Rollout', () => {
   test(
     'rejects a Rollout whose `workloadRef` does not exist',
     inControllerShop('Argo with workloadRef', async (shop) => {
-      shop.engine.isDown = true;
+      shop.controller.isDown = true;
       patchCustomResource(shop, { spec: { workloadRef: { name: 'gone' } } });
 
       expectRejectedByRule(shop, await shop.start(ROLLOUT_INPUTS).ended, 'controller-target-missing', 'shop/gone');

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { getWorkloadTemplate, patchClusterObject } from '../../sandbox/engines/mock-controller.ts';
+import { getWorkloadTemplate, patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { type ControllerShop, inControllerShop, letTimePass } from '../harness/controller-shop.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
 import { BAD_IMAGE, GOOD_IMAGE, STABLE_IMAGE } from '../harness/shop.ts';
@@ -7,17 +7,17 @@ import { BAD_IMAGE, GOOD_IMAGE, STABLE_IMAGE } from '../harness/shop.ts';
 const CONTROLLERS = ['Flagger', 'Argo'] as const;
 const NEXT_IMAGE = 'registry.example/checkout:1.4.3';
 
-const markManagedByFlux = ({ cluster, engine }: ControllerShop): void =>
-  patchClusterObject(cluster, engine.holder(), {
+const markManagedByFlux = ({ cluster, controller }: ControllerShop): void =>
+  patchClusterObject(cluster, controller.holder(), {
     metadata: { labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps' } },
   });
 
-const setEnvVariable = ({ cluster, engine }: ControllerShop, value: string): void => {
-  const containers = getWorkloadTemplate(engine.holder()).spec.containers.map((container) => ({
+const setEnvVariable = ({ cluster, controller }: ControllerShop, value: string): void => {
+  const containers = getWorkloadTemplate(controller.holder()).spec.containers.map((container) => ({
     ...container,
     env: [{ name: 'DB', value }],
   }));
-  patchClusterObject(cluster, engine.holder(), { spec: { template: { spec: { containers } } } });
+  patchClusterObject(cluster, controller.holder(), { spec: { template: { spec: { containers } } } });
 };
 
 const applyConfigMap = ({ cluster }: ControllerShop, db: string): void =>
@@ -64,11 +64,11 @@ describe.each(CONTROLLERS)('config changes under %s', (name) => {
   test(
     'follows a config change that the controller has not noticed yet',
     inControllerShop(name, async (shop) => {
-      shop.engine.isDown = true;
+      shop.controller.isDown = true;
       setEnvVariable(shop, 'bad50');
       const { ended } = shop.start({ image: STABLE_IMAGE });
       await letTimePass(10_000);
-      shop.engine.isDown = false;
+      shop.controller.isDown = false;
       expectStatus(await ended, 'rolled-back', 'metric-failed', 1);
     }),
   );
@@ -102,9 +102,11 @@ describe.each(CONTROLLERS)('config changes under %s', (name) => {
       inControllerShop(name, async (shop) => {
         const running = await shop.underWay({ image });
         const annotations = { 'canary-rollout.github.io/revision': null };
-        patchClusterObject(shop.cluster, shop.engine.holder(), { spec: { template: { metadata: { annotations } } } });
+        patchClusterObject(shop.cluster, shop.controller.holder(), {
+          spec: { template: { metadata: { annotations } } },
+        });
         const { outputs } = await running.ended;
-        expect([outputs['status'], shop.engine.stableImage()]).toEqual([status, stable]);
+        expect([outputs['status'], shop.controller.stableImage()]).toEqual([status, stable]);
         expect(outputs['reason-code']).not.toBe('superseded');
       })(),
   );
@@ -118,7 +120,7 @@ describe('Flagger', () => {
       await letTimePass(100_000);
       applyConfigMap(shop, 'bad50');
       await letTimePass(120_000);
-      expect(shop.engine.object().status).toMatchObject({ phase: 'Failed' });
+      expect(shop.controller.object().status).toMatchObject({ phase: 'Failed' });
       await shop.give('sweep');
       expect(shop.github.statuses.at(-1)?.state).toBe('success');
     }),
@@ -127,7 +129,7 @@ describe('Flagger', () => {
   test(
     'reports the iterations of a Flagger Canary without a router as one step at 0 %',
     inControllerShop('Flagger with -mesh-provider=kubernetes', async (shop) => {
-      patchClusterObject(shop.cluster, shop.engine.object(), { spec: { provider: null } });
+      patchClusterObject(shop.cluster, shop.controller.object(), { spec: { provider: null } });
       const { result } = await shop.start().ended;
       expect(result).toMatchObject({ status: 'promoted', steps: [{ weight: 0, verdict: 'passed' }] });
     }),
@@ -138,7 +140,7 @@ describe('Flagger', () => {
   test(
     'rejects a Flagger Canary that can never advance',
     inControllerShop('Flagger', async (shop) => {
-      patchClusterObject(shop.cluster, shop.engine.object(), { spec: SPEC_WITHOUT_STEPS });
+      patchClusterObject(shop.cluster, shop.controller.object(), { spec: SPEC_WITHOUT_STEPS });
       expectStatus(await shop.start({ command: 'plan' }).ended, 'rejected', 'stable-not-healthy', 1);
     }),
   );
@@ -148,7 +150,7 @@ describe('Flagger', () => {
     ['Flagger with -mesh-provider=kubernetes', 'promoted'],
   ] as const)('warns about a Canary without steps and `spec.provider`, and under %s ends as %s', ([name, status]) =>
     inControllerShop(name, async (shop) => {
-      patchClusterObject(shop.cluster, shop.engine.object(), { spec: { ...SPEC_WITHOUT_STEPS, provider: null } });
+      patchClusterObject(shop.cluster, shop.controller.object(), { spec: { ...SPEC_WITHOUT_STEPS, provider: null } });
       const { result, durationMs } = await shop.start({ 'ready-timeout': '30s' }).ended;
       expect(result).toMatchObject({ status, warnings: [expect.stringContaining('never finish')] });
       expect(durationMs).toBeLessThan(360_000);
@@ -159,7 +161,7 @@ describe('Flagger', () => {
 describe("Argo's rollback window", () => {
   const countReplicaSets = (shop: ControllerShop): number => shop.cluster.list('apps/v1', 'ReplicaSet', 'shop').length;
   const enableRollbackWindow = (shop: ControllerShop): void =>
-    patchClusterObject(shop.cluster, shop.engine.object(), { spec: { rollbackWindow: { revisions: 5 } } });
+    patchClusterObject(shop.cluster, shop.controller.object(), { spec: { rollbackWindow: { revisions: 5 } } });
 
   test.for([GOOD_IMAGE, STABLE_IMAGE])(
     "Argo's rollback window skips the steps for %s, which was stable before",
@@ -173,7 +175,7 @@ describe("Argo's rollback window", () => {
           status: 'promoted',
           steps: [{ verdict: 'skipped' }, { verdict: 'skipped' }],
         });
-        expect([countReplicaSets(shop), shop.engine.stableImage()]).toEqual([3, image]);
+        expect([countReplicaSets(shop), shop.controller.stableImage()]).toEqual([3, image]);
       })(),
   );
 
@@ -184,7 +186,7 @@ describe("Argo's rollback window", () => {
       await shop.start({ image: BAD_IMAGE }).ended;
       await shop.start({ image: GOOD_IMAGE }).ended;
       expectStatus(await shop.start({ image: BAD_IMAGE }).ended, 'rolled-back', 'metric-failed', 1);
-      expect(shop.engine.stableImage()).toBe(GOOD_IMAGE);
+      expect(shop.controller.stableImage()).toBe(GOOD_IMAGE);
     }),
   );
 });

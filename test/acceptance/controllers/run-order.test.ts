@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { getTemplateImage, patchClusterObject } from '../../sandbox/engines/mock-controller.ts';
+import { getTemplateImage, patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { buildPushEvent } from '../../sandbox/github/events.ts';
 import { expectControllerRolloutEnded, inControllerShop, letTimePass } from '../harness/controller-shop.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
@@ -55,7 +55,7 @@ describe.each(['Flagger', 'Argo'] as const)('the order of workflow runs under %s
       expectStatus(await shop.start({}, buildRunOptions(42)).ended, 'rejected', 'superseded', 1);
       expectStatus(await newer.ended, 'promoted', 'completed', 0);
       expectStatus(await shop.start({}, buildRunOptions(42)).ended, 'rejected', 'superseded', 1);
-      expect(getTemplateImage(shop.engine.holder())).toBe(NEXT_IMAGE);
+      expect(getTemplateImage(shop.controller.holder())).toBe(NEXT_IMAGE);
       const { result } = await shop.start({}, buildRunOptions(42, 2)).ended;
       expect(result).toMatchObject({ status: 'promoted', warnings: [expect.stringContaining('older than run 43')] });
       expectControllerRolloutEnded(shop, GOOD_IMAGE);
@@ -83,12 +83,12 @@ test(
   'a re-run of `resume` with `until` does not open the next gate',
   inControllerShop('Argo', async (shop) => {
     const steps = [20, 50].flatMap((setWeight) => [{ setWeight }, { pause: {} }]);
-    patchClusterObject(shop.cluster, shop.engine.object(), { spec: { strategy: { canary: { steps } } } });
+    patchClusterObject(shop.cluster, shop.controller.object(), { spec: { strategy: { canary: { steps } } } });
     await shop.start({ until: '20' }, buildRunOptions(42)).ended;
     for (const attempt of [1, 2]) {
       expectStatus(await shop.give('resume', { until: '50' }, buildRunOptions(42, attempt)), 'paused', 'paused', 0);
       await letTimePass(60_000);
-      expect(shop.engine.object().status).toMatchObject({ currentStepIndex: 3, pauseConditions: [{}] });
+      expect(shop.controller.object().status).toMatchObject({ currentStepIndex: 3, pauseConditions: [{}] });
     }
     expectStatus(await shop.give('resume', {}, buildRunOptions(42, 2)), 'promoted', 'completed', 0);
   }),

@@ -1,12 +1,12 @@
 import { expect } from 'vitest';
 import type { SandboxCluster } from '../../sandbox/cluster/index.ts';
-import { startMockArgoRollouts } from '../../sandbox/engines/argo.ts';
-import { startMockFlagger } from '../../sandbox/engines/flagger.ts';
+import { startMockArgoRollouts } from '../../sandbox/controllers/argo.ts';
+import { startMockFlagger } from '../../sandbox/controllers/flagger.ts';
 import {
   getWorkloadTemplate,
   type MockRolloutController,
   patchClusterObject,
-} from '../../sandbox/engines/mock-controller.ts';
+} from '../../sandbox/controllers/mock-controller.ts';
 import { buildPullRequestEvent, buildPushEvent } from '../../sandbox/github/events.ts';
 import type { ActionBundleOptions } from '../../sandbox/runner/index.ts';
 import { CONTROLLER_AT_WEIGHT_20 } from './log-lines.ts';
@@ -21,7 +21,7 @@ export const MOCK_CONTROLLERS = {
 } as const;
 
 export interface ControllerShop extends Shop {
-  readonly engine: MockRolloutController;
+  readonly controller: MockRolloutController;
   /** Starts a run for pull request 7. */
   start(inputs?: StepInputs, run?: Partial<ActionBundleOptions>): RunningRelease;
   /** Starts a run, and resolves when the controller has reached its first weight. */
@@ -62,7 +62,7 @@ const createControllerShop = (shop: Shop, controller: MockRolloutController): Co
     );
   return {
     ...shop,
-    engine: controller,
+    controller,
     start,
     underWay: async (inputs, run) => {
       const running = start(inputs, run);
@@ -117,8 +117,8 @@ export const inControllerShop = (
  * Asserts that stable runs this image, that only the last-release annotation remains, and that no flag set by a command
  * is still on.
  */
-export const expectControllerRolloutEnded = ({ engine }: ControllerShop, image: string): void => {
-  expect(Object.keys(engine.object().metadata.annotations ?? {}).filter((key) => key !== LAST_RELEASE)).toEqual([]);
-  expect(Object.values(engine.object().spec ?? {})).not.toContain(true);
-  expect(engine.stableImage()).toBe(image);
+export const expectControllerRolloutEnded = ({ controller }: ControllerShop, image: string): void => {
+  expect(Object.keys(controller.object().metadata.annotations ?? {}).filter((key) => key !== LAST_RELEASE)).toEqual([]);
+  expect(Object.values(controller.object().spec ?? {})).not.toContain(true);
+  expect(controller.stableImage()).toBe(image);
 };

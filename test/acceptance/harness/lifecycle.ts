@@ -1,5 +1,5 @@
 // Helpers for tests that span several releases: numbered workflow runs, pod evictions and halted promotions.
-import { patchClusterObject } from '../../sandbox/engines/mock-controller.ts';
+import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { buildPushEvent } from '../../sandbox/github/events.ts';
 import type { ActionBundleOptions } from '../../sandbox/runner/index.ts';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';

@@ -1,6 +1,6 @@
 // Tests pre-flight rules that no scenario triggers. Most tests stop at pre-flight, with `command: plan` or a rejection.
 import { describe, expect, test } from 'vitest';
-import { withMergePatch } from '../../sandbox/engines/mock-controller.ts';
+import { withMergePatch } from '../../sandbox/controllers/mock-controller.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { expectRejected, GOOD_IMAGE, inShop, type Shop } from '../harness/shop.ts';

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { installApplication, type WholeApp } from '../../sandbox/application.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { patchClusterObject } from '../../sandbox/engines/mock-controller.ts';
+import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { buildCommandInputs, evictAppPods, LONG_TIMEOUT, waitMs } from '../harness/lifecycle.ts';

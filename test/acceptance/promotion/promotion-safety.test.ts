@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { patchClusterObject } from '../../sandbox/engines/mock-controller.ts';
+import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import {
   buildCommandInputs,

@@ -20,7 +20,7 @@ const MATCH_INPUTS = {
   interval: '10s',
   metrics: ERRORS_METRIC,
 };
-const COHORT_TRAFFIC = { rps: 50, target: 'httproute/checkout', outrankedBy: 'preview-checkout' };
+const MATCH_TRAFFIC = { rps: 50, target: 'httproute/checkout', outrankedBy: 'preview-checkout' };
 
 /** Sets the error rate of the pods whose names start with the prefix. */
 const setPodErrorRate = (shop: Shop, prefix: string, rate: number): void =>
@@ -36,10 +36,10 @@ const setPodErrorRate = (shop: Shop, prefix: string, rate: number): void =>
 
 const listNewVersionRequests = (shop: Shop) => shop.traffic.records.filter(({ version }) => version === '1.4.2');
 
-const inShopWithCohort = (body: (shop: Shop) => Promise<void>) =>
+const inShopWithMatchedUsers = (body: (shop: Shop) => Promise<void>) =>
   inShop({ rps: 50 }, async (shop) => {
     const route = cloneSpec(shop.object('HTTPRoute', 'checkout'));
-    shop.traffic.start(COHORT_TRAFFIC);
+    shop.traffic.start(MATCH_TRAFFIC);
     await body(shop);
     expect(listNewVersionRequests(shop).length).toBeGreaterThan(0);
     expect(cloneSpec(shop.object('HTTPRoute', 'checkout'))).toEqual(route);
@@ -50,7 +50,7 @@ const inShopWithCohort = (body: (shop: Shop) => Promise<void>) =>
 describe.concurrent('a cohort (`match`)', () => {
   test(
     "reports a cohort's higher error rate, but does not count it as evidence at later weights",
-    inShopWithCohort(async (shop) => {
+    inShopWithMatchedUsers(async (shop) => {
       const run = startShopRelease(shop, MATCH_INPUTS);
       await run.waitForLogLine(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout-canary', 0.15);
@@ -59,9 +59,13 @@ describe.concurrent('a cohort (`match`)', () => {
       const release = await run.ended;
 
       expectStatus(release, 'promoted', 'completed', 0);
-      const [cohort, first] = release.result.steps;
-      expect(cohort).toMatchObject({ weight: 0, verdict: 'passed', observedShare: expect.closeTo(50, -1) });
-      expect(cohort?.metrics[0]).toMatchObject({ verdict: 'ignored', canary: expect.closeTo(0.15, 1), stable: 0 });
+      const [headerRouting, first] = release.result.steps;
+      expect(headerRouting).toMatchObject({ weight: 0, verdict: 'passed', observedShare: expect.closeTo(50, -1) });
+      expect(headerRouting?.metrics[0]).toMatchObject({
+        verdict: 'ignored',
+        canary: expect.closeTo(0.15, 1),
+        stable: 0,
+      });
       expect(first).toMatchObject({ observedShare: expect.closeTo(20, -1), metrics: [{ verdict: 'pass', canary: 0 }] });
       expect(release.result.harm.canaryFailures).toBe(
         listNewVersionRequests(shop).filter(({ code }) => code === 500).length,
@@ -73,7 +77,7 @@ describe.concurrent('a cohort (`match`)', () => {
 
   test(
     'rolls back within seconds of a total failure on the cohort, even after a long healthy period',
-    inShopWithCohort(async (shop) => {
+    inShopWithMatchedUsers(async (shop) => {
       const run = startShopRelease(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
       await shop.until('many successful responses', () => listNewVersionRequests(shop).length > 1_000, 30_000);
       setPodErrorRate(shop, 'checkout-canary', 1);
@@ -82,7 +86,7 @@ describe.concurrent('a cohort (`match`)', () => {
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
       expect(release.report).toMatch(/rolled back on the cohort.*a total failure/s);
       expect(listNewVersionRequests(shop).filter(({ code }) => code === 500).length).toBeLessThan(
-        6 * COHORT_TRAFFIC.rps,
+        6 * MATCH_TRAFFIC.rps,
       );
       expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
     }),
@@ -90,7 +94,7 @@ describe.concurrent('a cohort (`match`)', () => {
 
   test(
     'does not roll back the cohort for an outage of both versions',
-    inShopWithCohort(async (shop) => {
+    inShopWithMatchedUsers(async (shop) => {
       const run = startShopRelease(shop, MATCH_INPUTS);
       await run.waitForLogLine(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout', 0.9);
@@ -104,7 +108,7 @@ describe.concurrent('a cohort (`match`)', () => {
 
   test(
     'keeps the cohort on the new version after `until: 0`, until another job aborts',
-    inShopWithCohort(async (shop) => {
+    inShopWithMatchedUsers(async (shop) => {
       expectStatus(await shop.release({ ...MATCH_INPUTS, until: '0' }), 'paused', 'paused', 0);
       const before = listNewVersionRequests(shop).length;
       await shop.until('more requests from the cohort', () => listNewVersionRequests(shop).length > before + 50);
@@ -115,7 +119,7 @@ describe.concurrent('a cohort (`match`)', () => {
 
   test(
     '`promote` during the `match` step moves to the first weight, and does not skip the analysis',
-    inShopWithCohort(async (shop) => {
+    inShopWithMatchedUsers(async (shop) => {
       const run = startShopRelease(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
       await run.waitForLogLine(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout-canary', 0.3);
@@ -129,7 +133,7 @@ describe.concurrent('a cohort (`match`)', () => {
 
   test(
     "the watchdog's patch returns the cohort to stable, and `resume` analyses the canary again",
-    inShopWithCohort(async (shop) => {
+    inShopWithMatchedUsers(async (shop) => {
       await shop.release({ ...MATCH_INPUTS, until: '0', ...setUpWatchdogAccount(shop) });
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
       const [resource, name, , patch] = JSON.parse(JSON.stringify(job)).spec.template.spec.containers[0].args.slice(-4);

@@ -1,7 +1,7 @@
 // Tests the errors and warnings of whole releases, which use `helm` or `apply`.
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
-import { withMergePatch } from '../../sandbox/engines/mock-controller.ts';
+import { withMergePatch } from '../../sandbox/controllers/mock-controller.ts';
 import { registerMockProgram } from '../../sandbox/virtual/programs.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { expectStatus } from '../harness/rollout-control.ts';

@@ -27,7 +27,7 @@ const anyText = fc.oneof(
   fc.constant('sum by (le) (a{pod=~"b-.*|c+"}[5m])'),
 );
 const anySigningCase = fc.record({
-  keys: fc.record({ id: fc.constant('ID'), secret: fc.base64String(), session: fc.constantFrom(null, 'a/b+c==') }),
+  keys: fc.record({ id: fc.constant('ID'), secret: fc.base64String(), sessionToken: fc.constantFrom(null, 'a/b+c==') }),
   scope: fc.record({ region: fc.constant(REGION), service: fc.constantFrom('aps', 'monitoring', 'es') }),
   params: fc.array(fc.tuple(fc.constantFrom('a', 'a-b', 'A', 'match[]', 'query'), anyText)),
   request: fc.record({

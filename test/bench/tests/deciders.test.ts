@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Calibration } from '../../../src/base/model/plan.ts';
-import { createSeededRandom } from '../../bench/judgement/random.ts';
-import { simulateArgoRelease, simulateFlaggerRelease } from '../../bench/judgement/rivals.ts';
-import { computeWaldLowerBound } from '../../bench/judgement/wald.ts';
-import type { TrafficSimulator } from '../../bench/judgement/world.ts';
-import { simulateActionRelease } from '../judgement/action-decider.ts';
+import { simulateActionRelease } from '../analysis/action-decider.ts';
+import { createSeededRandom } from '../analysis/random.ts';
+import { simulateArgoRelease, simulateFlaggerRelease } from '../analysis/rivals.ts';
+import { computeWaldLowerBound } from '../analysis/wald.ts';
+import type { TrafficSimulator } from '../analysis/world.ts';
 
 /**
  * Creates deterministic traffic of 1,000 requests/s. `canaryRatio` gives the canary's error rate at each second, and
@@ -38,7 +38,7 @@ const failDuringMinutes =
   (second: number): number =>
     minutes.includes(Math.floor(second / 60) + 1) ? 0.5 : 0.001;
 
-const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
+const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceShare: 1, history: null };
 
 describe('the model of Flagger', () => {
   test('the Flagger model promotes after every weight has passed its check', () => {

@@ -6,11 +6,11 @@ import {
   NO_FAULT,
   SHORT_RUNS_PER_CELL,
   type SimulationCell,
-} from '../../bench/judgement/cells.ts';
-import { type BenchmarkGoal, evaluateBenchmarkGoals } from '../../bench/judgement/goals.ts';
-import { type CellResult, computeCellWaldBound, computeHarmLimit } from '../../bench/judgement/results.ts';
-import { addCellTotals, type DeciderTotals, simulateCell } from '../../bench/judgement/simulate.ts';
-import { formatBadReleaseTables, formatGoalTable, formatGoodReleaseTables } from '../../bench/judgement/table.ts';
+} from '../analysis/cells.ts';
+import { type BenchmarkGoal, evaluateBenchmarkGoals } from '../analysis/goals.ts';
+import { type CellResult, computeCellWaldBound, computeHarmLimit } from '../analysis/results.ts';
+import { addCellTotals, type DeciderTotals, simulateCell } from '../analysis/simulate.ts';
+import { formatBadReleaseTables, formatGoalTable, formatGoodReleaseTables } from '../analysis/table.ts';
 
 const RUNS = 20_000;
 

@@ -1,7 +1,7 @@
 // Each seed is a release that once ended wrongly, because the service's total was measured over too short a time.
 import { expect, test } from 'vitest';
 import { getScenario } from '../../acceptance/harness/realistic-scenarios.ts';
-import { runAnalysedRelease } from '../judgement/app/release.ts';
+import { runAnalysedRelease } from '../analysis/app/release.ts';
 
 test('falling traffic that bypasses the route is not taken for hangs just after the weight rose', async () => {
   const { reason } = await runAnalysedRelease(getScenario('equal-traffic-falls', { exporter: 'traefik' }), 17);

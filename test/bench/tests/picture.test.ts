@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { renderEvidenceChart } from '../../bench/judgement/picture.ts';
+import { renderEvidenceChart } from '../analysis/picture.ts';
 
 test('the evidence chart in docs/concepts/canary-analysis.md matches the simulated analysis', async () => {
   const picture = renderEvidenceChart();
 
   expect(picture).not.toMatch(/NaN|undefined|Infinity/);
-  await expect(picture).toMatchFileSnapshot('../../../docs/images/judgement.svg');
+  await expect(picture).toMatchFileSnapshot('../../../docs/images/evidence-score.svg');
 });

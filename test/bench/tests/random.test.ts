@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createSeededRandom } from '../../bench/judgement/random.ts';
+import { createSeededRandom } from '../analysis/random.ts';
 
 const DRAWS = 100_000;
 

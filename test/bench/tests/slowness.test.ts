@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { getScenario } from '../../acceptance/harness/realistic-scenarios.ts';
-import { runAnalysedRelease } from '../judgement/app/release.ts';
+import { runAnalysedRelease } from '../analysis/app/release.ts';
 
 test.each([
   ['2x-slower-with-a-small-fix', 'traefik: latency'],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { addRequestCounts } from '../../../src/core/analysis/comparison/evidence.ts';
-import { createSeededRandom } from '../../bench/judgement/random.ts';
+import { createSeededRandom } from '../analysis/random.ts';
 import {
   createTrafficSimulator,
   drawPodErrorFactors,
@@ -9,7 +9,7 @@ import {
   SIMULATED_STABLE_PODS,
   type SimulatedTraffic,
   type SimulationScenario,
-} from '../../bench/judgement/world.ts';
+} from '../analysis/world.ts';
 
 const scenario: SimulationScenario = { ...NOISELESS_SCENARIO, rate: 1_000, base: 0.01 };
 
@@ -68,8 +68,8 @@ describe('the traffic simulator', () => {
   test('a simulated incident raises the error rate of both versions for one minute', () => {
     const intervals = simulateFiveMinutes({ incident: true }, 0.01, 0.5, 'incident');
 
-    for (const arm of ['canary', 'stable'] as const) {
-      const incidentIntervals = intervals.filter((traffic) => computeErrorRate(traffic[arm]) > 0.04);
+    for (const version of ['canary', 'stable'] as const) {
+      const incidentIntervals = intervals.filter((traffic) => computeErrorRate(traffic[version]) > 0.04);
       expect(incidentIntervals.length).toBeGreaterThanOrEqual(11);
       expect(incidentIntervals.length).toBeLessThanOrEqual(13);
     }

@@ -12,7 +12,7 @@ export type CreateProvider = (maxRawSeries: number) => MetricsProvider;
 const { signal } = new AbortController();
 export const QUERY_FIELDS = {
   metric: 'm',
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: ['replica'],
   pods: createListRef(POD, 'shop'),
   probePaths: [],
@@ -90,16 +90,16 @@ const countByPolling = async (
   for (let to = START + 240_000; to < START + 560_000; to += 40_000) {
     const [sample] = await provider.sample([query], to - 75_000, to, signal);
     assert.equal(sample?.isAggregated === true, isAggregated, JSON.stringify(sample).slice(0, 300));
-    for (const [scope, series] of Object.entries(listSeriesByRole(sample))) {
-      const falls = new Map([['web-c', 'reset' as const]]);
-      const options = { scope, podScope: 'pod', since: START + 200_000, scrapeMs: 15_000, falls };
+    for (const [keyPrefix, series] of Object.entries(listSeriesByRole(sample))) {
+      const decreasesByPod = new Map([['web-c', 'reset' as const]]);
+      const options = { keyPrefix, podKeyPrefix: 'pod', since: START + 200_000, scrapeMs: 15_000, decreasesByPod };
       const extracted = extractCounterIncrements(cursors, series, options);
       cursors = extracted.cursors;
       for (const { id, pod, to: at, amount } of extracted.increments) {
         const labels = parseSeriesLabels(id);
         const isMerged =
           /^\/r3\d/.test(labels.get('route') ?? '') || (query.kind === 'latency' && labels.get('code') === '500');
-        const key = [scope, pod, at, labels.get('code'), isMerged ? '(other)' : labels.get('route')].join(' ');
+        const key = [keyPrefix, pod, at, labels.get('code'), isMerged ? '(other)' : labels.get('route')].join(' ');
         totals[key] = (totals[key] ?? 0) + amount;
       }
     }

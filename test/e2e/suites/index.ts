@@ -1,15 +1,16 @@
 import type { E2eSuite } from '../harness/suite.ts';
 import { afterIncidentSuite } from './after-incident.ts';
+import { analysisSuite } from './analysis.ts';
 import { badSuite } from './bad.ts';
 import { blueGreenSuite } from './blue-green.ts';
 import { cancelSuite } from './cancel.ts';
 import { clustersSuite } from './clusters/index.ts';
 import { commandsSuite } from './commands.ts';
 import { conformanceSuite } from './conformance.ts';
+import { controllersSuite } from './controllers/index.ts';
 import { crashSuite } from './crash.ts';
 import { edgeRoutersSuite } from './edge-routers/index.ts';
 import { endpointsSuite } from './endpoints.ts';
-import { enginesSuite } from './engines/index.ts';
 import { examplesSuite } from './examples.ts';
 import { faultsSuite } from './faults.ts';
 import { fieldManagersSuite } from './field-managers.ts';
@@ -21,7 +22,6 @@ import { harmSuite } from './harm.ts';
 import { headerPatternsSuite } from './header-patterns.ts';
 import { hundredSuite } from './hundred.ts';
 import { jobsSuite } from './jobs.ts';
-import { judgementSuite } from './judgement.ts';
 import { manifestsSuite } from './manifests/index.ts';
 import { measuresSuite } from './measures.ts';
 import { migrateSuite } from './migrate/index.ts';
@@ -66,7 +66,7 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   sweepSuite,
   jobsSuite,
   endpointsSuite,
-  judgementSuite,
+  analysisSuite,
   faultsSuite,
   scrapeSuite,
   schedulesSuite,
@@ -108,7 +108,7 @@ export const ALL_E2E_SUITES: readonly E2eSuite[] = [
   nginxMetricsSuite,
   migrateSuite,
   blueGreenSuite,
-  enginesSuite,
+  controllersSuite,
   storesSuite,
   examplesSuite,
   manifestsSuite,

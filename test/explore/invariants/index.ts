@@ -1,7 +1,6 @@
 import { AUDIT_CHECKS } from '../../audit/index.ts';
 import type { ScheduleTrace } from '../trace.ts';
 import { ANALYSIS_INVARIANTS } from './analysis.ts';
-import { APPLICATION_INVARIANTS } from './application.ts';
 import { COMMAND_INVARIANTS } from './commands.ts';
 import { EARLY_EXPOSURE_INVARIANTS } from './early-exposure.ts';
 import type { Invariant } from './invariant.ts';
@@ -11,6 +10,7 @@ import { OUTCOME_INVARIANTS } from './outcomes.ts';
 import { REPORT_INVARIANTS } from './reports.ts';
 import { STICKY_INVARIANTS } from './sticky.ts';
 import { WEIGHT_INVARIANTS } from './weights.ts';
+import { WHOLE_RELEASE_INVARIANTS } from './whole-release.ts';
 import { LOCK_INVARIANTS } from './writers.ts';
 
 const AUDIT_INVARIANTS = AUDIT_CHECKS.map(
@@ -30,7 +30,7 @@ export const INVARIANTS: readonly Invariant[] = [
   ...LOCK_INVARIANTS,
   ...COMMAND_INVARIANTS,
   ...LIFECYCLE_INVARIANTS,
-  ...APPLICATION_INVARIANTS,
+  ...WHOLE_RELEASE_INVARIANTS,
   ...REPORT_INVARIANTS,
   ...OUTCOME_INVARIANTS,
   ...AUDIT_INVARIANTS,

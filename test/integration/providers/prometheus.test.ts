@@ -63,7 +63,7 @@ const startMockPrometheus = async (answers: Readonly<Record<string, string>>) =>
 
 const { signal } = new AbortController();
 const commonQueryFields = {
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: ['replica'],
   pods: createListRef(POD, 'shop', 'app=checkout'),
 } as const;
@@ -324,7 +324,7 @@ describe('pre-flight check of a query without a single value', () => {
       'x{a="b"}[5m]': formatMatrixResponse({ metric: { a: 'b' }, values: [[1, '1']] }),
     });
 
-    expect(finding).toMatchObject({ rule: 'query-too-few-samples', code: 'metric-not-found', passes: 'soon' });
+    expect(finding).toMatchObject({ rule: 'query-too-few-samples', code: 'metric-not-found', clearsUp: 'soon' });
   });
 
   test('names the labels that differ if a query returns several series', async () => {

@@ -41,22 +41,22 @@ const buildScrapeFixture = (
   podFixture: PodScrapeFixture,
   source: MetricsProvider,
   pods: Readonly<Record<string, (counts: CountsByStatusCode) => string>>,
-  formatVersionLabels: (arm: VersionRole) => string,
+  formatVersionLabels: (version: VersionRole) => string,
 ): ScrapeProviderFixture => {
   let now = SCRAPE_START_TIME;
-  const buildVersionFields = (arm: VersionRole) => ({ arm, pods: buildAppPodListRef(arm) });
+  const buildVersionFields = (version: VersionRole) => ({ version, pods: buildAppPodListRef(version) });
   return {
     source,
-    counted: (arm) =>
+    counted: (version) =>
       buildPodCounterQuery({
-        ...buildVersionFields(arm),
-        requests: `requests_total{${formatVersionLabels(arm)}}`,
-        failures: `requests_total{${formatVersionLabels(arm)}code=~"5.."}`,
+        ...buildVersionFields(version),
+        requests: `requests_total{${formatVersionLabels(version)}}`,
+        failures: `requests_total{${formatVersionLabels(version)}code=~"5.."}`,
       }),
-    latency: (arm) =>
+    latency: (version) =>
       buildPodLatencyQuery({
-        ...buildVersionFields(arm),
-        histogram: `latency_seconds_bucket{${formatVersionLabels(arm)}}`,
+        ...buildVersionFields(version),
+        histogram: `latency_seconds_bucket{${formatVersionLabels(version)}}`,
       }),
     measured: POD_MEASURED_QUERY,
     unknown: buildPodCounterQuery({ metric: 'unknown', requests: 'nothing_total', failures: 'nothing_total' }),
@@ -86,7 +86,7 @@ const APP_PODS = {
 
 const createRouterPodFixture = (): PodScrapeFixture =>
   createPodScrapeFixture([SERVICE, buildScrapedPod('web-1', { namespace: 'ingress', app: 'web' })]);
-const formatServiceLabel = (arm: VersionRole): string => `service="${arm}",`;
+const formatServiceLabel = (version: VersionRole): string => `service="${version}",`;
 const ROUTER_PODS = {
   'web-1': ({ stable, canary }: CountsByStatusCode) =>
     `${formatExposition(stable, formatServiceLabel('stable'))}${formatExposition(canary, formatServiceLabel('canary'))}`,

@@ -53,7 +53,7 @@ const SLACK_INPUTS = getExampleInputs('slack-token', 'slack-channel');
 const STATUS_PAGE_INPUTS: Inputs = { command: 'status', image: '', ...getExampleInputs('page', 'cluster-name') };
 
 /** Maps an input to the other inputs that must be set for its example to be valid. */
-const REQUIRED_COMPANION_INPUTS: Readonly<Record<string, Inputs>> = {
+const REQUIRED_OTHER_INPUTS: Readonly<Record<string, Inputs>> = {
   from: { command: 'migrate', image: '' },
   'keep-stable': getExampleInputs('strategy'),
   'load-headers': getExampleInputs('load'),
@@ -102,7 +102,7 @@ describe('the input table', () => {
   test.each(INPUTS)('the parser accepts the documented example of `$name`', ({ name, example }) => {
     const entries = Object.entries({
       ...getExampleInputs(...ESSENTIAL_INPUT_NAMES),
-      ...REQUIRED_COMPANION_INPUTS[name],
+      ...REQUIRED_OTHER_INPUTS[name],
       [name]: example,
     });
     const inputs = Object.fromEntries(
@@ -116,7 +116,7 @@ describe('the input table', () => {
 
     expect(result.kind === 'invalid' ? result.issues.map(formatFindingWithPosition) : []).toEqual([]);
     // `status` and `migrate` downgrade errors to warnings.
-    expect(result.warnings.filter(({ at }) => at !== undefined).map(formatFindingWithPosition)).toEqual([]);
+    expect(result.warnings.filter(({ position }) => position !== undefined).map(formatFindingWithPosition)).toEqual([]);
   });
 
   // Setting `min-requests` also makes it apply to each step, and the notifiers add their default URLs themselves.
@@ -126,7 +126,7 @@ describe('the input table', () => {
 
   test.each(inputsWithDefault)('setting `$name` to its default equals leaving it unset', ({ name, defaultValue }) => {
     const parseWithValue = (value: string) => {
-      const inputs = { ...getExampleInputs('image', 'deployment'), ...REQUIRED_COMPANION_INPUTS[name], [name]: value };
+      const inputs = { ...getExampleInputs('image', 'deployment'), ...REQUIRED_OTHER_INPUTS[name], [name]: value };
       return parseConfigToSpec({ inputs, unknownInputs: [], file: null }, ADAPTER_CATALOG);
     };
 

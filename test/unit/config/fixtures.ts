@@ -36,9 +36,9 @@ export const TEST_ADAPTER_CATALOG: AdapterCatalog = {
       router: 'knative',
     },
   ],
-  wordsInstead: [
-    { words: ['osm'], advice: 'Open Service Mesh is archived. Use `replicas`' },
-    { words: ['service', 'svc'], advice: 'a Service cannot split traffic by weight. Use the route in front of it' },
+  unsupportedRoutes: [
+    { aliases: ['osm'], advice: 'Open Service Mesh is archived. Use `replicas`' },
+    { aliases: ['service', 'svc'], advice: 'a Service cannot split traffic by weight. Use the route in front of it' },
   ],
   presets: ['traefik', 'istio', 'linkerd', 'nginx', 'envoy-gateway', 'contour', 'consul', 'http', 'otel'],
 };

@@ -90,7 +90,7 @@ const formatWarning = (warning: Finding): string => {
 const formatResult = (result: ConfigResult): readonly string[] => {
   const warnings = result.warnings.map(formatWarning);
   if (result.kind === 'invalid') {
-    const errors = result.issues.map((issue) => `${formatFindingWithPosition(issue)}  [${issue.at.path}]`);
+    const errors = result.issues.map((issue) => `${formatFindingWithPosition(issue)}  [${issue.position.path}]`);
     return ['rejected', ...errors, ...warnings];
   }
   const settings = listDifferences('settings', DEFAULTS.settings, result.settings);

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { RE2JS } from 're2js';
 import { describe, expect, test } from 'vitest';
 import { nginxPreviewFields } from '../../../src/adapters/routers/nginx/preview.ts';
-import { cohortSchema } from '../../../src/base/model/cohort-text.ts';
 import { buildHeaderPatternRegex } from '../../../src/base/model/header-pattern.ts';
-import { parseCohortInput } from '../../../src/config/release/cohort.ts';
+import { headerRoutingSchema } from '../../../src/base/model/header-routing.ts';
+import { parseHeaderRoutingInput } from '../../../src/config/release/header-routing.ts';
 
 describe('header patterns in `preview` and `match`', () => {
   test.each([
@@ -16,7 +16,7 @@ describe('header patterns in `preview` and `match`', () => {
     ['regex', "it's|ok", 'ok'],
     ['regex', `${'('.repeat(60)}a${')+'.repeat(60)}`, 'a'],
   ])('accepts the %s %s, and finds the example %s', (type, text, value) => {
-    expect(parseCohortInput(`header x-user ${type} ${text}`)).toEqual({
+    expect(parseHeaderRoutingInput(`header x-user ${type} ${text}`)).toEqual({
       ok: true,
       value: { kind: 'header', name: 'x-user', value, pattern: { type, text } },
     });
@@ -27,7 +27,7 @@ describe('header patterns in `preview` and `match`', () => {
     ['header regex = prefix', 'regex', 'prefix'],
     ['header: x-plan: regex', 'x-plan', 'regex'],
   ])('reads `%s` as an exact match', (text, name, value) => {
-    expect(parseCohortInput(text)).toEqual({ ok: true, value: { kind: 'header', name, value } });
+    expect(parseHeaderRoutingInput(text)).toEqual({ ok: true, value: { kind: 'header', name, value } });
   });
 
   test.each([
@@ -54,7 +54,7 @@ describe('header patterns in `preview` and `match`', () => {
     '(a{30}){30}',
     'a'.repeat(257),
   ])('rejects the regex %j', (text) => {
-    expect(parseCohortInput(`header x-user regex ${text}`).ok).toBe(false);
+    expect(parseHeaderRoutingInput(`header x-user regex ${text}`).ok).toBe(false);
   });
 
   test.each([
@@ -65,7 +65,7 @@ describe('header patterns in `preview` and `match`', () => {
     'header cookie prefix a',
     'cookie a regex b',
   ])('rejects `%s`', (text) => {
-    expect(parseCohortInput(text).ok).toBe(false);
+    expect(parseHeaderRoutingInput(text).ok).toBe(false);
   });
 
   test("a search with the route's regex selects the same values as a full match with the user's", () => {
@@ -84,15 +84,17 @@ describe('header patterns in `preview` and `match`', () => {
     fc.assert(
       fc.property(sources, values, (parts, otherValues) => {
         const text = parts.join('');
-        const cohort = parseCohortInput(`header x regex ${text}`);
-        fc.pre(cohort.ok);
+        const headerRouting = parseHeaderRoutingInput(`header x regex ${text}`);
+        fc.pre(headerRouting.ok);
         const regex = buildHeaderPatternRegex({ type: 'regex', text });
-        const annotation = String(nginxPreviewFields.open(cohort.value).find(([key]) => key.endsWith('-pattern'))?.[1]);
+        const annotation = String(
+          nginxPreviewFields.listOpenFields(headerRouting.value).find(([key]) => key.endsWith('-pattern'))?.[1],
+        );
         const reference = RE2JS.compile(text);
-        const samples = [...otherValues, ...[1, 2, 3, 4].map((count) => cohort.value.value.repeat(count))];
+        const samples = [...otherValues, ...[1, 2, 3, 4].map((count) => headerRouting.value.value.repeat(count))];
 
-        expect(cohortSchema.safeParse(cohort.value).success).toBe(true);
-        expect(reference.matches(cohort.value.value)).toBe(true);
+        expect(headerRoutingSchema.safeParse(headerRouting.value).success).toBe(true);
+        expect(reference.matches(headerRouting.value.value)).toBe(true);
         expect(annotation).not.toMatch(/[,;"]/);
         for (const written of [regex, annotation])
           expect(samples.filter((value) => toJavaScriptRegex(written).test(value))).toEqual(

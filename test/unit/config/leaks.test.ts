@@ -52,7 +52,7 @@ const listFindingTexts = (result: ConfigResult): readonly string[] =>
   [...result.warnings, ...(result.kind === 'invalid' ? result.issues : [])].flatMap((finding) => [
     formatFindingWithPosition(finding),
     finding.where,
-    finding.at?.path ?? '',
+    finding.position?.path ?? '',
   ]);
 
 const expectNoLeak = (text: RawConfigText, secret: string): void => {

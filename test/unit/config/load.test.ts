@@ -61,7 +61,7 @@ test.each<[string, Inputs, string]>([
 ])('rejects %s with `invalid-load`', (_description, inputs, file) => {
   const result = parseInputs(inputs);
 
-  expect(result).toMatchObject({ issues: [{ rule: 'invalid-load', at: { file } }] });
+  expect(result).toMatchObject({ issues: [{ rule: 'invalid-load', position: { file } }] });
   expect(JSON.stringify(result.kind === 'invalid' && result.issues)).not.toMatch(/hunter2|Bearer abc/);
 });
 

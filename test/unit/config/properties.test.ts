@@ -74,10 +74,10 @@ describe('arbitrary config text', () => {
         for (const issue of result.issues) {
           expect(formatFindingWithPosition(issue)).not.toMatch(/[\n\r]/);
           expect(issue.message).not.toBe('');
-          if (issue.at.file !== 'canary.yml') continue;
-          expect(issue.at.line).toBeGreaterThanOrEqual(1);
-          expect(issue.at.line).toBeLessThanOrEqual(lines.length);
-          expect(issue.at.column).toBeLessThanOrEqual((lines[(issue.at.line ?? 0) - 1]?.length ?? 0) + 1);
+          if (issue.position.file !== 'canary.yml') continue;
+          expect(issue.position.line).toBeGreaterThanOrEqual(1);
+          expect(issue.position.line).toBeLessThanOrEqual(lines.length);
+          expect(issue.position.column).toBeLessThanOrEqual((lines[(issue.position.line ?? 0) - 1]?.length ?? 0) + 1);
         }
       }),
       PROPERTY_OPTIONS,
@@ -154,7 +154,7 @@ describe('arbitrary config text with a valid target in the inputs', () => {
           TEST_ADAPTER_CATALOG,
         );
 
-        const downgradedErrors = urgentResult.warnings.filter(({ at }) => at !== undefined);
+        const downgradedErrors = urgentResult.warnings.filter(({ position }) => position !== undefined);
         expect(strictResult.kind === 'invalid' ? strictResult.issues.length : 0).toBe(downgradedErrors.length);
       }),
       SLOW_PROPERTY_OPTIONS,
@@ -212,7 +212,7 @@ describe('valid inputs', () => {
         const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 
         const [first] = points;
-        const until = result.kind === 'release' ? result.spec.conduct.until : null;
+        const until = result.kind === 'release' ? result.spec.policy.until : null;
         expect(until).toEqual(points.includes(untilWeight) ? { kind: 'weight', weight: untilWeight } : null);
         const inputsUntilFirstWeight = { ...inputs, until: formatWeightInput(first ?? 0) };
         expect(
@@ -237,7 +237,7 @@ describe('valid inputs', () => {
           TEST_ADAPTER_CATALOG,
         );
 
-        const approval = result.kind === 'release' ? result.spec.conduct.approval.approvers : result;
+        const approval = result.kind === 'release' ? result.spec.policy.approval.approvers : result;
         expect(approval).toEqual(logins.map((name) => name.toLowerCase()));
       }),
       PROPERTY_OPTIONS,

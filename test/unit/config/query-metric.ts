@@ -24,7 +24,7 @@ export const parseQueryMetric = (
   const metric = result.kind === 'release' ? result.spec.metrics[0] : undefined;
   return {
     metric: metric?.kind === 'measured' ? metric : null,
-    errors: result.kind === 'invalid' ? result.issues.map(({ at }) => at.path) : [],
+    errors: result.kind === 'invalid' ? result.issues.map(({ position }) => position.path) : [],
     warnings: result.warnings,
   };
 };

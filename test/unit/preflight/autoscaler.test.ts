@@ -100,7 +100,7 @@ describe('dry run with an autoscaler', () => {
       workload: deploymentWorkload,
       watchdog: null,
       guard: reconcilerFencingGuard,
-      seen: read.cache,
+      cache: read.cache,
       plan,
     };
     return {

@@ -32,17 +32,17 @@ const TAKEOVER_GUARD = createRolloutFencingTokens('shop', 'checkout', 'token-2',
 
 const buildPlanWithCopy = (plural = COPY_REF.plural): Plan => {
   const plan = buildSplitRoutePlan();
-  const companions = [{ ref: { ...COPY_REF, plural }, body: { spec: {} } }];
-  return { ...plan, target: { ...plan.target, companions } };
+  const copiedResources = [{ ref: { ...COPY_REF, plural }, body: { spec: {} } }];
+  return { ...plan, target: { ...plan.target, copiedResources } };
 };
 
 /** A workload that creates the target's copied resources unchanged. */
 const copyingWorkload: Workload = {
   ...mockWorkload,
-  planStage: (_cache, { companions }, { kind }) =>
+  planStage: (_cache, { copiedResources }, { kind }) =>
     ok(
       kind === 'companions'
-        ? companions.map(
+        ? copiedResources.map(
             ({ ref, body }): WriteRequest => ({ verb: 'create', ref, contentType: 'application/json', body }),
           )
         : [],
@@ -57,7 +57,7 @@ describe('resources copied for the canary', () => {
       workload: copyingWorkload,
       watchdog: null,
       guard: reconcilerFencingGuard,
-      seen: EMPTY_CACHE,
+      cache: EMPTY_CACHE,
       plan: buildPlanWithCopy(),
     });
 
@@ -69,7 +69,7 @@ describe('resources copied for the canary', () => {
   test("updates a copied resource's fencing tokens when another run takes over", async () => {
     const fencingTokens = {
       [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
-      [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value,
+      [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value,
     };
     const existingCopy: KubeObject = {
       ...COPY_REF,
@@ -82,14 +82,14 @@ describe('resources copied for the canary', () => {
       createInitialRollout(buildPlanWithCopy(), 0),
       { kind: 'hold' },
       EMPTY_CACHE,
-      { signal: createUnabortedSignal(), remember: () => undefined },
+      { signal: createUnabortedSignal(), updateCache: () => undefined },
     );
 
     const after = cluster.get(COPY_REF);
     expect(
       after === null
         ? null
-        : [readFencingToken(after, TAKEOVER_GUARD.holder), readFencingToken(after, TAKEOVER_GUARD.wayBack)],
+        : [readFencingToken(after, TAKEOVER_GUARD.holder), readFencingToken(after, TAKEOVER_GUARD.rollbackPatch)],
     ).toEqual(['token-2', 'r1']);
   });
 
@@ -97,11 +97,11 @@ describe('resources copied for the canary', () => {
     const cluster = createFakeCluster({ objects: [buildSplitRoute(500)] });
     cluster.interfere((_verb, ref) => (ref.kind === COPY_REF.kind ? { kind: 'forbidden', message: 'no' } : undefined));
     const context = createMockReconcileContext(cluster, { workload: copyingWorkload });
-    const options = { signal: createUnabortedSignal(), remember: () => undefined };
+    const options = { signal: createUnabortedSignal(), updateCache: () => undefined };
     const runIntent = (intent: WriteIntent) =>
       executeWriteIntent(context, createInitialRollout(buildPlanWithCopy(), 0), intent, EMPTY_CACHE, options);
 
-    expect(await runIntent({ kind: 'traffic', want: buildTrafficSplitFromWeight(700) })).toMatchObject({
+    expect(await runIntent({ kind: 'traffic', desired: buildTrafficSplitFromWeight(700) })).toMatchObject({
       kind: 'done',
     });
     expect(await runIntent({ kind: 'way-back' })).toMatchObject({ kind: 'done' });
@@ -127,7 +127,7 @@ describe('resources copied for the canary', () => {
     const spec = buildTestSpec();
     const result = await runPreflight(
       buildPreflightInput(cluster, {
-        spec: { ...spec, surroundings: { ...spec.surroundings, copy: ['NetworkPolicy'] } },
+        spec: { ...spec, clusterOptions: { ...spec.clusterOptions, copy: ['NetworkPolicy'] } },
         run: buildPlanWithCopy().run,
         workload: copyingWorkload,
       }),

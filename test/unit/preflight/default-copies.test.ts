@@ -18,15 +18,15 @@ const OBJECTS = [buildPolicyObject('NetworkPolicy'), buildPolicyObject('PodDisru
 
 const resolveDefaultCopies = async (
   options: FakeClusterOptions,
-  { copy = REQUEST.copy, allow = [] as readonly string[] } = {},
+  { copy = REQUEST.copiedKinds, allow = [] as readonly string[] } = {},
 ): Promise<object> => {
   const { request } = await withDefaultPolicyCopies(
     createFakeCluster(options),
-    { ...REQUEST, copy },
+    { ...REQUEST, copiedKinds: copy },
     allow,
     createUnabortedSignal(),
   );
-  return { copy: request.copy, left: request.left };
+  return { copy: request.copiedKinds, left: request.uncopiedObjects };
 };
 
 describe('policies that are copied by default', () => {

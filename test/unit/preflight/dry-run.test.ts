@@ -62,7 +62,7 @@ const runDryRun = async (cluster: Cluster, template: KubeObject | null = null) =
   ];
   const read = await readObjectsIntoCache(cluster, [...refs, SPLIT_ROUTE_REF], createUnabortedSignal());
   if (read.kind === 'failed') throw new Error(read.what);
-  return dryRunPlannedWrites({ ...ADAPTERS, cluster, seen: read.cache, plan }, createUnabortedSignal());
+  return dryRunPlannedWrites({ ...ADAPTERS, cluster, cache: read.cache, plan }, createUnabortedSignal());
 };
 
 describe('dry run with a mutating admission webhook', () => {
@@ -121,11 +121,11 @@ describe('a route that keeps its weights in an annotation', () => {
       createUnabortedSignal(),
     );
     if (read.kind === 'failed') throw new Error(read.what);
-    const plan = { ...buildSplitRoutePlan(), target, original: skipperRouter.recordOriginal(read.cache, target) };
+    const plan = { ...buildSplitRoutePlan(), target, originalRoutes: skipperRouter.recordOriginal(read.cache, target) };
 
     expect(
       await dryRunPlannedWrites(
-        { ...ADAPTERS, cluster, router: skipperRouter, seen: read.cache, plan },
+        { ...ADAPTERS, cluster, router: skipperRouter, cache: read.cache, plan },
         createUnabortedSignal(),
       ),
     ).toEqual([]);
@@ -178,7 +178,7 @@ describe('listWrittenFields', () => {
     const { requests } = buildPlannedWrites({
       ...ADAPTERS,
       cluster,
-      seen: read.cache,
+      cache: read.cache,
       plan: buildSplitRoutePlan({ target }),
     });
 

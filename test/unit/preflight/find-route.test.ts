@@ -62,18 +62,21 @@ const GRPC_ROUTE_KIND = buildRouteKind('gw.example/v1', 'GRPCRoute', ['grpcroute
 const gateway = createFakeRouter('gateway', [HTTP_ROUTE_KIND, GRPC_ROUTE_KIND]);
 const alb = createFakeRouter('alb', [buildRouteKind('networking.k8s.io/v1', 'Ingress', ['alb'])], 'alb');
 const nginx = createFakeRouter('nginx', [buildRouteKind('networking.k8s.io/v1', 'Ingress', ['nginx'])], 'nginx');
-const YIELDING_KIND: SupportedRouteKind = { ...buildRouteKind('late.example/v1', 'Later', ['later']), yields: true };
+const YIELDING_KIND: SupportedRouteKind = {
+  ...buildRouteKind('late.example/v1', 'Later', ['later']),
+  isDetectedLast: true,
+};
 const yieldingRouter = createFakeRouter('late', [YIELDING_KIND]);
 const smi = createFakeRouter('smi', [buildRouteKind('split.example/v1', 'TrafficSplit', ['trafficsplit'])]);
 const ROUTERS = [gateway, alb, nginx, smi];
 
 const UNSUPPORTED_ROUTER: UnsupportedRouter = {
   name: 'the old splitter',
-  words: ['old'],
+  aliases: ['old'],
   kinds: [{ apiVersion: 'old.example/v1', kind: 'Split', plural: 'oldsplits', isNamespaced: true }],
-  takes: ['trafficsplits.split.example'],
+  foreignKinds: ['trafficsplits.split.example'],
   why: 'nobody reads it any more',
-  wayOut: 'write an HTTPRoute',
+  advice: 'write an HTTPRoute',
 };
 
 const buildRouteObject = (
@@ -127,7 +130,7 @@ const runChooseRoute = async (
   routers: readonly TrafficRouter[] = ROUTERS,
 ) => {
   const { cluster, calls } = createRecordingCluster(setup);
-  const routing = { routers, refused: [refused] };
+  const routing = { routers, unsupportedRouters: [refused] };
   const chosen = await chooseRoute(
     cluster,
     routing,
@@ -141,7 +144,7 @@ const runChooseRoute = async (
 const chooseRouteInCluster = (cluster: FakeCluster) =>
   chooseRoute(
     cluster,
-    { routers: ROUTERS, refused: [] },
+    { routers: ROUTERS, unsupportedRouters: [] },
     null,
     { namespace: 'shop', name: 'checkout' },
     createUnabortedSignal(),
@@ -161,7 +164,7 @@ describe('route auto-detection', () => {
       value: {
         router: { name: 'nginx' },
         routes: [{ kind: 'Ingress', name: 'checkout' }],
-        words: ['nginx'],
+        routePrefixes: ['nginx'],
         findings: [],
       },
     });
@@ -331,7 +334,7 @@ describe('unsupported routers', () => {
   });
 
   test('mentions a commonly installed unsupported router only if its route targets the Service', async () => {
-    const usual: UnsupportedRouter = { ...UNSUPPORTED_ROUTER, isUsual: true };
+    const usual: UnsupportedRouter = { ...UNSUPPORTED_ROUTER, runsBesideRouters: true };
     const other = await runChooseRoute({ objects: [buildUnsupportedRoute('basket')], absent: [] }, null, usual);
     const named = await runChooseRoute({ objects: [buildUnsupportedRoute('checkout')], absent: [] }, null, usual);
 

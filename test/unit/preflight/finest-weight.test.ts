@@ -52,17 +52,17 @@ const resolveNginxGranularity = async (
   });
   const spec = buildTestSpec({
     steps: weights.map(buildStep),
-    surroundings: { allow, copy: [], promoteAt: 'all-traffic' },
+    clusterOptions: { allow, copy: [], promoteAt: 'all-traffic' },
   });
   const findings: Finding[] = [];
-  const abilities = await resolveWeightGranularity(
+  const capabilities = await resolveWeightGranularity(
     { cluster, spec, signal: createUnabortedSignal() },
     nginxRouter,
     target,
     cache,
     reportTo(findings),
   );
-  return { granularity: abilities.granularity, findings, asked: requestedResources };
+  return { granularity: capabilities.granularity, findings, asked: requestedResources };
 };
 
 describe('weights in tenths of a percent on an NGINX Ingress', () => {
@@ -108,7 +108,7 @@ test('keeps the declared granularity of a router without a controller-specific l
   const spec = buildTestSpec({ steps: [buildStep(50)] });
 
   const findings: Finding[] = [];
-  const abilities = await resolveWeightGranularity(
+  const capabilities = await resolveWeightGranularity(
     { cluster: createFakeCluster(), spec, signal: createUnabortedSignal() },
     openshiftRouter,
     target,
@@ -116,5 +116,5 @@ test('keeps the declared granularity of a router without a controller-specific l
     reportTo(findings),
   );
 
-  expect({ abilities, findings }).toEqual({ abilities: openshiftRouter.abilities, findings: [] });
+  expect({ capabilities, findings }).toEqual({ capabilities: openshiftRouter.capabilities, findings: [] });
 });

@@ -4,7 +4,7 @@ import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.t
 import { readMetricHistory } from '../../../src/preflight/history.ts';
 
 const COMMON_QUERY_FIELDS = {
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: [],
   pods: { apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespace: 'shop', labelSelector: 'app=checkout' },
 } as const;
@@ -38,7 +38,7 @@ const buildMinutePoints = (from: number, to: number): readonly (readonly [number
 
 const buildCounterSample = (from: number, to: number, pods: readonly string[] = ['a']): Sample => ({
   metric: 'errors',
-  arm: 'stable',
+  version: 'stable',
   kind: 'counters',
   requests: pods.map((pod) => ({ id: pod, pod, points: buildMinutePoints(from, to) })),
   failures: [],
@@ -46,7 +46,7 @@ const buildCounterSample = (from: number, to: number, pods: readonly string[] = 
 
 const buildBucketSample = (from: number, to: number): Sample => ({
   metric: 'latency',
-  arm: 'stable',
+  version: 'stable',
   kind: 'buckets',
   buckets: [0.1, Number.POSITIVE_INFINITY].map((bound) => ({
     id: 'a',
@@ -56,7 +56,7 @@ const buildBucketSample = (from: number, to: number): Sample => ({
   })),
 });
 
-const NO_DATA_SAMPLE: Sample = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
+const NO_DATA_SAMPLE: Sample = { metric: 'errors', version: 'stable', kind: 'no-data', why: 'empty' };
 
 const listRequestTimestamps = (sample: Sample | undefined): readonly number[] =>
   sample?.kind === 'counters' ? (sample.requests[0]?.points ?? []).map(([at]) => at) : [];
@@ -142,7 +142,7 @@ describe('readMetricHistory', () => {
   test("returns the provider's error sample unchanged", async () => {
     const error: Sample = {
       metric: 'errors',
-      arm: 'stable',
+      version: 'stable',
       kind: 'error',
       code: 'metrics-unreachable',
       message: 'too many samples',

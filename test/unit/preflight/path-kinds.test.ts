@@ -10,7 +10,7 @@ import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
 import { createUnabortedSignal, mockSplitRouter, SPLIT_ROUTE_REF } from '../core/rollout/reconciler/adapters.ts';
 
 const UNSPLITTABLE_KIND = { apiVersion: 'example.com/v1', kind: 'Plain', plural: 'plains', versions: ['v2', 'v1'] };
-const routerWithUnsplittableKind: TrafficRouter = { ...mockSplitRouter, unsplit: [UNSPLITTABLE_KIND] };
+const routerWithUnsplittableKind: TrafficRouter = { ...mockSplitRouter, unsplittableKinds: [UNSPLITTABLE_KIND] };
 
 /** Creates a cluster that serves these API versions, keyed by plural, and records its discovery calls. */
 const createDiscoveryCluster = (versions: Readonly<Record<string, readonly string[]>>) => {
@@ -30,7 +30,7 @@ const listDiscoveredKinds = async (
     [routerWithUnsplittableKind],
     createUnabortedSignal(),
   );
-  return paths.map(({ type, word }) => `${type.apiVersion} ${type.kind} ${word}`);
+  return paths.map(({ type, routePrefix }) => `${type.apiVersion} ${type.kind} ${routePrefix}`);
 };
 
 describe('discoverServedRouteKinds', () => {

@@ -34,7 +34,7 @@ const buildPlanDetailsInput = (changes: Partial<PlanDetailsInput> = {}): PlanDet
   cluster: createFakeCluster(),
   workload: mockWorkload,
   watchdog: null,
-  source: null,
+  provider: null,
   now: NOW,
   signal: new AbortController().signal,
   ...changes,
@@ -47,7 +47,7 @@ const buildReadyResult = (
   plan: buildSplitRoutePlan({ metrics }),
   findings: [],
   router: mockSplitRouter,
-  seen: { objects: new Map(), lists: new Map() },
+  cache: { objects: new Map(), lists: new Map() },
   permissions: [],
 });
 
@@ -61,34 +61,34 @@ describe('buildPlanDetails', () => {
       seed: 4,
     });
     const { asked, source } = createOneChunkProvider([intervalsToCounterSample(history)]);
-    const { foresight } = await buildPlanDetails(buildReadyResult(), buildPlanDetailsInput({ source }));
+    const { forecast } = await buildPlanDetails(buildReadyResult(), buildPlanDetailsInput({ provider: source }));
 
-    expect(foresight).toMatchObject({ askedMs: 3 * HOUR, metrics: [{ name: 'errors', kind: 'known' }] });
-    expect(foresight?.placebo).toMatchObject({ kind: 'replayed', pods: 3 });
+    expect(forecast).toMatchObject({ historyMs: 3 * HOUR, metrics: [{ name: 'errors', kind: 'known' }] });
+    expect(forecast?.backtest).toMatchObject({ kind: 'replayed', pods: 3 });
     expect(asked.map(([, from, to]) => [from - NOW, to - NOW])).toEqual([
       [-HOUR / 2, 0],
       [-HOUR, -HOUR / 2],
     ]);
-    expect(asked[0]?.[0]).toMatchObject([{ metric: 'errors', arm: 'stable', kind: 'counted' }]);
+    expect(asked[0]?.[0]).toMatchObject([{ metric: 'errors', version: 'stable', kind: 'counted' }]);
   });
 
   test('marks the forecast as unknown without a metrics provider or without history', async () => {
     const withoutProvider = await buildPlanDetails(buildReadyResult(), buildPlanDetailsInput());
     const withoutHistory = await buildPlanDetails(
       buildReadyResult(),
-      buildPlanDetailsInput({ source: createOneChunkProvider([]).source }),
+      buildPlanDetailsInput({ provider: createOneChunkProvider([]).source }),
     );
 
-    expect(withoutProvider.foresight).toMatchObject({
-      metrics: [{ kind: 'unknown', why: { kind: 'empty' } }],
-      placebo: null,
+    expect(withoutProvider.forecast).toMatchObject({
+      metrics: [{ kind: 'unknown', unavailableReason: { kind: 'empty' } }],
+      backtest: null,
     });
-    expect(withoutHistory.foresight?.metrics).toMatchObject([{ kind: 'unknown' }]);
+    expect(withoutHistory.forecast?.metrics).toMatchObject([{ kind: 'unknown' }]);
   });
 
   test('has no forecast if all metrics are threshold queries', async () => {
     expect(
-      (await buildPlanDetails(buildReadyResult([P99_THRESHOLD_METRIC]), buildPlanDetailsInput())).foresight,
+      (await buildPlanDetails(buildReadyResult([P99_THRESHOLD_METRIC]), buildPlanDetailsInput())).forecast,
     ).toBeNull();
   });
 });

@@ -31,7 +31,7 @@ const buildFinding = (message: string, severity: Finding['severity'] = 'warning'
 const runPreflightWithChecks = (
   cluster: FakeCluster,
   change: Partial<Workload>,
-  checks: readonly ClusterCheck[] = [],
+  clusterChecks: readonly ClusterCheck[] = [],
 ) =>
   runPreflight(
     buildPreflightInput(cluster, {
@@ -45,7 +45,7 @@ const runPreflightWithChecks = (
         }),
         ...change,
       },
-      checks,
+      clusterChecks,
     }),
   );
 

@@ -107,7 +107,7 @@ test("lists the router's new objects in the plan, and rejects the release if one
   const { result } = await runPreflightWithRbac(null);
   const taken = await runPreflightWithRbac(null, null, true);
 
-  expect(result.kind === 'ready' ? result.plan.target.made : []).toMatchObject([{ name: 'checkout-canary' }]);
+  expect(result.kind === 'ready' ? result.plan.target.routerObjects : []).toMatchObject([{ name: 'checkout-canary' }]);
   expect(listErrorFindings(taken)).toMatchObject([
     { rule: 'route-object-exists', code: 'object-exists', where: 'Split shop/checkout-canary' },
   ]);

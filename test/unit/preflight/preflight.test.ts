@@ -90,15 +90,17 @@ describe('runPreflight', () => {
       allow: 'tenths',
     });
     const steps = [50, 500].map((weight) => ({ weight, intervalMs: 60_000, approval: false }));
-    const surroundings = { ...SPEC.surroundings, allow: ['tenths'] };
+    const clusterOptions = { ...SPEC.clusterOptions, allow: ['tenths'] };
     const listStepWeights = (result: Awaited<ReturnType<typeof runPreflightWithSpec>>) =>
-      result.kind === 'ready' ? result.plan.steps.map(({ asked, weight }) => [asked, weight]) : result.kind;
+      result.kind === 'ready'
+        ? result.plan.steps.map(({ configuredWeight, weight }) => [configuredWeight, weight])
+        : result.kind;
 
     const rounded = await runPreflightWithSpec({ steps }, null, [], {
       ...mockSplitRouter,
       findGranularityLimit: findWholePercentLimit,
     });
-    const allowed = await runPreflightWithSpec({ steps, surroundings }, null, [], {
+    const allowed = await runPreflightWithSpec({ steps, clusterOptions }, null, [], {
       ...mockSplitRouter,
       findGranularityLimit: findWholePercentLimit,
     });

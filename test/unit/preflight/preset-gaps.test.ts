@@ -93,7 +93,9 @@ describe('custom-http-errors', () => {
   });
 
   test('only warns with `client-errors: false`', async () => {
-    const { metrics, rules } = await resolve('nginx', buildIngress('500'), /^nginx_/, { off: ['client-errors'] });
+    const { metrics, rules } = await resolve('nginx', buildIngress('500'), /^nginx_/, {
+      disabledChecks: ['client-errors'],
+    });
 
     expect([metrics.length, rules]).toEqual([2, ['preset-hides-errors']]);
   });

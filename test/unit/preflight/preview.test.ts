@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { routers } from '../../../src/adapters/routers/index.ts';
 import { type Finding, reportTo } from '../../../src/base/findings/finding.ts';
-import type { Cohort } from '../../../src/base/model/traffic.ts';
+import type { HeaderRouting } from '../../../src/base/model/traffic.ts';
 import { applyPreviewMirrorAndStickyInputs } from '../../../src/preflight/preview.ts';
 import { buildRouterTarget } from '../adapters/routers/routes.ts';
 import { stringContainingInOrder } from './input.ts';
@@ -10,25 +10,25 @@ const preview = { kind: 'header', name: 'x-canary', value: 'always' } as const;
 const previewPod = {
   deployment: 'preview-checkout',
   service: 'preview-checkout',
-  relabel: { app: 'preview-checkout' },
+  labelOverrides: { app: 'preview-checkout' },
 };
 
 const checkPreviewOrMirror = (
   name: string,
   target: Parameters<typeof buildRouterTarget>[1],
   mirror?: number,
-  cohort: Cohort = preview,
+  headerRouting: HeaderRouting = preview,
 ) => {
   const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
-  const spec = mirror === undefined ? { preview: cohort } : { mirror };
+  const spec = mirror === undefined ? { preview: headerRouting } : { mirror };
   const findings: Finding[] = [];
   const result = applyPreviewMirrorAndStickyInputs(
     buildRouterTarget([], target),
     {
       ...spec,
       timeoutMs: 60_000,
-      surroundings: { allow: [], copy: [], promoteAt: 'all-traffic' },
+      clusterOptions: { allow: [], copy: [], promoteAt: 'all-traffic' },
       metrics: [{ preset: 'auto' }],
     },
     router,
@@ -40,14 +40,16 @@ const checkPreviewOrMirror = (
 
 describe('pre-flight checks for `preview`', () => {
   test('gives a preview its own pod if the router supports that', () => {
-    const { target, findings } = checkPreviewOrMirror('istio', { preview: { cohort: preview, own: previewPod } });
+    const { target, findings } = checkPreviewOrMirror('istio', {
+      preview: { headerRouting: preview, pod: previewPod },
+    });
 
     expect(findings).toEqual([]);
-    expect(target.preview?.own).toEqual(previewPod);
+    expect(target.preview?.pod).toEqual(previewPod);
   });
 
   test.each(['openshift', 'replicas'])('rejects a preview with %s, and lists the routers that support it', (name) => {
-    const [finding] = checkPreviewOrMirror(name, { preview: { cohort: preview, own: previewPod } }).findings;
+    const [finding] = checkPreviewOrMirror(name, { preview: { headerRouting: preview, pod: previewPod } }).findings;
 
     expect(finding).toMatchObject({
       rule: 'preview-unsupported',
@@ -60,8 +62,13 @@ describe('pre-flight checks for `preview`', () => {
     ['alb', 'regex', false],
     ['smi', 'prefix', true],
   ] as const)('rejects %s with a %s, and lists the routers that have it', (name, type, listsAlb) => {
-    const cohort = { ...preview, pattern: { type, text: 'always' } };
-    const { findings } = checkPreviewOrMirror(name, { preview: { cohort, own: previewPod } }, undefined, cohort);
+    const headerRouting = { ...preview, pattern: { type, text: 'always' } };
+    const { findings } = checkPreviewOrMirror(
+      name,
+      { preview: { headerRouting, pod: previewPod } },
+      undefined,
+      headerRouting,
+    );
 
     expect(findings).toMatchObject([{ rule: 'preview-unsupported', advice: expect.stringContaining('`nginx`') }]);
     expect(findings[0]?.advice?.includes('`alb`')).toBe(listsAlb);
@@ -74,10 +81,12 @@ describe('pre-flight checks for `preview`', () => {
   });
 
   test("requires `allow: counted-preview` if the canary's pods serve the preview", () => {
-    const { target, findings } = checkPreviewOrMirror('nginx', { preview: { cohort: preview, own: previewPod } });
+    const { target, findings } = checkPreviewOrMirror('nginx', {
+      preview: { headerRouting: preview, pod: previewPod },
+    });
 
     expect(findings).toMatchObject([{ rule: 'preview-counted', severity: 'error', allow: 'counted-preview' }]);
-    expect(target.preview).toEqual({ cohort: preview, own: null });
+    expect(target.preview).toEqual({ headerRouting: preview, pod: null });
   });
 });
 

@@ -23,7 +23,13 @@ const buildGuardObject = (version: string): KubeObject => ({
 });
 const FORBIDDEN = { kind: 'forbidden', message: 'no' } as const;
 const PLAN = buildThreeStepPlan();
-const RULE_CONTEXT: RuleContext = { spec: buildTestSpec(), target: PLAN.target, plan: PLAN, fields: {}, paths: [] };
+const RULE_CONTEXT: RuleContext = {
+  spec: buildTestSpec(),
+  target: PLAN.target,
+  plan: PLAN,
+  writtenFields: {},
+  routeKinds: [],
+};
 
 /** Reports one finding for each cached Guard, with its API version as the message. */
 const guardCheck: ClusterCheck = {

@@ -19,7 +19,7 @@ const LATENCY_METRIC = { ...LATENCY_HISTOGRAM_METRIC, name: 'slow' };
 /** Builds one pod's cumulative histogram from the request count at each bound. */
 const buildBucketSample = (countsByBound: Readonly<Record<string, number>>): Sample => ({
   metric: 'slow',
-  arm: 'stable',
+  version: 'stable',
   kind: 'buckets',
   buckets: Object.entries(countsByBound).map(
     ([bound, count]): BucketSeries => ({ id: 'a', pod: 'a', bound: Number(bound), points: [[NOW, count]] }),
@@ -37,7 +37,7 @@ const buildCounterHistory = (requests: readonly number[], failures: readonly num
   ];
   return {
     metric: 'errors',
-    arm: 'stable',
+    version: 'stable',
     kind: 'counters',
     requests: buildSeries(requests),
     failures: buildSeries(failures),
@@ -59,7 +59,7 @@ const createFakeProvider = ({
   found = [],
   notices = [],
 }: ProviderSetup): MetricsProvider => ({
-  check: async () => ({ findings: found, notices, scrapeIntervalMs: 1_000, paceMs: 5_000 }),
+  check: async () => ({ findings: found, planNotes: notices, scrapeIntervalMs: 1_000, minPollIntervalMs: 5_000 }),
   sample: async (queries) => (now === undefined || queries.length === 0 ? [] : [now]),
   readHistory: async (queries, from, to) => {
     asked.push([...queries]);
@@ -72,7 +72,7 @@ const runValidateMetrics = (metrics: readonly MetricSpec[], setup: ProviderSetup
   validateMetrics(
     {
       spec: buildTestSpec({ metrics, ...change }),
-      source: createFakeProvider(setup),
+      provider: createFakeProvider(setup),
       presets: [],
       workload: mockWorkload,
       now: NOW,
@@ -83,7 +83,8 @@ const runValidateMetrics = (metrics: readonly MetricSpec[], setup: ProviderSetup
   );
 
 const getCalibratedBounds = async (countsByBound: Readonly<Record<string, number>>) =>
-  (await runValidateMetrics([LATENCY_METRIC], { now: buildBucketSample(countsByBound) })).calibrations['slow']?.bounds;
+  (await runValidateMetrics([LATENCY_METRIC], { now: buildBucketSample(countsByBound) })).calibrations['slow']
+    ?.latencyBounds;
 
 describe('validateMetrics', () => {
   test("reads only stable's history for a counter metric", async () => {
@@ -91,14 +92,14 @@ describe('validateMetrics', () => {
 
     await runValidateMetrics([COUNTED_ERROR_METRIC], { asked: historyQueries });
 
-    expect(historyQueries.flat().map(({ metric, arm }) => `${metric} ${arm}`)).toEqual(['errors stable']);
+    expect(historyQueries.flat().map(({ metric, version }) => `${metric} ${version}`)).toEqual(['errors stable']);
   });
 
   test('warns and uses the default calibration if a counter has no history', async () => {
     const { findings, calibrations } = await runValidateMetrics([COUNTED_ERROR_METRIC], {});
 
     expect(findings.map(({ severity, where }) => `${severity} ${where}`)).toEqual(['warning metric "errors"']);
-    expect(calibrations['errors']).toMatchObject({ phi: 1, tolerance: 1.1, history: null });
+    expect(calibrations['errors']).toMatchObject({ dispersion: 1, tolerance: 1.1, history: null });
   });
 
   test.each([
@@ -119,7 +120,7 @@ describe('validateMetrics', () => {
   });
 
   const withAllow = (...allow: string[]): Partial<Spec> => ({
-    surroundings: { ...buildTestSpec().surroundings, allow },
+    clusterOptions: { ...buildTestSpec().clusterOptions, allow },
   });
   const listFindingLines = async (setup: ProviderSetup, change: Partial<Spec> = {}) =>
     (await runValidateMetrics([COUNTED_ERROR_METRIC], setup, change)).findings.map(
@@ -171,7 +172,7 @@ describe('validateMetrics', () => {
       Array.from({ length: 40 }, (_, index) => 30 + ((index * 7) % 11)),
       [],
     );
-    const globalDryRun = { judgement: { ...buildTestSpec().judgement, mode: 'dry-run' } } as const;
+    const globalDryRun = { analysis: { ...buildTestSpec().analysis, mode: 'dry-run' } } as const;
     const listSeverities = async (setup: ProviderSetup, metric: MetricSpec, change: Partial<Spec> = {}) =>
       (await runValidateMetrics([metric], setup, change)).findings.map(({ severity }) => severity);
 

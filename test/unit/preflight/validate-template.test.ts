@@ -33,10 +33,10 @@ const TEMPLATE = {
 
 const runTemplateCheck = async (
   cluster: FakeCluster,
-  others: readonly ManifestObject[] | null = [],
+  otherObjects: readonly ManifestObject[] | null = [],
   template: object = TEMPLATE,
 ) => {
-  const manifest = others === null ? null : buildTestManifest({}, { others });
+  const manifest = otherObjects === null ? null : buildTestManifest({}, { otherObjects });
   const input = { cluster, spec: { manifest }, namespace: 'shop', signal: createUnabortedSignal() };
   const findings: Finding[] = [];
   await checkPodTemplate(input, template as never, reportTo(findings));

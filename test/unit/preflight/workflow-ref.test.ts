@@ -12,7 +12,7 @@ test('rejects a check workflow if GitHub is unreachable and the branch to run it
     poll: async () => ({ kind: 'cancelled' }),
     cancel: async () => ({ kind: 'cancelled' }),
   };
-  const spec = buildTestSpec({ workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' }] });
+  const spec = buildTestSpec({ workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, at: 'weights' }] });
 
   expect(await validateWorkflowsInChecksInput({ spec, workflows })).toMatchObject({
     planned: [],

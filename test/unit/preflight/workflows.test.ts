@@ -8,7 +8,7 @@ import type { PreflightResult } from '../../../src/preflight/preflight.ts';
 import { validateWorkflowsInChecksInput, withWorkflowChecks } from '../../../src/preflight/workflows.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 
-const SMOKE_WORKFLOW = { file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' } as const;
+const SMOKE_WORKFLOW = { file: 'smoke-test.yml', timeoutMs: 600_000, at: 'weights' } as const;
 
 const buildFoundWorkflow = (
   file: WorkflowFile | null,

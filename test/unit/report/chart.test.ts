@@ -7,6 +7,7 @@ import {
   MAX_WEIGHT_CHANGES,
   type WeightChanges,
 } from '../../../src/base/model/timeline.ts';
+import { type RolloutChanges, updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { createMetricState } from '../../../src/core/analysis/metric-state.ts';
 import { addMeasurementToTimeline, addScrapesToTimeline } from '../../../src/core/analysis/timeline.ts';
 import { buildChartSection } from '../../../src/report/chart/section.ts';
@@ -22,7 +23,7 @@ const [ERRORS, QUERY] = BASE.plan.metrics;
 if (ERRORS === undefined || QUERY?.kind !== 'measured') throw new Error('The test plan has other metrics');
 
 const atMinute = (minute: number): number => toEpochMs('10:00:00') + minute * 60_000;
-const OPTIONS = { now: atMinute(6), journal: [], pods: [], podLines: false };
+const OPTIONS = { now: atMinute(6), journal: [], pods: [], showsPodLogs: false };
 
 interface Release {
   readonly specs?: readonly MetricSpec[];
@@ -58,15 +59,17 @@ const recordMetric = (spec: MetricSpec, { periods = [[0, 6]], value = 0.08 }: Re
   return state;
 };
 
-const buildRelease = (release: Release = {}, changes: Partial<Rollout> = {}): Rollout => {
+const buildRelease = (release: Release = {}, changes: RolloutChanges = {}): Rollout => {
   const { specs = [ERRORS, LATENCY], periods } = release;
-  return buildTestRollout({
-    plan: buildTestPlan({ metrics: specs }),
-    metrics: specs.map((spec) => recordMetric(spec, release)),
-    weightChanges: [500, 2000, 5000].map((weight, minute) => ({ at: atMinute(minute), weight })),
-    finishedAt: atMinute(periods?.at(-1)?.[1] ?? 6),
-    ...changes,
+  const rollout = buildTestRollout({
+    plan: changes.plan ?? buildTestPlan({ metrics: specs }),
+    analysis: { metrics: specs.map((spec) => recordMetric(spec, release)) },
+    record: {
+      weightChanges: [500, 2000, 5000].map((weight, minute) => ({ at: atMinute(minute), weight })),
+      finishedAt: atMinute(periods?.at(-1)?.[1] ?? 6),
+    },
   });
+  return updateRollout(rollout, changes);
 };
 
 const renderCharts = (rollout: Rollout): string => buildChartSection(rollout, OPTIONS.now)?.body ?? '';
@@ -92,7 +95,7 @@ const RELEASES = {
         [600, 603],
       ],
     },
-    { unwatched: [{ from: atMinute(3), to: atMinute(600) }] },
+    { analysis: { unanalysedPeriods: [{ from: atMinute(3), to: atMinute(600) }] } },
   ),
   long: buildRelease({ specs: [ERRORS], periods: [[0, 300]] }),
   hostile: buildRelease({
@@ -143,8 +146,8 @@ describe("the report's charts", () => {
   test('end at the promotion, unless it halted', () => {
     const committedAt = atMinute(4);
 
-    expect(listSpans(buildRelease({}, { phase: 'promoted', committedAt }), 1)).toEqual(['0-4', '0-4']);
-    expect(listSpans(buildRelease({}, { phase: 'halted', committedAt }), 1)).toEqual(['0-6', '0-6']);
+    expect(listSpans(buildRelease({}, { phase: 'promoted', promotion: { committedAt } }), 1)).toEqual(['0-4', '0-4']);
+    expect(listSpans(buildRelease({}, { phase: 'halted', promotion: { committedAt } }), 1)).toEqual(['0-6', '0-6']);
   });
 
   test('add a third metric only if it caused the rollback', () => {
@@ -188,7 +191,7 @@ describe("the report's charts", () => {
 
 describe('the saved timeline', () => {
   test('keeps every request of five hours in a few slots', () => {
-    const slots = RELEASES.long.metrics[0]?.timeline?.slots.canary ?? [];
+    const slots = RELEASES.long.analysis.metrics[0]?.timeline?.slots.canary ?? [];
 
     expect(slots.length).toBeLessThanOrEqual(MAX_TIMELINE_SLOTS);
     expect(slots.reduce((sum, { count }) => sum + count, 0)).toBeCloseTo(120_000);
@@ -212,9 +215,12 @@ describe('the saved timeline', () => {
 
   test.each([0.08, Number.MAX_VALUE, Number.NaN])('survives a takeover with values of %s', (value) => {
     const rollout = buildRelease({ specs: [ERRORS, QUERY], value });
-    const metrics = rollout.metrics.map(({ timeline }) => ({ timeline }));
+    const metrics = rollout.analysis.metrics.map(({ timeline }) => ({ timeline }));
 
-    expect(roundTripRollout(rollout)).toMatchObject({ metrics, weightChanges: rollout.weightChanges });
+    expect(roundTripRollout(rollout)).toMatchObject({
+      analysis: { metrics },
+      record: { weightChanges: rollout.record.weightChanges },
+    });
   });
 
   test("is dropped before the steps' results if the state is too large", () => {
@@ -224,7 +230,7 @@ describe('the saved timeline', () => {
 
     const saved = roundTripRollout(rollout);
 
-    expect(saved).toMatchObject({ steps: rollout.steps });
+    expect(saved).toMatchObject({ record: { steps: rollout.record.steps } });
     expect(saved).not.toHaveProperty('metrics.0.timeline');
   });
 });

@@ -71,7 +71,7 @@ describe('the cluster name in reports', () => {
 });
 
 describe('a report for a Deployment that is also released in another cluster', () => {
-  const others: readonly OtherClusterReport[] = [
+  const otherClusters: readonly OtherClusterReport[] = [
     {
       kind: 'comment',
       deployment: 'shop/checkout',
@@ -84,24 +84,24 @@ describe('a report for a Deployment that is also released in another cluster', (
       own: 'canary-rollout/shop/checkout (cluster 3f9a2c1b4d)',
     },
   ];
-  const extras = { now: NOW, journal: [], pods: [], podLines: false };
+  const extras = { now: NOW, journal: [], pods: [], showsPodLogs: false };
 
   test('points to the other cluster’s report, and explains how to tell the two apart', async () => {
-    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, others });
+    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, otherClusters });
 
     await expect(summary).toMatchFileSnapshot('golden/cluster-without-name.golden.md');
   });
 
   test('mentions a recreated namespace as an alternative to another cluster', () => {
-    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, others });
+    const summary = renderJobSummary({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, otherClusters });
 
-    for (const text of [summary, ...others.map(formatOtherClusterWarning)])
+    for (const text of [summary, ...otherClusters.map(formatOtherClusterWarning)])
       expect(text).toMatch(/also released in another cluster, or its namespace was recreated/);
   });
 
   test('does not mention another cluster if there is none', () => {
-    expect(renderPullRequestComment({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, others: [] })).toBe(
-      renderPullRequestComment({ kind: 'finished', rollout: rolledBackRollout }, extras),
-    );
+    expect(
+      renderPullRequestComment({ kind: 'finished', rollout: rolledBackRollout }, { ...extras, otherClusters: [] }),
+    ).toBe(renderPullRequestComment({ kind: 'finished', rollout: rolledBackRollout }, extras));
   });
 });

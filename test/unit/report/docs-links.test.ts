@@ -48,7 +48,7 @@ describe('docs pages named in reports', () => {
   test('links the docs in a rollback report only if the action’s repository is known', () => {
     const fixture = REPORT_FIXTURES['rolled-back-counted'];
     if (fixture === undefined) throw new Error('the story is missing');
-    const extras = { now: fixture.now, journal: [], pods: [], podLines: false };
+    const extras = { now: fixture.now, journal: [], pods: [], showsPodLogs: false };
 
     expect(renderPullRequestComment(fixture.situation, { ...extras, actionUrl: SOURCE_URL })).toContain(
       `](${SOURCE_URL}/docs/operate/rolled-back.md)`,

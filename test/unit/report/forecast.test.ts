@@ -15,7 +15,11 @@ import { buildTestPlan, toEpochMs } from '../../fakes/rollout.ts';
 const buildDetections = (
   ...rows: readonly (readonly [RegressionFactor, number | null, boolean])[]
 ): readonly Detection[] =>
-  rows.map(([worse, seconds, isSure]) => ({ worse, ms: seconds === null ? null : seconds * 1000, isSure }));
+  rows.map(([regressionFactor, seconds, isReliable]) => ({
+    regressionFactor,
+    medianMs: seconds === null ? null : seconds * 1000,
+    isReliable,
+  }));
 
 const EARLY_STEP_DETECTIONS = buildDetections(
   [1.3, null, false],
@@ -40,36 +44,40 @@ const WHOLE_PLAN_DETECTIONS = buildDetections(
 );
 
 const buildStepDetections = (first: readonly Detection[], later: readonly Detection[]): MetricPowerAnalysis['steps'] =>
-  [500, 1000, 2000, 5000, 8000].map((weight) => ({ weight, ms: 60_000, sights: weight < 2000 ? first : later }));
+  [500, 1000, 2000, 5000, 8000].map((weight) => ({
+    weight,
+    durationMs: 60_000,
+    sights: weight < 2000 ? first : later,
+  }));
 
 const errorsForecast: MetricForecast & MetricPowerAnalysis = {
   name: 'errors',
   dryRun: false,
   kind: 'known',
-  phi: 1,
+  dispersion: 1,
   tolerance: 1.1,
-  ms: 10_790_000,
+  durationMs: 10_790_000,
   requests: 1_079_000,
   requestsPerSecond: 100,
-  rates: [{ bound: null, failures: 10_790, failureRatio: 0.01 }],
+  failureRates: [{ bound: null, failures: 10_790, failureRatio: 0.01 }],
   unit: null,
   steps: buildStepDetections(EARLY_STEP_DETECTIONS, LATE_STEP_DETECTIONS),
-  whole: WHOLE_PLAN_DETECTIONS,
-  cost: { ms: 5_000, requests: 25, mostRequests: 50 },
+  detections: WHOLE_PLAN_DETECTIONS,
+  totalFailureCost: { detectionMs: 5_000, requests: 25, maxRequests: 50 },
 };
 
 const latencyForecast: MetricForecast & MetricPowerAnalysis = {
   ...errorsForecast,
   name: 'p99 | latency',
   dryRun: true,
-  phi: 2.34,
+  dispersion: 2.34,
   tolerance: 1.25,
-  rates: [
+  failureRates: [
     { bound: 0.25, failures: 21_580, failureRatio: 0.02 },
     { bound: 1, failures: 1_079, failureRatio: 0.001 },
   ],
   unit: 's',
-  cost: { ms: 10_000, requests: 50, mostRequests: 50 },
+  totalFailureCost: { detectionMs: 10_000, requests: 50, maxRequests: 50 },
 };
 
 const cleanBacktest: Backtest = {
@@ -78,7 +86,7 @@ const cleanBacktest: Backtest = {
   windowMs: 300_000,
   releases: 144,
   rolledBack: 0,
-  held: 2,
+  heldCount: 2,
   byMetric: {},
   remedies: [],
 };
@@ -87,21 +95,21 @@ const advice: readonly ForecastAdvice[] = [
   {
     kind: 'first-weight',
     weight: 100,
-    now: { ms: 5_000, requests: 250, mostRequests: 250 },
-    better: { ms: 5_000, requests: 50, mostRequests: 50 },
+    now: { detectionMs: 5_000, requests: 250, maxRequests: 250 },
+    improved: { detectionMs: 5_000, requests: 50, maxRequests: 50 },
   },
-  { kind: 'interval', times: 3, firstMs: 180_000, now: 3, better: 2 },
+  { kind: 'interval', factor: 3, firstMs: 180_000, now: 3, improved: 2 },
   {
     kind: 'sooner',
-    now: { ms: 15_000, requests: 750, mostRequests: 1_500 },
-    better: { ms: 1_000, requests: 50, mostRequests: 100 },
+    now: { detectionMs: 15_000, requests: 750, maxRequests: 1_500 },
+    improved: { detectionMs: 1_000, requests: 50, maxRequests: 100 },
   },
 ];
 
 const buildForecast = (changes: Partial<Forecast> = {}): Forecast => ({
-  askedMs: 10_800_000,
+  historyMs: 10_800_000,
   metrics: [errorsForecast],
-  placebo: cleanBacktest,
+  backtest: cleanBacktest,
   advice: [],
   ...changes,
 });
@@ -114,69 +122,71 @@ const buildPlannedOutcome = (forecast: Forecast | null, plan = buildTestPlan()) 
       plan,
       findings: [],
       durationMs: 372_000,
-      touches: [],
+      writtenObjects: [],
       role: 'kind: Role',
       watchdogRole: null,
       peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
-      foresight: forecast,
+      forecast,
     },
   }) as const;
 
-const RENDER_OPTIONS = { now: toEpochMs('10:02:00'), journal: [], pods: [], podLines: false };
+const RENDER_OPTIONS = { now: toEpochMs('10:02:00'), journal: [], pods: [], showsPodLogs: false };
 
-const buildUnknownForecast = (why: Extract<MetricForecast, { kind: 'unknown' }>['why']): MetricForecast => ({
+const buildUnknownForecast = (
+  unavailableReason: Extract<MetricForecast, { kind: 'unknown' }>['unavailableReason'],
+): MetricForecast => ({
   name: 'errors',
   dryRun: false,
   kind: 'unknown',
-  why,
+  unavailableReason,
 });
 
 const FORECAST_FIXTURES: Readonly<Record<string, Forecast>> = {
   calm: buildForecast({ metrics: [errorsForecast, latencyForecast] }),
   'false-alarms': buildForecast({
-    metrics: [{ ...errorsForecast, phi: 1.2 }, latencyForecast],
-    placebo: {
+    metrics: [{ ...errorsForecast, dispersion: 1.2 }, latencyForecast],
+    backtest: {
       ...cleanBacktest,
       rolledBack: 12,
-      held: 9,
+      heldCount: 9,
       byMetric: { errors: 12, 'p99 | latency': 3 },
       remedies: [
         { kind: 'strict', rolledBack: 4 },
         { kind: 'floor', metric: 'errors', floor: 0.02, rolledBack: 0 },
-        { kind: 'phi', metric: 'errors', phi: 3.6, rolledBack: 2 },
+        { kind: 'dispersion', metric: 'errors', dispersion: 3.6, rolledBack: 2 },
       ],
     },
     advice,
   }),
   'no-remedy': buildForecast({
-    placebo: { ...cleanBacktest, releases: 12, rolledBack: 6, held: 0, byMetric: { errors: 6 } },
+    backtest: { ...cleanBacktest, releases: 12, rolledBack: 6, heldCount: 0, byMetric: { errors: 6 } },
     advice: [{ kind: 'little-traffic', worse: 5 }],
   }),
   'never-failed': buildForecast({
     metrics: [
       {
         ...errorsForecast,
-        rates: [{ bound: null, failures: 0, failureRatio: 0 }],
+        failureRates: [{ bound: null, failures: 0, failureRatio: 0 }],
         requestsPerSecond: 0.36,
         steps: buildStepDetections(buildDetections(['all', null, false]), buildDetections(['all', 40, true])),
-        whole: buildDetections(['all', 130, true]),
-        cost: { ms: 130_000, requests: 3.1, mostRequests: 3.2 },
+        detections: buildDetections(['all', 130, true]),
+        totalFailureCost: { detectionMs: 130_000, requests: 3.1, maxRequests: 3.2 },
       },
     ],
-    placebo: { kind: 'impossible', why: 'short' },
+    backtest: { kind: 'impossible', why: 'short' },
   }),
   'one-pod': buildForecast({
-    metrics: [{ ...errorsForecast, cost: null }],
-    placebo: { kind: 'impossible', why: 'pods' },
+    metrics: [{ ...errorsForecast, totalFailureCost: null }],
+    backtest: { kind: 'impossible', why: 'pods' },
   }),
-  'no-past': buildForecast({ metrics: [buildUnknownForecast({ kind: 'empty' })], placebo: null }),
+  'no-past': buildForecast({ metrics: [buildUnknownForecast({ kind: 'empty' })], backtest: null }),
   'past-refused': buildForecast({
     metrics: [
       buildUnknownForecast({ kind: 'error', message: 'no answer within 20s' }),
       buildUnknownForecast({ kind: 'idle' }),
       buildUnknownForecast({ kind: 'bounds' }),
     ],
-    placebo: null,
+    backtest: null,
   }),
 };
 
@@ -198,7 +208,7 @@ describe('the forecast in a plan report', () => {
   const slowForecast = { ...errorsForecast, steps: buildStepDetections(missed, missed) };
 
   test.each([
-    ['only latency would detect a regression', { ...slowForecast, whole: missed, cost: null }],
+    ['only latency would detect a regression', { ...slowForecast, detections: missed, totalFailureCost: null }],
     ['no single step would detect it', slowForecast],
     ['stable had no requests', buildUnknownForecast({ kind: 'idle' })],
   ])('warns of a total failure in the headline, and expands the forecast, if %s', (_title, errors) => {
@@ -239,11 +249,11 @@ describe('the forecast in a plan report', () => {
             { ...latencyForecast, name: hostileText, unit: hostileText },
             buildUnknownForecast({ kind: 'error', message: hostileText }),
           ],
-          placebo: {
+          backtest: {
             ...cleanBacktest,
             rolledBack: 9,
             byMetric: { [hostileText]: 9 },
-            remedies: [{ kind: 'phi', metric: hostileText, phi: 3, rolledBack: 1 }],
+            remedies: [{ kind: 'dispersion', metric: hostileText, dispersion: 3, rolledBack: 1 }],
           },
         }),
       ),
@@ -315,7 +325,7 @@ describe('the forecast in a plan report', () => {
 
 test('a plan of several Deployments shows a forecast uncollapsed only if the headline warns of it', () => {
   const renderVisiblePart = (rolledBack: number) => {
-    const outcome = buildPlannedOutcome(buildForecast({ placebo: { ...cleanBacktest, rolledBack } }));
+    const outcome = buildPlannedOutcome(buildForecast({ backtest: { ...cleanBacktest, rolledBack } }));
     const details = { ...outcome.details, members: [outcome.details] };
     return renderPullRequestComment({ ...outcome, details }, RENDER_OPTIONS).split('<details>')[0];
   };

@@ -13,7 +13,7 @@ const buildRenderOptions = (fixture: ReportFixture) => ({
   now: fixture.now,
   journal: fixture.journal ?? [],
   pods: fixture.pods ?? [],
-  podLines: true,
+  showsPodLogs: true,
 });
 
 describe('golden files of reports', () => {

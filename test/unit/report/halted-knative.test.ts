@@ -1,20 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import type { Rollout } from '../../../src/base/model/rollout.ts';
+import type { RolloutChanges } from '../../../src/base/model/update-rollout.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { createInitialRollout } from '../../../src/core/rollout/machine/start.ts';
 import { renderHaltedRolloutAdvice } from '../../../src/report/halted.ts';
 import { knativeTarget } from '../adapters/routers/knative-services.ts';
 import { buildThreeStepPlan } from '../core/rollout/plan.ts';
 
-const renderHaltedAdvice = (changes: Partial<Rollout>): string =>
-  renderHaltedRolloutAdvice({
-    ...createInitialRollout(buildThreeStepPlan({ target: knativeTarget }), 0),
-    phase: 'halted',
-    ...changes,
-  }).join('\n');
+const renderHaltedAdvice = (changes: RolloutChanges): string =>
+  renderHaltedRolloutAdvice(
+    updateRollout(createInitialRollout(buildThreeStepPlan({ target: knativeTarget }), 0), { phase: 'halted' }, changes),
+  ).join('\n');
 
 describe('the report of a halted Knative rollout', () => {
   test('after a halted rollback, names the safe revision and warns against routing to the latest one', () => {
-    const text = renderHaltedAdvice({ reopensAs: 'rolling-back' });
+    const text = renderHaltedAdvice({ control: { reopensAs: 'rolling-back' } });
 
     expect(text).toContain('`checkout-00007` is safe to use');
     expect(text).toContain('do not route traffic to the latest revision');
@@ -23,7 +22,7 @@ describe('the report of a halted Knative rollout', () => {
   });
 
   test('after the point of no return, reports that the new revision serves all traffic', () => {
-    const text = renderHaltedAdvice({ reopensAs: 'promoting', committedAt: 1 });
+    const text = renderHaltedAdvice({ control: { reopensAs: 'promoting' }, promotion: { committedAt: 1 } });
 
     expect(text).toContain('`checkout-00008` serves all traffic, pinned by name');
     expect(text).toContain('`command: promote`');

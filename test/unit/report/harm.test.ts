@@ -5,7 +5,7 @@ import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
 
 test.each([
-  { probes: [{ route: null, everyMs: 10_000, isStartup: false }], mentionsProbes: true },
+  { probes: [{ route: null, intervalMs: 10_000, isStartup: false }], mentionsProbes: true },
   { probes: [], mentionsProbes: false },
 ])('the impact mentions probes only if the metric counts them ($mentionsProbes)', ({ probes, mentionsProbes }) => {
   const { plan } = rolledBackRollout;

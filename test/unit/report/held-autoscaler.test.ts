@@ -22,19 +22,19 @@ const PAUSED_ANNOTATION_PATH = '/metadata/annotations/autoscaling.keda.sh~1pause
 const renderHaltedComment = (changes: Partial<Target>): string => {
   const plan = buildTestPlan({ target: { ...buildTestPlan().target, ...changes } as Target });
   const observation = buildTestObservation({
-    restored: false,
+    isRouteRestored: false,
     stable: { ...updatedStableStatus, template: 'new', rolledOut: false },
     canary: readyCanaryStatus,
   });
   const { situation, now } = toFinishedReportFixture(
     buildHaltedRollout('promote-failed', 'waited 5m for stable', { plan, observation }),
   );
-  return renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
+  return renderPullRequestComment(situation, { now, journal: [], pods: [], showsPodLogs: true });
 };
 
 test('a halted rollout reports that the autoscaler stays pinned, and its original value', () => {
   const comment = renderHaltedComment({
-    autoscaler: { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] },
+    autoscaler: { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 5 }] },
   });
 
   expect(comment).toContain('HorizontalPodAutoscaler `checkout` stays pinned until the rollout ends');
@@ -47,11 +47,11 @@ test('manual cleanup deletes the copies, and restores the autoscaler’s bounds 
     autoscaler: {
       ref: HPA_REF,
       fields: [
-        { path: '/spec/minReplicas', was: null, held: 5 },
-        { path: '/spec/maxReplicas', was: 9, held: 5 },
+        { path: '/spec/minReplicas', originalValue: null, pinnedValue: 5 },
+        { path: '/spec/maxReplicas', originalValue: 9, pinnedValue: 5 },
       ],
     },
-    companions: [{ ref: { ...HPA_REF, name: 'checkout-canary' }, body: {} }],
+    copiedResources: [{ ref: { ...HPA_REF, name: 'checkout-canary' }, body: {} }],
   });
   const restoreIndex = comment.indexOf(
     `patch horizontalpodautoscalers.autoscaling/checkout --type merge -p '{"spec":{"minReplicas":null,"maxReplicas":9}}'`,
@@ -65,15 +65,18 @@ test('manual cleanup deletes the copies, and restores the autoscaler’s bounds 
 test('manual cleanup deletes a copied Service by a resource name that kubectl accepts', () => {
   const ref = { ...HPA_REF, apiVersion: 'v1', kind: 'Service', plural: 'services', name: 'checkout-metrics-canary' };
 
-  expect(renderHaltedComment({ companions: [{ ref, body: {} }] })).toMatch(
+  expect(renderHaltedComment({ copiedResources: [{ ref, body: {} }] })).toMatch(
     /delete [^\n]* services\/checkout-metrics-canary/,
   );
 });
 
 test('manual cleanup restores the original annotation of a paused ScaledObject', () => {
-  const renderWithOriginalValue = (was: string | null): string =>
+  const renderWithOriginalValue = (originalValue: string | null): string =>
     renderHaltedComment({
-      autoscaler: { ref: SCALED_OBJECT_REF, fields: [{ path: PAUSED_ANNOTATION_PATH, was, held: 'true' }] },
+      autoscaler: {
+        ref: SCALED_OBJECT_REF,
+        fields: [{ path: PAUSED_ANNOTATION_PATH, originalValue, pinnedValue: 'true' }],
+      },
     });
 
   expect(renderWithOriginalValue(null)).toContain(
@@ -84,7 +87,10 @@ test('manual cleanup restores the original annotation of a paused ScaledObject',
 
 test('manual cleanup commands never contain a value that a shell would expand', () => {
   const comment = renderHaltedComment({
-    autoscaler: { ref: SCALED_OBJECT_REF, fields: [{ path: PAUSED_ANNOTATION_PATH, was: '$(id)', held: 'true' }] },
+    autoscaler: {
+      ref: SCALED_OBJECT_REF,
+      fields: [{ path: PAUSED_ANNOTATION_PATH, originalValue: '$(id)', pinnedValue: 'true' }],
+    },
   });
 
   expect(comment).not.toContain('paused=$(id)');
@@ -92,10 +98,10 @@ test('manual cleanup commands never contain a value that a shell would expand', 
 });
 
 test('a rollout paused by `until` also reports that the autoscaler stays pinned', () => {
-  const autoscaler = { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', was: 2, held: 5 }] };
+  const autoscaler = { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 5 }] };
   const plan = { ...rolloutPausedAtWeight.plan, target: { ...rolloutPausedAtWeight.plan.target, autoscaler } };
   const renderComment = ({ situation, now }: ReturnType<typeof toFinishedReportFixture>): string =>
-    renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
+    renderPullRequestComment(situation, { now, journal: [], pods: [], showsPodLogs: true });
 
   expect(renderComment(toFinishedReportFixture({ ...rolloutPausedAtWeight, plan }))).toContain(
     '`checkout` stays pinned until the rollout ends',
@@ -105,7 +111,7 @@ test('a rollout paused by `until` also reports that the autoscaler stays pinned'
 
 test('manual cleanup deletes the router’s canary Ingress before the canary Deployment', () => {
   const ingressKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses', namespace: 'shop' };
-  const comment = renderHaltedComment({ made: [{ ...ingressKind, name: 'checkout-canary' }] });
+  const comment = renderHaltedComment({ routerObjects: [{ ...ingressKind, name: 'checkout-canary' }] });
   const removalIndex = comment.indexOf('delete ingresses.networking.k8s.io/checkout-canary');
 
   expect(comment).toContain('get ingresses.networking.k8s.io checkout-canary -o yaml');

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { describeBypassTraffic } from '../../../src/core/rollout/machine/bypass-traffic.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline } from '../../../src/report/headline.ts';
@@ -19,7 +20,7 @@ import {
 const plan = buildTestPlan({ promoteAt: 'last-step' });
 const halfTraffic = {
   ...promotedRollout.traffic,
-  wanted: buildTrafficSplitFromWeight(5_000),
+  desired: buildTrafficSplitFromWeight(5_000),
   verified: buildTrafficSplitFromWeight(5_000),
 };
 
@@ -29,21 +30,19 @@ const haltedInPlace = buildHaltedRollout('promote-failed', 'waited 5m for stable
   traffic: halfTraffic,
   observation: buildTestObservation({
     traffic: buildTrafficSplitFromWeight(5_000),
-    restored: false,
+    isRouteRestored: false,
     stable: { ...updatedStableStatus, template: 'new', rolledOut: false, ready: 9 },
     canary: readyCanaryStatus,
   }),
 });
 
-const rolloutWithBypassTraffic: Rollout = {
-  ...promotedRollout,
-  plan: { ...promotedRollout.plan, beside: ['HTTPRoute shop/admin'] },
-  outside: { requests: 120, ms: 30_000 },
-};
-const promotedWithBypassWarning: Rollout = {
-  ...rolloutWithBypassTraffic,
-  warnings: [describeBypassTraffic(rolloutWithBypassTraffic) ?? ''],
-};
+const rolloutWithBypassTraffic: Rollout = updateRollout(promotedRollout, {
+  plan: { ...promotedRollout.plan, bypassingObjects: ['HTTPRoute shop/admin'] },
+  analysis: { bypassedRequests: { requests: 120, ms: 30_000 } },
+});
+const promotedWithBypassWarning: Rollout = updateRollout(rolloutWithBypassTraffic, {
+  record: { warnings: [describeBypassTraffic(rolloutWithBypassTraffic) ?? ''] },
+});
 
 const FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'halted-in-place': toFinishedReportFixture(haltedInPlace),
@@ -63,7 +62,7 @@ describe('reports of `promote-at: last-step`, and of traffic that bypasses the r
   test.each(Object.entries(FIXTURES))(
     'the pull request comment for "%s" matches its golden file',
     async (name, fixture) => {
-      const extras = { now: fixture.now, journal: [], pods: [], podLines: true };
+      const extras = { now: fixture.now, journal: [], pods: [], showsPodLogs: true };
 
       await expect(renderPullRequestComment(fixture.situation, extras)).toMatchFileSnapshot(`golden/${name}.golden.md`);
     },
@@ -75,8 +74,8 @@ describe('reports of `promote-at: last-step`, and of traffic that bypasses the r
   test('says "all traffic on the route" instead of "all traffic" if requests bypass the route', () => {
     expect(formatHeadline(promotedRollout)).toContain('serves all traffic ·');
     expect(formatHeadline(promotedWithBypassWarning)).toContain('serves all traffic on the route ·');
-    expect(formatHeadline({ ...promotedRollout, outside: { requests: 120, ms: 30_000 } })).toContain(
-      'serves all traffic on the route ·',
-    );
+    expect(
+      formatHeadline(updateRollout(promotedRollout, { analysis: { bypassedRequests: { requests: 120, ms: 30_000 } } })),
+    ).toContain('serves all traffic on the route ·');
   });
 });

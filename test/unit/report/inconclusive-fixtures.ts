@@ -1,3 +1,4 @@
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { type ReportFixture, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import {
   buildErrorStepMetric,
@@ -20,34 +21,39 @@ const TOO_FEW_REQUESTS_TEXT = 'the canary had 7 of the 20 requests that a step n
 export const INCONCLUSIVE_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   ...NAMED_CLUSTER_FIXTURES,
   ...WORKFLOW_CHECK_FIXTURES,
-  'not-judged': toFinishedReportFixture({
-    ...rolledBackRollout,
-    steps: [
-      buildStepRecord(500, '10:02:10', {
-        endedAt: toEpochMs('10:04:24'),
-        verdict: 'failed',
-        metrics: [buildErrorStepMetric([0, 7], [0, 150], { verdict: 'pending', explanation: TOO_FEW_REQUESTS_TEXT })],
-      }),
-    ],
-    reason: {
-      code: 'metric-no-data',
-      text: `could not be judged: errors: ${TOO_FEW_REQUESTS_TEXT}, for 1m`,
-      metric: 'errors',
-    },
-  }),
+  'not-judged': toFinishedReportFixture(
+    updateRollout(rolledBackRollout, {
+      record: {
+        steps: [
+          buildStepRecord(500, '10:02:10', {
+            endedAt: toEpochMs('10:04:24'),
+            verdict: 'failed',
+            metrics: [
+              buildErrorStepMetric([0, 7], [0, 150], { verdict: 'pending', explanation: TOO_FEW_REQUESTS_TEXT }),
+            ],
+          }),
+        ],
+      },
+      reason: {
+        code: 'metric-no-data',
+        text: `could not be judged: errors: ${TOO_FEW_REQUESTS_TEXT}, for 1m`,
+        metric: 'errors',
+      },
+    }),
+  ),
   'does-not-start': toRunningReportFixture(
     buildTestRollout({
       phase: 'preparing',
-      steps: [],
+      record: { steps: [] },
       step: -1,
       stage: { ...buildTestRollout().stage, name: 'canary' },
-      traffic: { ...buildTestRollout().traffic, verified: null, firstAt: null },
+      traffic: { ...buildTestRollout().traffic, verified: null, firstTrafficAt: null },
       observation: buildTestObservation({
         canary: {
           ...updatedStableStatus,
           ready: 0,
           problem: 'pod checkout-canary-1: container app: CrashLoopBackOff; last exit code 1, 1 restart',
-          failure: 'CrashLoopBackOff',
+          startFailure: 'CrashLoopBackOff',
         },
       }),
     }),
@@ -56,14 +62,16 @@ export const INCONCLUSIVE_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixtur
   'first-numbers': toRunningReportFixture(
     buildTestRollout({
       plan: buildTestPlan(),
-      steps: [
-        buildStepRecord(500, '10:02:10', {
-          endedAt: null,
-          heldMs: 2_000,
-          verdict: 'running',
-          metrics: [buildErrorStepMetric([0, 0], [0, 0], { verdict: 'pending' })],
-        }),
-      ],
+      record: {
+        steps: [
+          buildStepRecord(500, '10:02:10', {
+            endedAt: null,
+            heldMs: 2_000,
+            verdict: 'running',
+            metrics: [buildErrorStepMetric([0, 0], [0, 0], { verdict: 'pending' })],
+          }),
+        ],
+      },
       step: 0,
     }),
     '10:02:13',

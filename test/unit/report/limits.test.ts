@@ -17,7 +17,7 @@ const buildJournal = (lines: number, length: number): readonly JournalEntry[] =>
   }));
 
 const ROLLED_BACK_OUTCOME = { kind: 'finished', rollout: rolledBackRollout } as const;
-const RENDER_OPTIONS = { now: toEpochMs('10:10:00'), journal: buildJournal(3000, 900), pods: [], podLines: true };
+const RENDER_OPTIONS = { now: toEpochMs('10:10:00'), journal: buildJournal(3000, 900), pods: [], showsPodLogs: true };
 
 const areCodeFencesClosed = (markdown: string): boolean => (markdown.match(/^`{3,}/gm) ?? []).length % 2 === 0;
 const areDetailsTagsClosed = (markdown: string): boolean =>
@@ -45,7 +45,7 @@ describe('size limits of reports', () => {
 
   test('keeps the headline even if the step table is too long for a comment', () => {
     const steps = Array.from({ length: 900 }, (_, index) => buildStepRecord(index + 1, '10:02:10'));
-    const rollout = buildTestRollout({ steps, plan: buildTestPlan({ steps: [] }) });
+    const rollout = buildTestRollout({ record: { steps }, plan: buildTestPlan({ steps: [] }) });
 
     const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...RENDER_OPTIONS, journal: [] });
 
@@ -80,9 +80,9 @@ describe('size limits of reports', () => {
 
   test('truncates a thousand commands, and keeps the step table', () => {
     const commands = Array.from({ length: 1000 }, (_, index) =>
-      buildRecordedCommand('10:04:38', { by: `@${'m'.repeat(300)}${index}`, refused: '`x` '.repeat(500) }),
+      buildRecordedCommand('10:04:38', { sender: `@${'m'.repeat(300)}${index}`, rejection: '`x` '.repeat(500) }),
     );
-    const rollout = buildTestRollout({ asked: commands });
+    const rollout = buildTestRollout({ control: { commands: commands } });
 
     const comment = renderPullRequestComment({ kind: 'running', rollout }, { ...RENDER_OPTIONS, journal: [] });
 
@@ -97,14 +97,17 @@ describe('size limits of reports', () => {
     const [first] = entriesInEveryState;
     const rollouts = Array.from({ length: 500 }, () => first ?? entriesInEveryState).flat();
     const reason = { code: 'listed', text: 'many', metric: null } as const;
-    const unwatched = Array.from({ length: 500 }, () => ({ from: toEpochMs('10:00:00'), to: toEpochMs('10:20:00') }));
+    const unanalysedPeriods = Array.from({ length: 500 }, () => ({
+      from: toEpochMs('10:00:00'),
+      to: toEpochMs('10:20:00'),
+    }));
 
     const list = renderPullRequestComment(
       { kind: 'accepted', reason, rollouts, failed: false },
       { ...RENDER_OPTIONS, journal: [] },
     );
     const spans = renderPullRequestComment(
-      { kind: 'running', rollout: buildTestRollout({ unwatched }) },
+      { kind: 'running', rollout: buildTestRollout({ analysis: { unanalysedPeriods } }) },
       { ...RENDER_OPTIONS, journal: [], now: toEpochMs('10:30:00') },
     );
 
@@ -130,13 +133,13 @@ describe('size limits of reports', () => {
       situation: ROLLED_BACK_OUTCOME,
     };
 
-    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, podLines: false })).not.toContain(
+    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, showsPodLogs: false })).not.toContain(
       'no such table',
     );
-    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, podLines: false })).toContain(
+    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, showsPodLogs: false })).toContain(
       'CrashLoopBackOff, 4 restarts',
     );
-    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, podLines: true })).toContain(
+    expect(renderPullRequestComment(failedOutcome, { ...RENDER_OPTIONS, pods, showsPodLogs: true })).toContain(
       'no such table',
     );
   });

@@ -26,7 +26,7 @@ describe('a long error', () => {
   ])('of %s leaves its cause in the headline, and appears whole once', (_, reported) => {
     const comment = renderPullRequestComment(
       { kind: 'finished', rollout: reported },
-      { now: 0, journal: [], pods: [], podLines: false },
+      { now: 0, journal: [], pods: [], showsPodLogs: false },
     );
     const [headline = ''] = comment.split('\n');
 
@@ -54,7 +54,7 @@ describe('a long error', () => {
 test('a long pre-flight error is shortened in the headline, and appears whole once', () => {
   const rejection = buildRejectionFromFindings([createFinding('rbac-missing', { where: '', message: text })], null);
 
-  const comment = renderPullRequestComment(rejection, { now: 0, journal: [], pods: [], podLines: false });
+  const comment = renderPullRequestComment(rejection, { now: 0, journal: [], pods: [], showsPodLogs: false });
 
   expect(comment.indexOf('\n')).toBeLessThan(180);
   expect(comment.split(message)).toHaveLength(2);

@@ -1,6 +1,7 @@
 import type { Plan } from '../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { promotedRollout, type ReportFixture, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import {
   buildStepRecord,
@@ -40,11 +41,11 @@ export const buildPlannedFixture = (plan: Plan): ReportFixture => ({
       plan,
       findings: [],
       durationMs: 372_000,
-      touches: [],
+      writtenObjects: [],
       role: 'kind: Role',
       watchdogRole: plan.watchdog === null ? null : 'kind: Role\n---\nkind: RoleBinding',
       peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
-      foresight: null,
+      forecast: null,
     },
   },
 });
@@ -54,29 +55,30 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   ...PREVIEW_FIXTURES,
   'planned-with-preview': buildPlannedFixture(previewPlan),
   'left-at-weight': toFinishedReportFixture(rolloutPausedAtWeight),
-  'left-by-cancel': toFinishedReportFixture({
-    ...rolloutPausedAtWeight,
-    plan: buildPlanWithPolicy({ onCancel: 'keep' }, { run: { ...buildTestPlan().run, pullRequest: null } }),
-    untilReached: false,
-    paused: { by: 'the cancelled run', since: toEpochMs('10:04:50') },
-    reason: { code: 'cancelled', text: 'the workflow run was cancelled', metric: null },
-  }),
-  'left-over-night': toFinishedReportFixture({
-    ...rolloutPausedAtWeight,
-    plan: buildPlanWithPolicy(
-      {
-        until: { kind: 'weight', weight: 2000 },
-        holdMs: 20 * 3_600_000,
-        approval: { approvers: ['octocat', 'mona'], selfApproval: false, timeoutMs: 3_600_000 },
-      },
-      {
-        watchdog: { image: 'ghcr.io/acme/kubectl@sha256:0', serviceAccount: 'watchdog', afterMs: 60_000 },
-        steps: buildStepsWithApproval(2),
-      },
-    ),
-    approval: { step: 2, since: toEpochMs('10:05:15'), by: null },
-    unwatched: [{ from: toEpochMs('10:03:00'), to: toEpochMs('10:03:40') }],
-  }),
+  'left-by-cancel': toFinishedReportFixture(
+    updateRollout(rolloutPausedAtWeight, {
+      plan: buildPlanWithPolicy({ onCancel: 'keep' }, { run: { ...buildTestPlan().run, pullRequest: null } }),
+      control: { isUntilReached: false, paused: { by: 'the cancelled run', since: toEpochMs('10:04:50') } },
+      reason: { code: 'cancelled', text: 'the workflow run was cancelled', metric: null },
+    }),
+  ),
+  'left-over-night': toFinishedReportFixture(
+    updateRollout(rolloutPausedAtWeight, {
+      plan: buildPlanWithPolicy(
+        {
+          until: { kind: 'weight', weight: 2000 },
+          holdMs: 20 * 3_600_000,
+          approval: { approvers: ['octocat', 'mona'], selfApproval: false, timeoutMs: 3_600_000 },
+        },
+        {
+          watchdog: { image: 'ghcr.io/acme/kubectl@sha256:0', serviceAccount: 'watchdog', afterMs: 60_000 },
+          steps: buildStepsWithApproval(2),
+        },
+      ),
+      control: { approval: { step: 2, since: toEpochMs('10:05:15'), by: null } },
+      analysis: { unanalysedPeriods: [{ from: toEpochMs('10:03:00'), to: toEpochMs('10:03:40') }] },
+    }),
+  ),
   'left-for-deploy': toFinishedReportFixture(rolloutPausedAtPromotion),
   'left-for-deploy-done': toFinishedReportFixture({
     ...rolloutPausedAtPromotion,
@@ -96,46 +98,55 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   ),
   'resumed-unwatched': toRunningReportFixture(
     buildTestRollout({
-      unwatched: [
-        { from: toEpochMs('10:04:00'), to: toEpochMs('10:21:00') },
-        { from: toEpochMs('23:50:00'), to: toEpochMs('23:59:00') + 1_320_000 },
-      ],
-      leftMs: 1_020_000,
-      asked: [
-        buildRecordedCommand('10:21:00', {
-          name: 'resume',
-          by: 'octocat (https://github.example.com/acme/shop/pull/7)',
-        }),
-      ],
+      analysis: {
+        unanalysedPeriods: [
+          { from: toEpochMs('10:04:00'), to: toEpochMs('10:21:00') },
+          { from: toEpochMs('23:50:00'), to: toEpochMs('23:59:00') + 1_320_000 },
+        ],
+      },
+      control: {
+        pausedBetweenJobsMs: 1_020_000,
+        commands: [
+          buildRecordedCommand('10:21:00', {
+            name: 'resume',
+            sender: 'octocat (https://github.example.com/acme/shop/pull/7)',
+          }),
+        ],
+      },
     }),
     '10:30:00',
   ),
-  'promoted-by-promote': toFinishedReportFixture({
-    ...promotedRollout,
-    skipsSteps: true,
-    steps: [
-      ...promotedRollout.steps.slice(0, 2),
-      buildStepRecord(2000, '10:04:14', { verdict: 'skipped', heldMs: 20_000 }),
-    ],
-    asked: [buildRecordedCommand('10:04:38', { name: 'promote' })],
-  }),
-  'promoted-after-approval': toFinishedReportFixture({
-    ...promotedRollout,
-    plan: buildPlanWithPolicy({}, { steps: buildStepsWithApproval(2) }),
-    asked: [
-      buildRecordedCommand('10:04:50', {
-        name: 'resume',
-        by: 'mona',
-        refused: 'mona started the rollout and may not approve it',
-      }),
-      buildRecordedCommand('10:05:10', { name: 'resume', by: '@octocat' }),
-      buildRecordedCommand('10:06:00', {
-        name: 'resume',
-        by: 'hubot',
-        refused: 'it is neither paused nor waiting for an approval',
-      }),
-    ],
-  }),
+  'promoted-by-promote': toFinishedReportFixture(
+    updateRollout(promotedRollout, {
+      control: { skipsSteps: true, commands: [buildRecordedCommand('10:04:38', { name: 'promote' })] },
+      record: {
+        steps: [
+          ...promotedRollout.record.steps.slice(0, 2),
+          buildStepRecord(2000, '10:04:14', { verdict: 'skipped', heldMs: 20_000 }),
+        ],
+      },
+    }),
+  ),
+  'promoted-after-approval': toFinishedReportFixture(
+    updateRollout(promotedRollout, {
+      plan: buildPlanWithPolicy({}, { steps: buildStepsWithApproval(2) }),
+      control: {
+        commands: [
+          buildRecordedCommand('10:04:50', {
+            name: 'resume',
+            sender: 'mona',
+            rejection: 'mona started the rollout and may not approve it',
+          }),
+          buildRecordedCommand('10:05:10', { name: 'resume', sender: '@octocat' }),
+          buildRecordedCommand('10:06:00', {
+            name: 'resume',
+            sender: 'hubot',
+            rejection: 'it is neither paused nor waiting for an approval',
+          }),
+        ],
+      },
+    }),
+  ),
   'command-refused': {
     now: toEpochMs('10:20:00'),
     situation: {
@@ -145,22 +156,27 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
       subject: { namespace: 'shop', deployment: 'checkout', images: [] },
     },
   },
-  'aborted-by-comment': toFinishedReportFixture({
-    ...rolledBackRollout,
-    steps: [
-      ...rolledBackRollout.steps.slice(0, 2),
-      buildStepRecord(2000, '10:04:14', { verdict: 'aborted', heldMs: 10_400 }),
-    ],
-    reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
-    asked: [
-      buildRecordedCommand('10:03:00', {
-        name: 'resume',
-        by: 'mona',
-        refused: 'it is neither paused nor waiting for an approval',
-      }),
-      buildRecordedCommand('10:04:24', { name: 'abort', by: null }),
-    ],
-  }),
+  'aborted-by-comment': toFinishedReportFixture(
+    updateRollout(rolledBackRollout, {
+      record: {
+        steps: [
+          ...rolledBackRollout.record.steps.slice(0, 2),
+          buildStepRecord(2000, '10:04:14', { verdict: 'aborted', heldMs: 10_400 }),
+        ],
+      },
+      reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
+      control: {
+        commands: [
+          buildRecordedCommand('10:03:00', {
+            name: 'resume',
+            sender: 'mona',
+            rejection: 'it is neither paused nor waiting for an approval',
+          }),
+          buildRecordedCommand('10:04:24', { name: 'abort', sender: null }),
+        ],
+      },
+    }),
+  ),
   'hold-expired': toFinishedReportFixture({
     ...rolledBackRollout,
     reason: { code: 'hold-expired', text: 'paused by octocat, for longer than 1h', metric: null },
@@ -185,7 +201,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'halted-stable-not-updated': toFinishedReportFixture(
     buildHaltedRollout('stable-not-updated', 'waited 5m for stable on the judged image', {
       plan: rolloutPausedAtPromotion.plan,
-      untilReached: true,
+      control: { isUntilReached: true },
       stage: { ...promotedRollout.stage, name: 'await-stable' },
       observation: buildAllOnCanaryObservation(oldStableStatus),
     }),
@@ -199,25 +215,26 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
       }),
     }),
   ),
-  'halted-going-back': toFinishedReportFixture({
-    ...rolledBackRollout,
-    phase: 'halted',
-    reopensAs: 'rolling-back',
-    reason: {
-      code: 'metric-failed',
-      text: 'errors: too many; then: waited 2m for the router to confirm 0%',
-      metric: 'errors',
-    },
-    traffic: { ...rolledBackRollout.traffic, verified: buildTrafficSplitFromWeight(2000), wayBackDoneAt: null },
-    observation: buildTestObservation({
-      traffic: buildTrafficSplitFromWeight(2000),
-      restored: false,
-      stable: oldStableStatus,
-      canary: readyCanaryStatus,
+  'halted-going-back': toFinishedReportFixture(
+    updateRollout(rolledBackRollout, {
+      phase: 'halted',
+      control: { reopensAs: 'rolling-back' },
+      reason: {
+        code: 'metric-failed',
+        text: 'errors: too many; then: waited 2m for the router to confirm 0%',
+        metric: 'errors',
+      },
+      traffic: { verified: buildTrafficSplitFromWeight(2000), rollbackDoneAt: null },
+      observation: buildTestObservation({
+        traffic: buildTrafficSplitFromWeight(2000),
+        isRouteRestored: false,
+        stable: oldStableStatus,
+        canary: readyCanaryStatus,
+      }),
     }),
-  }),
+  ),
   'halted-lock-lost': toFinishedReportFixture({
-    ...buildTestRollout({ phase: 'halted', finishedAt: toEpochMs('10:05:00') }),
+    ...buildTestRollout({ phase: 'halted', record: { finishedAt: toEpochMs('10:05:00') } }),
     reason: {
       code: 'lock-lost',
       text: 'https://github.example.com/acme/shop/actions/runs/813 took the lock',
@@ -302,34 +319,33 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
     }),
   ),
   'undoing-at-deploy': toRunningReportFixture(
-    buildTestRollout({
-      ...rolloutPausedAtPromotion,
-      phase: 'promoting',
-      reopensAs: null,
-      paused: null,
-      undoes: true,
-      stage: { ...promotedRollout.stage, name: 'return-some' },
-      reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
-      finishedAt: null,
-    }),
+    buildTestRollout(
+      updateRollout(rolloutPausedAtPromotion, {
+        phase: 'promoting',
+        control: { reopensAs: null, paused: null },
+        promotion: { isUndoing: true },
+        stage: { ...promotedRollout.stage, name: 'return-some' },
+        reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
+        record: { finishedAt: null },
+      }),
+    ),
     '10:20:00',
   ),
   'undone-at-deploy': toFinishedReportFixture(
-    buildTestRollout({
-      ...rolloutPausedAtPromotion,
-      phase: 'rolled-back',
-      reopensAs: null,
-      paused: null,
-      undoes: true,
-      reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
-      traffic: {
-        ...promotedRollout.traffic,
-        wanted: buildTrafficSplitFromWeight(0),
-        verified: buildTrafficSplitFromWeight(0),
-      },
-      asked: [buildRecordedCommand('10:19:50', { name: 'abort' })],
-      finishedAt: toEpochMs('10:20:31'),
-    }),
+    buildTestRollout(
+      updateRollout(rolloutPausedAtPromotion, {
+        phase: 'rolled-back',
+        control: { reopensAs: null, paused: null, commands: [buildRecordedCommand('10:19:50', { name: 'abort' })] },
+        promotion: { isUndoing: true },
+        reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
+        traffic: {
+          ...promotedRollout.traffic,
+          desired: buildTrafficSplitFromWeight(0),
+          verified: buildTrafficSplitFromWeight(0),
+        },
+        record: { finishedAt: toEpochMs('10:20:31') },
+      }),
+    ),
   ),
   'lock-held-by-run': {
     now: toEpochMs('10:20:00'),
@@ -352,19 +368,24 @@ export const buildHostileOpenFixtures = (hostileText: string): readonly ReportFi
     approval: { approvers: [hostileText, `${hostileText}2`], selfApproval: false, timeoutMs: 3_600_000 },
   });
   const target = { ...plan.target, rolloutId: hostileText, images: [{ container: hostileText, image: hostileText }] };
-  const hostileRollout: Rollout = {
-    ...rolloutAwaitingApproval,
+  const hostileRollout: Rollout = updateRollout(rolloutAwaitingApproval, {
     plan: { ...plan, target, run: { ...plan.run, actor: hostileText, cluster: hostileText } },
-    waits: [...rolloutAwaitingApproval.waits, { kind: 'paused', by: hostileText, since: toEpochMs('10:04:00') }],
-    asked: [buildRecordedCommand('10:04:00', { by: hostileText, refused: hostileText, raw: hostileText })],
-    paused: { by: hostileText, since: toEpochMs('10:04:00') },
-  };
-  const pausedRollout: Rollout = {
-    ...hostileRollout,
+    control: {
+      waits: [
+        ...rolloutAwaitingApproval.control.waits,
+        { kind: 'paused', by: hostileText, since: toEpochMs('10:04:00') },
+      ],
+      commands: [
+        buildRecordedCommand('10:04:00', { sender: hostileText, rejection: hostileText, annotationValue: hostileText }),
+      ],
+      paused: { by: hostileText, since: toEpochMs('10:04:00') },
+    },
+  });
+  const pausedRollout: Rollout = updateRollout(hostileRollout, {
     phase: 'left',
-    reopensAs: 'progressing',
-    finishedAt: toEpochMs('10:05:00'),
-  };
+    control: { reopensAs: 'progressing' },
+    record: { finishedAt: toEpochMs('10:05:00') },
+  });
   const sweepOutcome = buildAcceptedCommandOutcome('swept', hostileText, [
     buildOpenRolloutEntry(hostileText, hostileRollout, {
       namespace: hostileText,
@@ -389,7 +410,12 @@ export const buildHostileOpenFixtures = (hostileText: string): readonly ReportFi
   return [
     toRunningReportFixture(hostileRollout, '10:06:00'),
     toFinishedReportFixture(pausedRollout),
-    toFinishedReportFixture({ ...pausedRollout, reopensAs: 'promoting', committedAt: toEpochMs('10:04:30') }),
+    toFinishedReportFixture(
+      updateRollout(pausedRollout, {
+        control: { reopensAs: 'promoting' },
+        promotion: { committedAt: toEpochMs('10:04:30') },
+      }),
+    ),
     { situation: sweepOutcome, now: toEpochMs('10:20:00') },
     { situation: handedOverOutcome, now: toEpochMs('10:20:00') },
   ];

@@ -5,6 +5,8 @@ import type { ReasonCode } from '../../../src/base/model/reason.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import type { RolloutPolicy } from '../../../src/base/model/spec.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import type { RolloutChanges } from '../../../src/base/model/update-rollout.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import {
   buildStepRecord,
@@ -18,7 +20,7 @@ import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 /** Fixtures of open rollouts: paused, awaiting approval, orphaned or halted. */
 
 export const buildPlanWithPolicy = (policy: Partial<RolloutPolicy>, changes: Partial<Plan> = {}): Plan =>
-  buildTestPlan({ conduct: { ...UNGATED_ROLLOUT_POLICY, ...policy }, ...changes });
+  buildTestPlan({ policy: { ...UNGATED_ROLLOUT_POLICY, ...policy }, ...changes });
 
 export const buildStepsWithApproval = (index: number): readonly PlannedStep[] =>
   buildTestPlan().steps.map((step, stepIndex) => ({ ...step, approval: stepIndex === index }));
@@ -26,16 +28,16 @@ export const buildStepsWithApproval = (index: number): readonly PlannedStep[] =>
 export const buildRecordedCommand = (time: string, changes: Partial<RecordedCommand> = {}): RecordedCommand => ({
   name: 'pause',
   rolloutId: 'r-812-1',
-  by: 'octocat',
+  sender: 'octocat',
   id: time,
-  raw: '{}',
+  annotationValue: '{}',
   at: toEpochMs(time),
-  refused: null,
-  acknowledged: true,
+  rejection: null,
+  isAcknowledged: true,
   ...changes,
 });
 
-export const toFinishedReportFixture = (rollout: Rollout, now = rollout.finishedAt ?? 0): ReportFixture => ({
+export const toFinishedReportFixture = (rollout: Rollout, now = rollout.record.finishedAt ?? 0): ReportFixture => ({
   situation: { kind: 'finished', rollout },
   now,
 });
@@ -57,57 +59,65 @@ export const readyCanaryStatus = { ...updatedStableStatus, uid: 'u2', template: 
 export const rolloutPausedAtWeight = buildTestRollout({
   plan: buildPlanWithPolicy({ until: { kind: 'weight', weight: 2000 } }),
   phase: 'left',
-  reopensAs: 'progressing',
-  untilReached: true,
-  paused: { by: 'until: 20%', since: toEpochMs('10:05:15') },
-  reason: { code: 'paused', text: 'the job ends here on purpose (`until: 20%`)', metric: null },
-  steps: [
-    buildStepRecord(500, '10:02:10'),
-    buildStepRecord(1000, '10:03:12'),
-    buildStepRecord(2000, '10:04:14', { verdict: 'running' }),
-  ],
-  finishedAt: toEpochMs('10:05:15'),
-});
-
-export const rolloutPausedAtPromotion = buildTestRollout({
-  ...promotedRollout,
-  plan: buildPlanWithPolicy({ until: { kind: 'promotion' }, holdMs: 24 * 3_600_000 }),
-  phase: 'left',
-  reopensAs: 'promoting',
-  untilReached: true,
-  stage: { ...promotedRollout.stage, name: 'commit' },
-  paused: { by: 'until: promotion', since: toEpochMs('10:07:31') },
-  reason: { code: 'paused', text: 'stable is to be updated by the deploy step that follows', metric: null },
-  traffic: {
-    ...promotedRollout.traffic,
-    wanted: buildTrafficSplitFromWeight(10_000),
-    verified: buildTrafficSplitFromWeight(10_000),
+  control: {
+    reopensAs: 'progressing',
+    isUntilReached: true,
+    paused: { by: 'until: 20%', since: toEpochMs('10:05:15') },
   },
-  observation: buildTestObservation({
-    traffic: buildTrafficSplitFromWeight(10_000),
-    restored: false,
-    stable: oldStableStatus,
-    canary: readyCanaryStatus,
-  }),
-  finishedAt: toEpochMs('10:07:31'),
+  reason: { code: 'paused', text: 'the job ends here on purpose (`until: 20%`)', metric: null },
+  record: {
+    steps: [
+      buildStepRecord(500, '10:02:10'),
+      buildStepRecord(1000, '10:03:12'),
+      buildStepRecord(2000, '10:04:14', { verdict: 'running' }),
+    ],
+    finishedAt: toEpochMs('10:05:15'),
+  },
 });
 
-export const buildHaltedRollout = (code: ReasonCode, text: string, changes: Partial<Rollout> = {}): Rollout => ({
-  ...rolloutPausedAtPromotion,
-  plan: buildTestPlan(),
-  phase: 'halted',
-  untilReached: false,
-  paused: null,
-  stage: { ...promotedRollout.stage, name: 'stable-ready' },
-  reason: { code, text, metric: null },
-  finishedAt: toEpochMs('10:12:31'),
-  ...changes,
-});
+export const rolloutPausedAtPromotion = buildTestRollout(
+  updateRollout(promotedRollout, {
+    plan: buildPlanWithPolicy({ until: { kind: 'promotion' }, holdMs: 24 * 3_600_000 }),
+    phase: 'left',
+    control: {
+      reopensAs: 'promoting',
+      isUntilReached: true,
+      paused: { by: 'until: promotion', since: toEpochMs('10:07:31') },
+    },
+    stage: { ...promotedRollout.stage, name: 'commit' },
+    reason: { code: 'paused', text: 'stable is to be updated by the deploy step that follows', metric: null },
+    traffic: {
+      desired: buildTrafficSplitFromWeight(10_000),
+      verified: buildTrafficSplitFromWeight(10_000),
+    },
+    observation: buildTestObservation({
+      traffic: buildTrafficSplitFromWeight(10_000),
+      isRouteRestored: false,
+      stable: oldStableStatus,
+      canary: readyCanaryStatus,
+    }),
+    record: { finishedAt: toEpochMs('10:07:31') },
+  }),
+);
+
+export const buildHaltedRollout = (code: ReasonCode, text: string, changes: RolloutChanges = {}): Rollout =>
+  updateRollout(
+    rolloutPausedAtPromotion,
+    {
+      plan: buildTestPlan(),
+      phase: 'halted',
+      control: { isUntilReached: false, paused: null },
+      stage: { ...promotedRollout.stage, name: 'stable-ready' },
+      reason: { code, text, metric: null },
+      record: { finishedAt: toEpochMs('10:12:31') },
+    },
+    changes,
+  );
 
 export const buildAllOnCanaryObservation = (stable: typeof updatedStableStatus): Rollout['observation'] =>
   buildTestObservation({
     traffic: buildTrafficSplitFromWeight(10_000),
-    restored: false,
+    isRouteRestored: false,
     stable,
     canary: readyCanaryStatus,
   });
@@ -144,22 +154,28 @@ export const rolloutAwaitingApproval: Rollout = buildTestRollout({
     { approval: { approvers: ['octocat', 'hubot'], selfApproval: false, timeoutMs: 3_600_000 } },
     { steps: buildStepsWithApproval(2) },
   ),
-  approval: { step: 2, since: toEpochMs('10:05:15'), by: null },
-  waits: [{ kind: 'approval', since: toEpochMs('10:05:15') }],
-  steps: [
-    buildStepRecord(500, '10:02:10'),
-    buildStepRecord(1000, '10:03:12'),
-    buildStepRecord(2000, '10:04:14', { endedAt: null, verdict: 'running' }),
-  ],
+  control: {
+    approval: { step: 2, since: toEpochMs('10:05:15'), by: null },
+    waits: [{ kind: 'approval', since: toEpochMs('10:05:15') }],
+  },
+  record: {
+    steps: [
+      buildStepRecord(500, '10:02:10'),
+      buildStepRecord(1000, '10:03:12'),
+      buildStepRecord(2000, '10:04:14', { endedAt: null, verdict: 'running' }),
+    ],
+  },
 });
 
 export const rolloutPausedByUser: Rollout = buildTestRollout({
-  paused: { by: 'octocat', since: toEpochMs('10:04:38') },
-  waits: [
-    { kind: 'paused', by: 'octocat', since: toEpochMs('10:04:38') },
-    { kind: 'no-data', metric: 'p99', since: toEpochMs('10:05:00'), why: 'no data from the canary' },
-  ],
-  asked: [buildRecordedCommand('10:04:38')],
+  control: {
+    paused: { by: 'octocat', since: toEpochMs('10:04:38') },
+    waits: [
+      { kind: 'paused', by: 'octocat', since: toEpochMs('10:04:38') },
+      { kind: 'no-data', metric: 'p99', since: toEpochMs('10:05:00'), why: 'no data from the canary' },
+    ],
+    commands: [buildRecordedCommand('10:04:38')],
+  },
 });
 
 export const entriesInEveryState: readonly RolloutEntry[] = [

@@ -16,12 +16,16 @@ const container = image?.container ?? '';
 const plan = buildTestPlan({
   target: {
     ...target,
-    pair: { replicas: 2, images: [{ container, image: 'registry.example/old:1' }], arms: 'app=shop' },
+    existingCanary: {
+      replicas: 2,
+      images: [{ container, image: 'registry.example/old:1' }],
+      allPodsSelector: 'app=shop',
+    },
   } as Target,
 });
 
 const renderComment = ({ situation, now }: ReportFixture): string =>
-  renderPullRequestComment(situation, { now, journal: [], pods: [], podLines: true });
+  renderPullRequestComment(situation, { now, journal: [], pods: [], showsPodLogs: true });
 
 const renderPromotedComment = (images: typeof target.images, rolledOut = true): string =>
   renderComment(
@@ -29,7 +33,7 @@ const renderPromotedComment = (images: typeof target.images, rolledOut = true): 
       ...promotedRollout,
       plan: { ...promotedRollout.plan, target: plan.target },
       observation: buildTestObservation({
-        restored: true,
+        isRouteRestored: true,
         stable: updatedStableStatus,
         canary: { ...readyCanaryStatus, replicas: 2, rolledOut, images },
       }),
@@ -40,7 +44,7 @@ describe('reports for an existing canary Deployment', () => {
   test('reports the existing canary Deployment as scaled back only if the last poll showed it', () => {
     expect(renderPromotedComment(target.images)).toContain('scaled back to 2 replicas');
     expect(renderPromotedComment(target.images, false)).not.toContain('scaled back to');
-    expect(renderPromotedComment(plan.target.pair?.images ?? [])).not.toContain('scaled back to');
+    expect(renderPromotedComment(plan.target.existingCanary?.images ?? [])).not.toContain('scaled back to');
     expect(renderPromotedComment(target.images)).not.toContain('canary resources deleted');
   });
 
@@ -50,7 +54,7 @@ describe('reports for an existing canary Deployment', () => {
         buildHaltedRollout('promote-failed', 'waited 5m for stable', {
           plan,
           observation: buildTestObservation({
-            restored: false,
+            isRouteRestored: false,
             stable: { ...updatedStableStatus, template: 'new', rolledOut: false },
             canary: readyCanaryStatus,
           }),

@@ -24,11 +24,11 @@ const renderPlanHeadline = (findings: readonly Finding[], plan: Plan = PLAN): st
         plan,
         findings,
         durationMs: 60_000,
-        touches: [],
+        writtenObjects: [],
         role: '',
         watchdogRole: null,
         peak: null,
-        foresight: null,
+        forecast: null,
       },
     }),
   );
@@ -61,7 +61,7 @@ test('the plan headline predicts no rollback for a dry-run metric', () => {
 test.each<[string, Partial<Plan>]>([
   ['no metrics', { metrics: [] }],
   ['only dry-run metrics', { metrics: [{ ...COUNTED_ERROR_METRIC, dryRun: true }] }],
-  ['`mode: dry-run`', { judgement: { ...PLAN.judgement, mode: 'dry-run' } }],
+  ['`mode: dry-run`', { analysis: { ...PLAN.analysis, mode: 'dry-run' } }],
 ])('the headline of a plan with %s warns of a total failure, whatever else is reported', (_title, changes) => {
   const risk = withRollbackRisk(buildWarning('invalid-config'), 'no-nodes');
 
@@ -85,8 +85,8 @@ test.each([
   ['checkout', '⚠️'],
   [null, '🟢'],
 ])('a plan with only `preset: logs` and the Service %s starts with %s', (service, icon) => {
-  const judgement = { ...PLAN.judgement, logs: { dryRun: false } } as Plan['judgement'];
-  const plan = { ...PLAN, metrics: [], judgement, target: { ...PLAN.target, service } };
+  const analysis = { ...PLAN.analysis, logs: { dryRun: false } } as Plan['analysis'];
+  const plan = { ...PLAN, metrics: [], analysis, target: { ...PLAN.target, service } };
 
   expect(renderPlanHeadline([], plan).startsWith(icon)).toBe(true);
 });

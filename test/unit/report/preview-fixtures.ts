@@ -3,29 +3,36 @@ import type { ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import { buildPlanWithPolicy, toRunningReportFixture } from './open-rollouts.ts';
 
-const cohort = { kind: 'header', name: 'x-canary', value: 'always' } as const;
+const headerRouting = { kind: 'header', name: 'x-canary', value: 'always' } as const;
 const previewWorkload = {
   deployment: 'preview-checkout',
   service: 'preview-checkout',
-  relabel: { app: 'preview-checkout' },
+  labelOverrides: { app: 'preview-checkout' },
 };
-const previewStep = { asked: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, approval: true };
-const previewTraffic = { ...buildTrafficSplitFromWeight(0), cohort };
+const previewStep = { configuredWeight: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, approval: true };
+const previewTraffic = { ...buildTrafficSplitFromWeight(0), headerRouting };
 
 /** A rollout that waits at weight 0, so that testers can try the preview before any user gets the new version. */
 const rolloutAwaitingPreviewApproval = buildTestRollout({
   plan: buildPlanWithPolicy(
     {},
     {
-      target: { ...buildTestPlan().target, preview: { cohort, own: previewWorkload, address: 'shop.example/pay' } },
+      target: {
+        ...buildTestPlan().target,
+        preview: { headerRouting, pod: previewWorkload, address: 'shop.example/pay' },
+      },
       steps: [previewStep, ...buildTestPlan().steps],
     },
   ),
   step: 0,
-  steps: [buildStepRecord(0, '10:02:10', { endedAt: null, verdict: 'running', metrics: [], observedShare: null })],
-  traffic: { ...buildTestRollout().traffic, wanted: previewTraffic, verified: previewTraffic, firstAt: null },
-  approval: { step: 0, since: toEpochMs('10:03:10'), by: null },
-  waits: [{ kind: 'approval', since: toEpochMs('10:03:10') }],
+  record: {
+    steps: [buildStepRecord(0, '10:02:10', { endedAt: null, verdict: 'running', metrics: [], observedShare: null })],
+  },
+  traffic: { ...buildTestRollout().traffic, desired: previewTraffic, verified: previewTraffic, firstTrafficAt: null },
+  control: {
+    approval: { step: 0, since: toEpochMs('10:03:10'), by: null },
+    waits: [{ kind: 'approval', since: toEpochMs('10:03:10') }],
+  },
 });
 
 export const previewPlan = rolloutAwaitingPreviewApproval.plan;
@@ -39,7 +46,7 @@ export const PREVIEW_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         ...rolloutAwaitingPreviewApproval.plan,
         target: {
           ...rolloutAwaitingPreviewApproval.plan.target,
-          preview: { cohort: { ...cohort, kind: 'cookie', name: 'canary' }, own: null },
+          preview: { headerRouting: { ...headerRouting, kind: 'cookie', name: 'canary' }, pod: null },
         },
       },
     },

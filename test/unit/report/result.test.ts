@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { RunOutcome } from '../../../src/base/model/outcome.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { formatJournalEntryLines } from '../../../src/report/console.ts';
 import {
   buildActionOutputs,
@@ -68,7 +69,7 @@ describe('getFinalWeightPercent', () => {
   test('returns the last confirmed weight for a rollout that halted before stable changed', () => {
     const traffic = {
       ...buildTestRollout().traffic,
-      wanted: buildTrafficSplitFromWeight(1250),
+      desired: buildTrafficSplitFromWeight(1250),
       verified: buildTrafficSplitFromWeight(1250),
     };
 
@@ -91,11 +92,12 @@ describe('outputs for open rollouts', () => {
       'final-weight': '20',
       'steps-completed': '3',
     });
-    const incompleteSteps = rolloutPausedAtWeight.steps.map((step) => ({ ...step, heldMs: step.heldMs - 1 }));
+    const incompleteSteps = rolloutPausedAtWeight.record.steps.map((step) => ({ ...step, heldMs: step.heldMs - 1 }));
     expect(
-      buildActionOutputs(toFinishedOutcome({ ...rolloutPausedAtWeight, steps: incompleteSteps }), NO_REPORT_LINKS)[
-        'steps-completed'
-      ],
+      buildActionOutputs(
+        toFinishedOutcome(updateRollout(rolloutPausedAtWeight, { record: { steps: incompleteSteps } })),
+        NO_REPORT_LINKS,
+      )['steps-completed'],
     ).toBe('2');
     expect(
       buildActionOutputs(toFinishedOutcome({ ...rolloutPausedAtWeight, reason: null }), NO_REPORT_LINKS)['reason-code'],

@@ -7,6 +7,7 @@ import {
   type RouteCounts,
   toRouteCountKey,
 } from '../../../src/base/model/readings.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { inlineTextToPlain } from '../../../src/report/inline.ts';
 import { describeAffectedRoutes } from '../../../src/report/responses.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';
@@ -32,11 +33,12 @@ const describeRoutes = (
   const rollout = fixture && findReportedRollout(fixture.situation);
   if (rollout == null) throw new Error('the story is missing');
   const counts = { canary: buildRouteCounts(countKey, canary), stable: buildRouteCounts(countKey, stable) };
-  const line = describeAffectedRoutes({
-    ...rollout,
-    plan: { ...rollout.plan, metrics: rollout.plan.metrics.map((spec) => ({ ...spec, ...changes }) as MetricSpec) },
-    metrics: rollout.metrics.map((metric) => ({ ...metric, counts })),
-  });
+  const line = describeAffectedRoutes(
+    updateRollout(rollout, {
+      plan: { ...rollout.plan, metrics: rollout.plan.metrics.map((spec) => ({ ...spec, ...changes }) as MetricSpec) },
+      analysis: { metrics: rollout.analysis.metrics.map((metric) => ({ ...metric, counts })) },
+    }),
+  );
   return line && inlineTextToPlain(line);
 };
 

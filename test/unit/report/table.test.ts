@@ -6,7 +6,10 @@ import { buildStepRecord, buildTestRollout, toEpochMs } from '../../fakes/rollou
 const NOW = toEpochMs('10:03:35');
 
 const listRows = (changes: Partial<StepRecord>): readonly (readonly string[])[] => {
-  const table = renderStepTable(buildTestRollout({ steps: [buildStepRecord(500, '10:00:00', changes)] }), NOW);
+  const table = renderStepTable(
+    buildTestRollout({ record: { steps: [buildStepRecord(500, '10:00:00', changes)] } }),
+    NOW,
+  );
   const rows = table
     .split('\n')
     .filter((line) => line.startsWith('|'))

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
@@ -11,16 +12,15 @@ import { rolloutPausedAtWeight } from './open-rollouts.ts';
 const renderRunningComment = (rollout: Rollout): string =>
   renderPullRequestComment(
     { kind: 'running', rollout },
-    { now: toEpochMs('10:04:40'), journal: [], pods: [], podLines: false },
+    { now: toEpochMs('10:04:40'), journal: [], pods: [], showsPodLogs: false },
   );
 
 describe('the accuracy of reports', () => {
-  const rollingBack: Rollout = {
-    ...rolledBackRollout,
+  const rollingBack: Rollout = updateRollout(rolledBackRollout, {
     phase: 'rolling-back',
-    finishedAt: null,
+    record: { finishedAt: null },
     stage: { ...rolledBackRollout.stage, name: 'way-back', verifiedAt: null },
-  };
+  });
 
   test('does not report an accepted rollback patch as confirmed', () => {
     expect(renderRunningComment(rollingBack)).toContain(
@@ -43,7 +43,7 @@ describe('the accuracy of reports', () => {
   test('reports the last observed weight if a rollout halts with its weight unconfirmed', () => {
     const traffic = {
       ...buildTestRollout().traffic,
-      wanted: buildTrafficSplitFromWeight(0),
+      desired: buildTrafficSplitFromWeight(0),
       verified: buildTrafficSplitFromWeight(2000),
     };
     const reason = { code: 'weight-not-confirmed', text: 'no answer', metric: null } as const;
@@ -60,19 +60,22 @@ describe('the accuracy of reports', () => {
   });
 
   test('reports "rolled back at 100%" for a rollback after the point of no return', () => {
-    const undone = { ...rolledBackRollout, committedAt: toEpochMs('10:04:00'), undoes: true };
+    const undone = updateRollout(rolledBackRollout, {
+      promotion: { committedAt: toEpochMs('10:04:00'), isUndoing: true },
+    });
 
     expect(formatCommitStatusDescription({ kind: 'finished', rollout: undone }, 0)).toContain('rolled back at 100%');
   });
 
   test('does not call a canary healthy while a metric has no data', () => {
-    const held: Rollout = {
-      ...buildTestRollout(),
-      waits: [
-        { kind: 'approval', since: toEpochMs('10:04:00') },
-        { kind: 'no-data', metric: 'errors', since: toEpochMs('10:04:10'), why: 'no data' },
-      ],
-    };
+    const held: Rollout = updateRollout(buildTestRollout(), {
+      control: {
+        waits: [
+          { kind: 'approval', since: toEpochMs('10:04:00') },
+          { kind: 'no-data', metric: 'errors', since: toEpochMs('10:04:10'), why: 'no data' },
+        ],
+      },
+    });
 
     expect(formatCommitStatusDescription({ kind: 'running', rollout: held }, toEpochMs('10:05:00'))).not.toContain(
       'healthy',
@@ -91,7 +94,7 @@ describe('the accuracy of reports', () => {
     const approvers = { approvers: ['octocat'], selfApproval: true, timeoutMs: 1 };
     const plan = {
       ...rolloutPausedAtWeight.plan,
-      conduct: { ...rolloutPausedAtWeight.plan.conduct, approval: approvers },
+      policy: { ...rolloutPausedAtWeight.plan.policy, approval: approvers },
     };
 
     expect(renderRunningComment(rolloutPausedAtWeight)).toContain('command=promote@r-812-1');

@@ -24,7 +24,9 @@ test('shows a finished step as passed only if one of its metrics had data', () =
         const metrics = hasData
           ? [...metricsWithoutData, buildErrorStepMetric([0, 40], [0, 500], { verdict: 'pass' })]
           : metricsWithoutData;
-        const rollout = buildTestRollout({ steps: [buildStepRecord(500, '10:02:10', { verdict: 'passed', metrics })] });
+        const rollout = buildTestRollout({
+          record: { steps: [buildStepRecord(500, '10:02:10', { verdict: 'passed', metrics })] },
+        });
         const row = renderStepTable(rollout, 0).split('\n')[2] ?? '';
         const [step] = buildResultOutput({ kind: 'finished', rollout }).steps;
 

@@ -32,7 +32,7 @@ export interface ReleaseGroup {
   /** The name of the commit status that summarises all clusters or services. */
   readonly context: string;
   /** The number of jobs that run in parallel, including the current job. */
-  readonly parallel: number;
+  readonly parallelJobs: number;
   /**
    * Returns the hidden marker that identifies the shared comment. It includes the commit, because two commits of one
    * pull request may be released at the same time.
@@ -66,11 +66,11 @@ const buildReportRowFromCommitStatuses = (
   wave: number | null,
 ): ReleaseStatusRow => {
   const {
-    standing = 'not-started',
+    releaseStatus = 'not-started',
     text = '',
     runUrl = null,
   } = findLatestCommitStatus(statuses, buildCommitStatusName(target)) ?? {};
-  return { name, wave, standing, text: text || RELEASE_STATUS_DISPLAY[standing].words, runUrl };
+  return { name, wave, releaseStatus, text: text || RELEASE_STATUS_DISPLAY[releaseStatus].words, runUrl };
 };
 
 const createMultiClusterReleaseGroup = (
@@ -79,7 +79,7 @@ const createMultiClusterReleaseGroup = (
 ): ReleaseGroup => ({
   kind: 'clusters',
   context: buildCommitStatusName({ ...member, cluster: ALL_CLUSTERS }),
-  parallel: waves.find((wave) => wave.includes(member.cluster))?.length ?? 1,
+  parallelJobs: waves.find((wave) => wave.includes(member.cluster))?.length ?? 1,
   buildMarker: (sha) =>
     `<!-- canary-rollout-clusters:${escapeCommentMarkerText(`${member.namespace}/${member.deployment}/${sha}`)} -->`,
   render: (commit, statuses) => {
@@ -128,7 +128,7 @@ const createMultiServiceReleaseGroup = (
   return {
     kind: 'services',
     context,
-    parallel: listedMembers.length,
+    parallelJobs: listedMembers.length,
     buildMarker: (sha) =>
       `<!-- canary-rollout-services:${escapeCommentMarkerText(`${namespaces.join('/')}/${cluster}/${sha}`)} -->`,
     render: (commit, statuses) => {

@@ -79,9 +79,9 @@ export interface CombinedReporterOptions extends Omit<WriterOptions, 'onCommente
   readonly context: RunContext;
   readonly target: ReportTarget;
   /** The reporter for this cluster's own comment, which is the fallback if the shared report cannot be written. */
-  readonly own: Reporter | null;
+  readonly fallbackReporter: Reporter | null;
   /** Returns true if the outcome should be reported on GitHub. */
-  readonly isNews: (outcome: RunOutcome) => boolean;
+  readonly shouldReport: (outcome: RunOutcome) => boolean;
   readonly now: () => Ms;
 }
 
@@ -99,7 +99,7 @@ interface GroupMembership {
   readonly cluster: string;
   /** The name of this release's own commit status. */
   readonly context: string;
-  readonly standing: ClusterReleaseStatus;
+  readonly releaseStatus: ClusterReleaseStatus;
 }
 
 /**
@@ -114,10 +114,10 @@ const findReleaseGroupMembership = (
   if (namespace === null || deployment === '' || cluster === undefined) return null;
   const member = { namespace, deployment, cluster };
   const group = createReleaseGroup(member, findReportedRollout(subject)?.plan.run ?? options);
-  const standing = group === null ? null : getClusterReleaseStatus(subject);
-  return group === null || standing === null
+  const releaseStatus = group === null ? null : getClusterReleaseStatus(subject);
+  return group === null || releaseStatus === null
     ? null
-    : { group, cluster, context: buildCommitStatusName(member), standing };
+    : { group, cluster, context: buildCommitStatusName(member), releaseStatus };
 };
 
 /**
@@ -129,7 +129,7 @@ const UPDATE_INTERVAL_PER_JOB_MS: Ms = 30_000;
 
 interface RowWriter {
   readonly writer: ThrottledWriter<RowUpdate>;
-  readonly standing: ClusterReleaseStatus;
+  readonly releaseStatus: ClusterReleaseStatus;
 }
 
 /**
@@ -148,20 +148,20 @@ export const createReleaseGroupReporter = (options: CombinedReporterOptions): Co
       findRunContextForReport(subject, options.context),
     ];
     if (membership === null || place === null) return;
-    const { group, cluster, context, standing } = membership;
+    const { group, cluster, context, releaseStatus } = membership;
     const key = JSON.stringify([place.sha, group.context, context]);
     const previousRow = rows.get(key);
     const turns =
       previousRow?.writer ??
       createThrottledWriter(
         createSharedCommentRowWriter({ ...options, onCommented: onCommentWritten }, place, group),
-        UPDATE_INTERVAL_PER_JOB_MS * group.parallel,
+        UPDATE_INTERVAL_PER_JOB_MS * group.parallelJobs,
       );
-    rows.set(key, { writer: turns, standing });
+    rows.set(key, { writer: turns, releaseStatus });
     const line = formatCommitStatusDescription(subject, options.now(), cluster);
-    const statusUpdate = { context, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
+    const statusUpdate = { context, releaseStatus, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
     const isLast = subject.kind !== 'running';
-    turns[isLast || standing !== previousRow?.standing ? 'writeNow' : 'writeSoon']({
+    turns[isLast || releaseStatus !== previousRow?.releaseStatus ? 'writeNow' : 'writeSoon']({
       statusUpdate,
       isLast,
       writeOwnComment,
@@ -170,9 +170,10 @@ export const createReleaseGroupReporter = (options: CombinedReporterOptions): Co
   return {
     name: 'report of all clusters',
     report: async (rollout, journal) =>
-      updateRow(toReportSubject(rollout), async () => options.own?.report(rollout, journal)),
+      updateRow(toReportSubject(rollout), async () => options.fallbackReporter?.report(rollout, journal)),
     conclude: async (outcome, ...rest) => {
-      if (options.isNews(outcome)) updateRow(outcome, async () => options.own?.conclude(outcome, ...rest));
+      if (options.shouldReport(outcome))
+        updateRow(outcome, async () => options.fallbackReporter?.conclude(outcome, ...rest));
       // Waits until this run has written all of its rows in the shared comment. A run also writes rows for other
       // rollouts that it ended with `sweep` or superseded.
       await Promise.all([...rows.values()].map(({ writer }) => writer.waitUntilIdle()));
@@ -308,7 +309,7 @@ const createSharedCommentRowWriter = (
 /** A commit status to post, either for one cluster or service or for the whole group. */
 interface StatusUpdate {
   readonly context: string;
-  readonly standing: ClusterReleaseStatus;
+  readonly releaseStatus: ClusterReleaseStatus;
   readonly line: string;
   readonly runUrl: string | null;
   /** True if the status only reports that another run holds the lock. It must not overwrite that run's status. */
@@ -332,11 +333,11 @@ const postCommitStatus = async (
   const response = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
     ...commit,
     context: statusUpdate.context,
-    state: RELEASE_STATUS_DISPLAY[statusUpdate.standing].state,
+    state: RELEASE_STATUS_DISPLAY[statusUpdate.releaseStatus].state,
     description: toCommitStatusDescription(statusUpdate.line),
     ...(statusUpdate.runUrl === null
       ? {}
-      : { target_url: appendReleaseStatusToRunUrl(statusUpdate.runUrl, statusUpdate.standing) }),
+      : { target_url: appendReleaseStatusToRunUrl(statusUpdate.runUrl, statusUpdate.releaseStatus) }),
   });
   return response.ok ? ok(parseCommitStatus(response.value)) : response;
 };
@@ -350,12 +351,17 @@ const buildOverallCommitStatus = (
   { rows, line }: CombinedReport,
   runUrl: string | null,
 ): StatusUpdate => {
-  const standing = findWorstReleaseStatus(rows);
-  return { context, standing, line, runUrl: rows.find((row) => row.standing === standing)?.runUrl ?? runUrl };
+  const releaseStatus = findWorstReleaseStatus(rows);
+  return {
+    context,
+    releaseStatus,
+    line,
+    runUrl: rows.find((row) => row.releaseStatus === releaseStatus)?.runUrl ?? runUrl,
+  };
 };
 
-const isCommitStatusUpToDate = (status: CommitStatus | undefined, { standing, line }: StatusUpdate): boolean =>
-  status?.standing === standing && status.text === withoutDeploymentPrefix(line);
+const isCommitStatusUpToDate = (status: CommitStatus | undefined, { releaseStatus, line }: StatusUpdate): boolean =>
+  status?.releaseStatus === releaseStatus && status.text === withoutDeploymentPrefix(line);
 
 /**
  * The maximum number of times that a job renders the shared pull request comment for one update. It only renders again

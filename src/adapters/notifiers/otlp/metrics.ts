@@ -34,7 +34,7 @@ const buildRolloutGauges = (notification: Notification): readonly Gauge[] => {
     );
   const evidencePoints = analysedMetrics.map(({ name, odds }): DataPoint => [odds, { 'canary.metric': name }]);
   const outcomeAttributes = { 'canary.status': status, 'canary.reason_code': reasonCode };
-  const durationPoints = notification.moments
+  const durationPoints = notification.events
     .filter(isFinalOrHaltedEvent)
     .map(({ at }): DataPoint => [(at - getReleaseStartTime(notification)) / 1000, outcomeAttributes]);
   return [

@@ -59,13 +59,13 @@ const [SPAN_KIND_INTERNAL, STATUS_CODE_ERROR] = [1, 2];
 
 const buildTimelineSpan = (
   { steps }: ReleaseFacts,
-  { name, from, to, within, withinFrom, step: index }: TimelineSpan,
+  { name, from, to, parent, parentFrom, step: index }: TimelineSpan,
 ): Span => {
   const step = steps[index ?? -1];
   const failedMetric = step?.metrics.find(({ verdict }) => verdict === 'failed');
   return {
     key: `${name} ${from}`,
-    parent: within === null ? ROOT_SPAN_KEY : `${within} ${withinFrom}`,
+    parent: parent === null ? ROOT_SPAN_KEY : `${parent} ${parentFrom}`,
     name,
     from,
     to,
@@ -141,30 +141,32 @@ const toOtlpSpan = (span: Span, facts: ReleaseFacts, traceparent: string): objec
 const createTraceNotifier =
   (send: OtlpExporter, defaultTraceparent: string): Notify =>
   async (notification, outbox, timeline) => {
-    const { facts, moments } = notification;
-    const { memos, notes } = outbox;
+    const { facts, events } = notification;
+    const { notifierState, jobState } = outbox;
     // The trace parent is saved with the rollout, so that it stays in one trace even if another workflow resumes it.
-    const parent = TRACEPARENT_PATTERN.exec(memos.get('parent') ?? '')?.[0] ?? defaultTraceparent;
-    memos.set('parent', parent);
-    const finalSpans = moments
+    const parent = TRACEPARENT_PATTERN.exec(notifierState.get('parent') ?? '')?.[0] ?? defaultTraceparent;
+    notifierState.set('parent', parent);
+    const finalSpans = events
       .filter(isFinalOrHaltedEvent)
       .flatMap((end) => buildRootAndOutcomeTraceSpans(notification, end))
-      .filter(({ key }) => !memos.has(key));
+      .filter(({ key }) => !notifierState.has(key));
     const spans = [
-      ...timeline.slice(Number(notes.get('sent') ?? 0)).map((timelineSpan) => buildTimelineSpan(facts, timelineSpan)),
+      ...timeline
+        .slice(Number(jobState.get('sent') ?? 0))
+        .map((timelineSpan) => buildTimelineSpan(facts, timelineSpan)),
       ...finalSpans,
     ];
     if (spans.length === 0) return;
     const markSpansSent = (): void => {
-      notes.set('sent', String(timeline.length));
-      for (const { key } of finalSpans) memos.set(key, '');
+      jobState.set('sent', String(timeline.length));
+      for (const { key } of finalSpans) notifierState.set(key, '');
     };
     await send(
       spans.map((span) => toOtlpSpan(span, facts, parent)),
       outbox,
     ).then(markSpansSent, (error: unknown) => {
       // The OTLP specification forbids retrying data that the server has rejected.
-      if (error instanceof DeliveryError && error.trouble === 'refused') markSpansSent();
+      if (error instanceof DeliveryError && error.problem === 'refused') markSpansSent();
       throw error;
     });
   };

@@ -13,7 +13,7 @@ export interface ChatMessage {
   readonly headline: NotificationLine;
   readonly blocks: readonly NotificationBlock[];
   /** True if the message needs attention, so that people should be notified of it. */
-  readonly calls: boolean;
+  readonly needsAttention: boolean;
 }
 
 /** A chat service such as Slack or Teams. A `messageId` identifies a message in that service's own format. */
@@ -33,7 +33,7 @@ export interface ChatClient {
   reply?(messageId: string, message: ChatMessage, outbox: NotificationOutbox): Promise<unknown>;
 }
 
-const MESSAGE_MEMO_KEY = 'message';
+const MESSAGE_STATE_KEY = 'message';
 const SIGNATURE_LENGTH = 32;
 
 /**
@@ -51,7 +51,7 @@ const buildThreadReply = ({ headline, facts }: Notification): ChatMessage => ({
       ? headline
       : [...headline, createTextSpan(' · '), createTextSpan('Report', { url: facts.runUrl })],
   blocks: [],
-  calls: true,
+  needsAttention: true,
 });
 
 const editChatMessageIfChanged = async (
@@ -61,10 +61,10 @@ const editChatMessageIfChanged = async (
   outbox: NotificationOutbox,
 ): Promise<void> => {
   const text = JSON.stringify([headline, blocks]);
-  if (outbox.notes.get(MESSAGE_MEMO_KEY) === text) return;
-  if (await chat.edit?.(messageId, { headline, blocks, calls: false }, outbox))
-    outbox.notes.set(MESSAGE_MEMO_KEY, text);
-  else outbox.memos.set(MESSAGE_MEMO_KEY, '');
+  if (outbox.jobState.get(MESSAGE_STATE_KEY) === text) return;
+  if (await chat.edit?.(messageId, { headline, blocks, needsAttention: false }, outbox))
+    outbox.jobState.set(MESSAGE_STATE_KEY, text);
+  else outbox.notifierState.set(MESSAGE_STATE_KEY, '');
 };
 
 /**
@@ -74,28 +74,28 @@ const editChatMessageIfChanged = async (
 export const createChatNotifier =
   (chat: ChatClient): Notify =>
   async (notification, outbox) => {
-    const latestEvent = notification.moments.findLast(
-      (event) => event.kind === 'started' || event.calls || isFinalReleaseEvent(event),
+    const latestEvent = notification.events.findLast(
+      (event) => event.kind === 'started' || event.needsAttention || isFinalReleaseEvent(event),
     );
     if (latestEvent === undefined) return;
-    const memo = outbox.memos.get(MESSAGE_MEMO_KEY) ?? '';
-    const messageId = memo.slice(SIGNATURE_LENGTH);
-    if (memo === signMessageId(chat, notification, messageId)) {
+    const saved = outbox.notifierState.get(MESSAGE_STATE_KEY) ?? '';
+    const messageId = saved.slice(SIGNATURE_LENGTH);
+    if (saved === signMessageId(chat, notification, messageId)) {
       const sendReply = async (): Promise<unknown> => chat.reply?.(messageId, buildThreadReply(notification), outbox);
       // The chat message's edit and the reply are sent concurrently, because an ending job has no time for two slow
       // responses in a row. A failure of one request must not prevent the other.
       const requests = [
         editChatMessageIfChanged(chat, messageId, notification, outbox),
-        latestEvent.calls ? outbox.sendOnce(latestEvent.key, sendReply) : null,
+        latestEvent.needsAttention ? outbox.sendOnce(latestEvent.key, sendReply) : null,
       ];
       await Promise.allSettled(requests);
       await Promise.all(requests);
-      if (outbox.memos.get(MESSAGE_MEMO_KEY) === memo) return;
+      if (outbox.notifierState.get(MESSAGE_STATE_KEY) === saved) return;
     }
     await outbox.sendOnce(latestEvent.key, async () => {
-      const postedId = await chat.post({ ...notification, calls: latestEvent.calls }, outbox);
-      outbox.memos.set(MESSAGE_MEMO_KEY, postedId === null ? '' : signMessageId(chat, notification, postedId));
-      outbox.memos.set('started', '');
+      const postedId = await chat.post({ ...notification, needsAttention: latestEvent.needsAttention }, outbox);
+      outbox.notifierState.set(MESSAGE_STATE_KEY, postedId === null ? '' : signMessageId(chat, notification, postedId));
+      outbox.notifierState.set('started', '');
     });
   };
 

@@ -16,7 +16,7 @@ export type NotifierState = Readonly<Record<string, string>>;
 export interface NotificationDispatcher {
   recordActivities(activities: readonly Activity[]): void;
   notify(notification: Notification): void;
-  memos(): NotifierState;
+  notifierState(): NotifierState;
   /**
    * Waits until all notifications are delivered. Gives up when the signal aborts, or when the time limit for the job's
    * final notification has passed.
@@ -27,7 +27,7 @@ export interface NotificationDispatcher {
 }
 
 export interface DeliveryContext {
-  readonly receivers: readonly { readonly receiver: NotificationTarget; readonly notify: Notify }[];
+  readonly targets: readonly { readonly receiver: NotificationTarget; readonly notify: Notify }[];
   readonly http: Http<string | Buffer>;
   readonly clock: Clock;
   readonly reportFailure: (receiver: NotificationTarget, reason: string) => void;
@@ -37,16 +37,16 @@ export interface DeliveryContext {
 const FINAL_DELIVERY_TIMEOUT_MS: Ms = 5_000;
 
 const createQueuePerNotificationTarget = (
-  { receivers, http, clock, ...context }: DeliveryContext,
+  { targets, http, clock, ...context }: DeliveryContext,
   savedState: NotifierState,
   signal: AbortSignal,
 ) =>
-  receivers.map(({ receiver, notify }) => {
+  targets.map(({ receiver, notify }) => {
     const prefix = `${receiver.name}/`;
     const savedEntries = Object.entries(savedState).filter(([key]) => key.startsWith(prefix));
-    const memos = new Map(savedEntries.map(([key, value]) => [key.slice(prefix.length), value]));
+    const notifierState = new Map(savedEntries.map(([key, value]) => [key.slice(prefix.length), value]));
     const warnUndelivered = (reason: string): void => context.reportFailure(receiver, reason);
-    const outbox = createNotificationOutbox(receiver, memos, { http, signal, reportFailure: warnUndelivered });
+    const outbox = createNotificationOutbox(receiver, notifierState, { http, signal, reportFailure: warnUndelivered });
     return {
       prefix,
       notify,
@@ -76,13 +76,13 @@ export const createNotificationDispatcher = (
       // sent.
       if (isLast && deadline !== null) return;
       deadline = isLast ? clock.now() + FINAL_DELIVERY_TIMEOUT_MS : null;
-      const { over } = timeline;
+      const { endedSpans } = timeline;
       for (const { queue, notify, outbox } of channels)
-        queue.enqueue(() => notify(notification, outbox, over), deadline);
+        queue.enqueue(() => notify(notification, outbox, endedSpans), deadline);
     },
-    memos: () => {
+    notifierState: () => {
       const entries = channels.flatMap(({ prefix, outbox }) =>
-        [...outbox.memos].map(([key, value]) => [prefix + key, value]),
+        [...outbox.notifierState].map(([key, value]) => [prefix + key, value]),
       );
       return { ...savedState, ...Object.fromEntries(entries) };
     },
@@ -155,7 +155,7 @@ const attemptNotificationDelivery = async (
   } catch (error) {
     if (!(error instanceof DeliveryError))
       return warnUndelivered('the message could not be built. Please report this bug');
-    if (error.trouble === 'refused') return warnUndelivered(error.message);
+    if (error.problem === 'refused') return warnUndelivered(error.message);
     state.next ??= deliver;
     state.why = error.message;
     state.rateLimitedUntil = clock.now() + error.retryAfterMs;

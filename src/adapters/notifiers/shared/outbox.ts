@@ -13,11 +13,11 @@ type DeliveryFailureKind = 'passing' | 'unanswered' | 'refused';
  * the webhook URL or the token.
  */
 export class DeliveryError extends Error {
-  readonly trouble: DeliveryFailureKind;
+  readonly problem: DeliveryFailureKind;
   readonly retryAfterMs: Ms;
   constructor(message: string, failureKind: DeliveryFailureKind, retryAfterMs: Ms = 0) {
     super(message);
-    this.trouble = failureKind;
+    this.problem = failureKind;
     this.retryAfterMs = retryAfterMs;
   }
 }
@@ -72,14 +72,14 @@ interface OutboxOptions {
 
 export const createNotificationOutbox = (
   { advice }: NotificationTarget,
-  memos: NotificationOutbox['memos'],
+  notifierState: NotificationOutbox['notifierState'],
   { http, signal, reportFailure }: OutboxOptions,
 ): NotificationOutbox => {
   const attemptCounts = new Map<string, number>();
   const abandonedKeys = new Set<string>();
   return {
-    memos,
-    notes: new Map(),
+    notifierState,
+    jobState: new Map(),
     post: async (
       url,
       body,
@@ -94,15 +94,15 @@ export const createNotificationOutbox = (
       return getResponseBodyOrThrow(response, advice, retryableStatuses);
     },
     sendOnce: async (key, send) => {
-      if (memos.has(key) || abandonedKeys.has(key)) return;
+      if (notifierState.has(key) || abandonedKeys.has(key)) return;
       try {
         await send();
-        memos.set(key, '');
+        notifierState.set(key, '');
       } catch (error) {
-        if (!(error instanceof DeliveryError) || error.trouble === 'passing') throw error;
+        if (!(error instanceof DeliveryError) || error.problem === 'passing') throw error;
         const attempts = (attemptCounts.get(key) ?? 0) + 1;
         attemptCounts.set(key, attempts);
-        if (error.trouble === 'unanswered' && attempts < MAX_ATTEMPTS_WITHOUT_RESPONSE) throw error;
+        if (error.problem === 'unanswered' && attempts < MAX_ATTEMPTS_WITHOUT_RESPONSE) throw error;
         abandonedKeys.add(key);
         reportFailure(error.message);
       }

@@ -37,10 +37,10 @@ const createSigV4Credentials = (
   auth: RegionalAuth,
   deps: AuthDependencies,
   keys: AwsKeys,
-  lastsMs: Ms,
+  lifetimeMs: Ms,
 ): CloudCredentials => {
-  deps.mask([keys.id, keys.secret, keys.session ?? '']);
-  return { authorize: (request, now) => signAwsRequest(request, keys, auth, now), lastsMs };
+  deps.mask([keys.id, keys.secret, keys.sessionToken ?? '']);
+  return { authorize: (request, now) => signAwsRequest(request, keys, auth, now), lifetimeMs };
 };
 
 /** Assumes an IAM role with the job's OIDC token, unless another token is provided. */
@@ -63,11 +63,11 @@ const assumeRoleWithWebIdentity = async (
   });
   const response = await fetchLoginResponseBody(deps, request, buildOidcTrustPolicyAdvice('the role', token.value));
   if (!response.ok) return response;
-  const [id, secret, session] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
+  const [id, secret, sessionToken] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
     findXmlElementText(response.value, name),
   );
-  return id && secret && session
-    ? ok(createSigV4Credentials(auth, deps, { id, secret, session }, HOUR_MS))
+  return id && secret && sessionToken
+    ? ok(createSigV4Credentials(auth, deps, { id, secret, sessionToken }, HOUR_MS))
     : problem('STS returned no credentials');
 };
 
@@ -101,12 +101,12 @@ const estimateCredentialExpiry = (
   auth: RegionalAuth,
   deps: AuthDependencies,
   startedAt: Ms,
-): NonNullable<CloudCredentials['end']> => {
+): NonNullable<CloudCredentials['expiry']> => {
   const statedExpiry = auth.expiresAt ?? Date.parse(readEnvVariable(deps, 'AWS_CREDENTIAL_EXPIRATION') ?? '');
   const advice = `${buildConfigureIamRoleAdvice(auth)}, so that the credentials are refreshed`;
   return Number.isNaN(statedExpiry)
-    ? { at: startedAt + HOUR_MS, isKnown: false, advice: `${advice}. Or set their expiry with \`expires=TIME\`` }
-    : { at: statedExpiry, isKnown: true, advice };
+    ? { expiresAt: startedAt + HOUR_MS, isKnown: false, advice: `${advice}. Or set their expiry with \`expires=TIME\`` }
+    : { expiresAt: statedExpiry, isKnown: true, advice };
 };
 
 const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependencies): Promise<LoginResult> => {
@@ -143,7 +143,7 @@ export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Pr
     const keys = findJobAwsKeys(deps);
     if (keys === null) return assumeRoleFromEnvironment(auth, deps);
     const jobCredentials = createSigV4Credentials(auth, deps, keys, Number.POSITIVE_INFINITY);
-    if (keys.session === null) return ok(jobCredentials);
+    if (keys.sessionToken === null) return ok(jobCredentials);
 
     const canAssumeRoleAgain = spec.expiresAt === null && getJobOidcTokenUrl(deps) !== null;
     const sessionRole = canAssumeRoleAgain ? await fetchAssumedRoleArn(auth, deps, keys) : null;
@@ -154,13 +154,13 @@ export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Pr
         return assumedCredentials;
       }
     }
-    return ok({ ...jobCredentials, end: estimateCredentialExpiry(auth, deps, startedAt) });
+    return ok({ ...jobCredentials, expiry: estimateCredentialExpiry(auth, deps, startedAt) });
   };
 };
 
 const readAwsKeys = (readSetting: (name: string) => string | null): AwsKeys | null => {
   const [id, secret] = [readSetting('AWS_ACCESS_KEY_ID'), readSetting('AWS_SECRET_ACCESS_KEY')];
-  return id === null || secret === null ? null : { id, secret, session: readSetting('AWS_SESSION_TOKEN') };
+  return id === null || secret === null ? null : { id, secret, sessionToken: readSetting('AWS_SESSION_TOKEN') };
 };
 
 /** Reads only the profile that `AWS_PROFILE` names, because a runner's default profile does not belong to the job. */

@@ -43,7 +43,7 @@ export const createCredentialCache = (
   return {
     get: async () => {
       if (cached === null) return renew();
-      const usedFraction = (clock.now() - cached.since) / cached.credentials.lastsMs;
+      const usedFraction = (clock.now() - cached.since) / cached.credentials.lifetimeMs;
       if (usedFraction >= MAX_USED_LIFETIME_FRACTION) return renew();
       if (usedFraction >= REFRESH_AT_LIFETIME_FRACTION) void renew();
       return ok(cached.credentials);

@@ -30,9 +30,9 @@ export interface CloudCredentials {
    * The credentials' lifetime, counted from when they were requested. Infinity if a new login would return the same
    * credentials.
    */
-  readonly lastsMs: Ms;
+  readonly lifetimeMs: Ms;
   /** The expiry of credentials that cannot be refreshed. Unset if they can be refreshed, or never expire. */
-  readonly end?: Omit<CredentialExpiry, 'where' | 'from'>;
+  readonly expiry?: Omit<CredentialExpiry, 'where' | 'origin'>;
 }
 
 /** The result of a cloud login: the credentials, or an error message that includes the fix. */
@@ -50,12 +50,12 @@ export const getHomeDirectory = (deps: AuthDependencies): string =>
 
 export interface AccessToken {
   readonly token: string;
-  readonly lastsMs: Ms;
+  readonly lifetimeMs: Ms;
 }
 
-export const createBearerCredentials = ({ token, lastsMs }: AccessToken): CloudCredentials => ({
+export const createBearerCredentials = ({ token, lifetimeMs }: AccessToken): CloudCredentials => ({
   authorize: (request) => ({ ...request, headers: [...request.headers, ['Authorization', `Bearer ${token}`]] }),
-  lastsMs,
+  lifetimeMs,
 });
 
 export const parseOptionalJson = (text: string | null): unknown => parseJson(text?.trim() ?? '');
@@ -122,7 +122,7 @@ export const fetchAccessToken = async (
   if (!/^[!-~]+$/.test(token)) return problem(`${new URL(request.url).host} returned no token`);
   deps.mask([token]);
   const seconds = Number(fields['expires_in']);
-  return ok({ token, lastsMs: seconds > 0 ? seconds * 1000 : HOUR_MS });
+  return ok({ token, lifetimeMs: seconds > 0 ? seconds * 1000 : HOUR_MS });
 };
 
 /** Returns the URL for GitHub's OIDC token, or null if the job lacks the `id-token: write` permission. */

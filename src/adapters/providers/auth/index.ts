@@ -15,7 +15,7 @@ export interface Authenticators {
   /** The HTTP client for requests without a cloud login. It records the expiry of tokens in their headers. */
   readonly http: Http;
   /** Returns the expiry of every credential used so far. */
-  readonly credentialEnds: () => readonly CredentialExpiry[];
+  readonly listCredentialExpiries: () => readonly CredentialExpiry[];
 }
 
 /**
@@ -61,8 +61,8 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
     const login = createCloudLogin(spec, deps);
     const loginAndRecordExpiry = async (): Promise<LoginResult> => {
       const result = await login();
-      if (result.ok && result.value.end !== undefined)
-        expiries.set(spec.input, { ...result.value.end, where: spec.input, from: 'login' });
+      if (result.ok && result.value.expiry !== undefined)
+        expiries.set(spec.input, { ...result.value.expiry, where: spec.input, origin: 'login' });
       return result;
     };
     return createAuthenticatedHttp(spec, deps, createCredentialCache(loginAndRecordExpiry, deps.clock), redact);
@@ -70,7 +70,7 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
   return {
     logIn,
     http: withTokenExpiryTracking(deps, (expiry) => expiries.set(expiry.where, expiry)),
-    credentialEnds: () => [...expiries.values()],
+    listCredentialExpiries: () => [...expiries.values()],
   };
 };
 
@@ -95,9 +95,9 @@ const withTokenExpiryTracking = (
     if (expiresAt > startedAt)
       onExpiry({
         where: URL.parse(url)?.host ?? '',
-        at: expiresAt,
+        expiresAt,
         isKnown: jwtExpiry !== null,
-        from: 'header',
+        origin: 'header',
         advice: EXPIRING_TOKEN_ADVICE,
       });
     return options;

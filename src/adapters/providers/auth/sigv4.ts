@@ -5,7 +5,7 @@ import type { AuthRequest } from './credentials.ts';
 export interface AwsKeys {
   readonly id: string;
   readonly secret: string;
-  readonly session: string | null;
+  readonly sessionToken: string | null;
 }
 
 export interface SigningScope {
@@ -47,7 +47,7 @@ export const signAwsRequest = (
   const query = pairs.map((pair) => pair.join('=')).join('&');
   const time = new Date(now).toISOString().replace(/[-:]|\.\d+/g, '');
   const headers: NameValuePair[] = [...request.headers, ['X-Amz-Date', time]];
-  if (keys.session !== null) headers.push(['X-Amz-Security-Token', keys.session]);
+  if (keys.sessionToken !== null) headers.push(['X-Amz-Security-Token', keys.sessionToken]);
   // OpenSearch Serverless also requires the body's hash as a header.
   if (service === 'aoss') headers.push(['X-Amz-Content-Sha256', computeSha256Hex(request.body)]);
   const normalizedHeaders = headers.map(

@@ -52,15 +52,18 @@ const withDefaultHeaders = (userHeaders: Headers, body: string | null): Headers 
 
 const withCanaryRoutingHeaderOrCookie = (
   headers: Headers,
-  { cohort }: LoadTarget & { readonly kind: 'url' },
+  { headerRouting }: LoadTarget & { readonly kind: 'url' },
 ): Headers => {
-  if (cohort === null) return headers;
+  if (headerRouting === null) return headers;
   // A header of the same name in `load-headers` is replaced, because proxies disagree on repeated headers.
-  if (cohort.kind === 'header' && cohort.name.toLowerCase() !== 'cookie')
-    return [...headers.filter((header) => !createHeaderNameMatcher(cohort.name)(header)), [cohort.name, cohort.value]];
+  if (headerRouting.kind === 'header' && headerRouting.name.toLowerCase() !== 'cookie')
+    return [
+      ...headers.filter((header) => !createHeaderNameMatcher(headerRouting.name)(header)),
+      [headerRouting.name, headerRouting.value],
+    ];
   const cookies = [
     ...headers.filter(createHeaderNameMatcher('cookie')).map(([, value]) => value),
-    cohort.kind === 'header' ? cohort.value : `${cohort.name}=${cohort.value}`,
+    headerRouting.kind === 'header' ? headerRouting.value : `${headerRouting.name}=${headerRouting.value}`,
   ];
   return [...headers.filter((header) => !createHeaderNameMatcher('cookie')(header)), ['Cookie', cookies.join('; ')]];
 };
@@ -73,13 +76,13 @@ interface OutgoingRequest extends PlannedRequest {
 const sendLoadRequestToUrl = async (
   http: AnyMethodHttp,
   url: string,
-  { method, path, headers, body, withinMs }: OutgoingRequest,
+  { method, path, headers, body, timeoutMs }: OutgoingRequest,
   signal: AbortSignal,
 ): Promise<LoadResponse | UnsentLoadRequest> => {
   const response = await http.request(method, `${url}${path}`, body, {
     headers,
     ca: null,
-    timeoutMs: withinMs,
+    timeoutMs: timeoutMs,
     signal,
   });
   if (response.kind === 'answer')
@@ -99,7 +102,7 @@ const sendLoadRequestToPod = async (
   request: OutgoingRequest,
   signal: AbortSignal,
 ): Promise<LoadResponse | UnsentLoadRequest> => {
-  const timeoutSignal = AbortSignal.timeout(request.withinMs);
+  const timeoutSignal = AbortSignal.timeout(request.timeoutMs);
   const response = await cluster.podRequest(
     { ...pod, scheme: request.scheme },
     request,
@@ -128,7 +131,7 @@ export const createLoadSender = (
     const headers = withDefaultHeaders(load.hasHeaders ? (jobSpec?.headers ?? []) : [], body);
     const request = { ...plannedRequest, headers, body };
     if (target.kind === 'pod') return sendLoadRequestToPod(cluster, target, request, signal);
-    const cohortRequest = { ...request, headers: withCanaryRoutingHeaderOrCookie(headers, target) };
-    return sendLoadRequestToUrl(http, jobSpec?.url ?? '', cohortRequest, signal);
+    const headerRequest = { ...request, headers: withCanaryRoutingHeaderOrCookie(headers, target) };
+    return sendLoadRequestToUrl(http, jobSpec?.url ?? '', headerRequest, signal);
   },
 });

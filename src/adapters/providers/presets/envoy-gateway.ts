@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Preset, PresetVariant } from '../../../base/ports/preset.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -51,7 +51,7 @@ export const envoyGatewayPreset: Preset = {
   kind: 'router',
   variants: [buildEnvoyClusterQueries(SERVICE_CLUSTER_MATCHER)],
   listRouteVariants: listBackendIndexVariants,
-  blended: {
+  blendedSeries: {
     requests: `envoy_cluster_upstream_rq{${ROUTE_RULE_CLUSTER_MATCHER}}`,
     why: 'Envoy Gateway reports all backends of a rule as one cluster',
   },

@@ -9,7 +9,7 @@ const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
  * finding requests that never seem to fail.
  */
 const buildHttpPresetQueries = (counter: string, histogram: string, statusLabel = 'status'): PresetVariant => ({
-  calls: 'http',
+  protocol: 'http',
   requests: `${counter}{${POD_MATCHERS}, ${statusLabel}!=""}`,
   failures: `${counter}{${POD_MATCHERS}, ${statusLabel}=~"${HTTP_ERROR_PATTERN}"}`,
   histogram: `${histogram}_bucket{${POD_MATCHERS}}`,
@@ -36,14 +36,14 @@ export const httpPreset: Preset = {
     buildHttpPresetQueries('http_requests_total', DURATION_METRIC, 'statusCode'),
     buildHttpPresetQueries(`${DURATION_METRIC}_count`, DURATION_METRIC, 'statusCode'),
     {
-      calls: 'grpc',
+      protocol: 'grpc',
       requests: `grpc_server_handled_total{${POD_MATCHERS}}`,
       failures: `grpc_server_handled_total{${POD_MATCHERS}, grpc_code=~"${GRPC_ERROR_PATTERNS.words}|${GRPC_ERROR_PATTERNS.capitals}"}`,
       histogram: `grpc_server_handling_seconds_bucket{${POD_MATCHERS}}`,
       unit: 's',
     },
   ],
-  blended: null,
+  blendedSeries: null,
   advice:
     'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };
@@ -85,7 +85,7 @@ export const frameworksPreset: Preset = {
       failures: `http_requests_total{${POD_MATCHERS}, status_class!="", status_class!~"informational|success|redirection|client.error|[1-4].."}`,
     },
   ],
-  blended: null,
+  blendedSeries: null,
   advice:
     'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };

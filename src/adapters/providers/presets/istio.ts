@@ -9,22 +9,22 @@ const SERVICE_MATCHERS = 'destination_service_namespace="{{namespace}}", destina
 const WORKLOAD_MATCHERS = 'destination_workload_namespace="{{namespace}}", destination_workload="{{deployment}}"';
 
 const buildIstioPresetQueries = (
-  calls: 'http' | 'grpc',
+  protocol: 'http' | 'grpc',
   reporter: 'source' | 'waypoint' | 'destination',
   destination: string,
 ): PresetVariant => {
-  const requestMatchers = `reporter="${reporter}", ${destination}, request_protocol${calls === 'http' ? '!' : ''}="grpc"`;
+  const requestMatchers = `reporter="${reporter}", ${destination}, request_protocol${protocol === 'http' ? '!' : ''}="grpc"`;
   const failureMatcher =
-    calls === 'http'
+    protocol === 'http'
       ? `response_code=~"${HTTP_ERROR_PATTERN}"`
       : `grpc_response_status=~"${GRPC_ERROR_PATTERNS.numbers}"`;
   return {
-    calls,
+    protocol,
     requests: `istio_requests_total{${requestMatchers}}`,
     failures: `istio_requests_total{${requestMatchers}, ${failureMatcher}}`,
     histogram: `istio_request_duration_milliseconds_bucket{${requestMatchers}}`,
     // Envoy reports response code 0 for a request that ended before a response began.
-    ...(calls === 'http' && { unanswered: '0' }),
+    ...(protocol === 'http' && { unansweredStatus: '0' }),
     unit: 'ms',
   };
 };
@@ -46,6 +46,6 @@ export const istioPreset: Preset = {
   title: 'Istio: gateways, sidecars and waypoints',
   kind: 'router',
   variants: [...listIstioQueryAlternatives('http'), ...listIstioQueryAlternatives('grpc')],
-  blended: null,
+  blendedSeries: null,
   advice: 'The gateway, the clients or the pods must run an Istio proxy that Prometheus scrapes.',
 };

@@ -16,28 +16,28 @@ export const linkerdPreset: Preset = {
   kind: 'router',
   variants: [
     {
-      calls: 'http',
+      protocol: 'http',
       requests: `outbound_http_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}}`,
       failures: `outbound_http_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}, http_status!~"[1-4][0-9][0-9]"}`,
       histogram: `outbound_http_route_backend_response_duration_seconds_bucket{${ROUTE_BACKEND_MATCHERS}}`,
       unit: 's',
     },
     {
-      calls: 'grpc',
+      protocol: 'grpc',
       requests: `outbound_grpc_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}}`,
       failures: `outbound_grpc_route_backend_response_statuses_total{${ROUTE_BACKEND_MATCHERS}, grpc_status=~"${GRPC_ERROR_PATTERNS.capitals}"}`,
       histogram: `outbound_grpc_route_backend_response_duration_seconds_bucket{${ROUTE_BACKEND_MATCHERS}}`,
       unit: 's',
     },
     {
-      calls: 'any',
+      protocol: 'any',
       requests: `response_total{${INBOUND_MATCHERS}}`,
       failures: `response_total{${INBOUND_MATCHERS}, classification="failure"}`,
       histogram: `response_latency_ms_bucket{${INBOUND_MATCHERS}}`,
       unit: 'ms',
     },
   ],
-  blended: null,
+  blendedSeries: null,
   advice:
     "The clients or the pods must be meshed, and their proxies scraped with Linkerd's scrape config, which adds the label `deployment`.",
 };

@@ -32,12 +32,12 @@ const buildNginxSelectors = (versionMatchers: string): PresetSelectors => {
  * first request.
  */
 const buildNginxPresetQueries = (namespaceLabel: string, serviceLabel: string): PresetVariant => ({
-  calls: 'http',
+  protocol: 'http',
   ...buildNginxSelectors(`${namespaceLabel}="{{namespace}}", ${serviceLabel}="{{service}}", canary=""`),
   canary: buildNginxSelectors(`${namespaceLabel}="{{namespace}}", canary=~"${UPSTREAM_NAME_PATTERN}"`),
   // nginx reports 499 when the client closes the connection first (NGX_HTTP_CLIENT_CLOSED_REQUEST in
   // src/http/ngx_http_request.h).
-  unanswered: '499',
+  unansweredStatus: '499',
   unit: 's',
 });
 
@@ -55,7 +55,7 @@ export const nginxPreset: Preset = {
   // This selector detects an ingress-nginx that is too old to label the canary's requests reliably. It is not limited
   // to the rollout's Service, because the names of the Service labels vary. The controller's version is the same for
   // all Services anyway.
-  blended: {
+  blendedSeries: {
     requests: 'nginx_ingress_controller_requests{method=""}',
     why: 'these series have no `method` label, which indicates ingress-nginx before 1.1.2. It may count both versions as stable',
   },

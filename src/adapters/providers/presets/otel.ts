@@ -11,13 +11,13 @@ const POD_MATCHER_VARIANTS = [
 ];
 
 const buildOtelPresetQueries = (
-  calls: 'http' | 'grpc',
+  protocol: 'http' | 'grpc',
   histogram: string,
   unit: 's' | 'ms',
   failureMatcher: string,
 ): readonly PresetVariant[] =>
   POD_MATCHER_VARIANTS.map((podMatchers) => ({
-    calls,
+    protocol,
     requests: `${histogram}_count{${podMatchers}}`,
     failures: `${histogram}_count{${podMatchers}, ${failureMatcher}}`,
     histogram: `${histogram}_bucket{${podMatchers}}`,
@@ -52,7 +52,7 @@ export const otelPreset: Preset = {
       `rpc_grpc_status_code=~"${GRPC_ERROR_PATTERNS.numbers}"`,
     ),
   ],
-  blended: null,
+  blendedSeries: null,
   advice:
     'The series need the labels `namespace` and `pod`, or `k8s_namespace_name` and `k8s_pod_name`. Configure the collector to convert these resource attributes to labels.',
 };

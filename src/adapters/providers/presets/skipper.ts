@@ -27,10 +27,10 @@ const listSkipperVariants = (routes: readonly KubeObject[], target: Target): rea
     };
   };
   return ['skipper_serve_route_duration_seconds_count', 'skipper_serve_route_count'].map((counter) => ({
-    calls: 'http',
+    protocol: 'http',
     ...buildSelectors(counter, 'stable'),
     canary: buildSelectors(counter, 'canary'),
-    unanswered: '499',
+    unansweredStatus: '499',
     unit: 's',
   }));
 };
@@ -41,7 +41,7 @@ export const skipperPreset: Preset = {
   kind: 'router',
   variants: [],
   listRouteVariants: listSkipperVariants,
-  blended: null,
+  blendedSeries: null,
   advice:
     'Prometheus must scrape Skipper, which needs the flags `-metrics-flavour=prometheus` and `-serve-route-metrics`.',
 };

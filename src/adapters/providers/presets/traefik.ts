@@ -13,13 +13,13 @@ import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/u
 const buildTraefikPresetQueries = (servicePattern: string): PresetVariant => {
   const labels = `service=~"${servicePattern}", protocol!~"grpc.*"`;
   return {
-    calls: 'http',
+    protocol: 'http',
     requests: `traefik_service_requests_total{${labels}}`,
     failures: `traefik_service_requests_total{${labels}, code=~"${HTTP_ERROR_PATTERN}"}`,
     histogram: `traefik_service_request_duration_seconds_bucket{${labels}}`,
     // Traefik reports 499 when the client closes the connection first (StatusClientClosedRequest in
     // pkg/proxy/httputil/proxy.go).
-    unanswered: '499',
+    unansweredStatus: '499',
     unit: 's',
   };
 };
@@ -88,7 +88,7 @@ export const traefikPreset: Preset = {
     buildTraefikPresetQueries(CRD_SERVICE_NAME_PATTERN),
   ],
   listRouteVariants: buildIngressRoutePresetQueries,
-  blended: null,
+  blendedSeries: null,
   advice:
     'Prometheus must scrape Traefik, with `metrics.prometheus.addServicesLabels` enabled (the default). The names of `providers.kubernetesCRD.safeNaming` are not supported.',
 };

@@ -55,7 +55,7 @@ export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: numb
   const localPodsBySource = new Map<string, LocallySummedPods>();
   return async (query, batch, at, signal) => {
     if (query.kind === 'counted' && query.named === true) return ok(createLookupReader(runQuery, query, signal));
-    const stable = batch.find(({ metric, arm }) => metric === query.metric && arm === 'stable');
+    const stable = batch.find(({ metric, version }) => metric === query.metric && version === 'stable');
     const plannedQuery = stable === undefined || stable.kind === 'measured' ? query : stable;
     const pendingPlan =
       planByMetric.get(query.metric) ?? planSupportedAggregation(runQuery, plannedQuery, { at, maxRawSeries }, signal);
@@ -71,7 +71,7 @@ export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: numb
       isAggregated: true,
       poll: (source, { from, to }) => {
         const range = { from: Math.min(from - plan.scrapeMs, to - SHORT_LOOKBACK_MS), to };
-        const key = JSON.stringify([query.metric, query.arm, source.role]);
+        const key = JSON.stringify([query.metric, query.version, source.role]);
         const localPods = localPodsBySource.get(key) ?? new Map();
         localPodsBySource.set(key, localPods);
         return fetchSummedCounters(runQuery, { query, source, plan, grouping: plan.poll, range, localPods }, signal);
@@ -119,7 +119,8 @@ const MAX_HISTORY_POINTS = 500_000;
 const createRawReader = (runQuery: RunQuery, query: CounterOrLatencyQuery, signal: AbortSignal): CounterReader => ({
   isAggregated: false,
   poll: (source, { from, to }) => {
-    const lookback = query.kind === 'counted' && source.extract === undefined ? COUNTER_LOOKBACK_MS : SHORT_LOOKBACK_MS;
+    const lookback =
+      query.kind === 'counted' && source.histogramFunction === undefined ? COUNTER_LOOKBACK_MS : SHORT_LOOKBACK_MS;
     return fetchCounterSeries(runQuery, query, source, { from: from - lookback, to }, signal);
   },
   // If one chunk fails, the whole read fails, because the gap would look like a period without traffic.

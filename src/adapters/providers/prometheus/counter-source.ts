@@ -24,7 +24,7 @@ export interface CounterSource {
   readonly role: 'requests' | 'failures' | 'buckets' | 'sums';
   readonly selector: string;
   /** The PromQL function that extracts the counter from a native histogram. Unset for ordinary series. */
-  readonly extract?: 'histogram_count' | 'histogram_sum';
+  readonly histogramFunction?: 'histogram_count' | 'histogram_sum';
 }
 
 /** Returns the source of a metric's `requests` or `failures`. */
@@ -33,19 +33,19 @@ export const getCountedSource = (
   role: 'requests' | 'failures',
 ): CounterSource => {
   const selector = unwrapNativeHistogramCount(query[role]);
-  return selector === query[role] ? { role, selector } : { role, selector, extract: 'histogram_count' };
+  return selector === query[role] ? { role, selector } : { role, selector, histogramFunction: 'histogram_count' };
 };
 
 export const getRequestCounterSource = (query: CounterOrLatencyQuery): CounterSource => {
   if (query.kind === 'counted') return getCountedSource(query, 'requests');
   const selector = query.histogram;
-  if (query.form === 'native') return { role: 'requests', selector, extract: 'histogram_count' };
+  if (query.form === 'native') return { role: 'requests', selector, histogramFunction: 'histogram_count' };
   return { role: query.form === 'summary' ? 'requests' : 'buckets', selector };
 };
 
 /** Returns null if the histogram's selector does not show which series hold its sums. */
 export const getSumCounterSource = ({ histogram, form }: BoundQuery & { kind: 'latency' }): CounterSource | null => {
-  if (form === 'native') return { role: 'sums', selector: histogram, extract: 'histogram_sum' };
+  if (form === 'native') return { role: 'sums', selector: histogram, histogramFunction: 'histogram_sum' };
   const selector = toHistogramSumSelector(histogram);
   return selector === null ? null : { role: 'sums', selector };
 };
@@ -60,8 +60,10 @@ export const selectTotalSeries = ({ role, selector }: CounterSource): string =>
   addSelectorMatchers(selector, role === 'buckets' ? ['le="+Inf"'] : []);
 
 /** A native histogram is selected plainly, because Prometheus 2.42 returns no histogram from `last_over_time`. */
-export const selectCountersInStep = ({ selector, extract }: CounterSource, step: SubqueryStep): string =>
-  extract === undefined ? selectSampleInStep(selector, step) : `${extract}(${selector}${step.offset})`;
+export const selectCountersInStep = ({ selector, histogramFunction }: CounterSource, step: SubqueryStep): string =>
+  histogramFunction === undefined
+    ? selectSampleInStep(selector, step)
+    : `${histogramFunction}(${selector}${step.offset})`;
 
 /** Native histograms are read in steps of this length. If scrapes are more frequent, only some of them are read. */
 const NATIVE_STEP_MS: Ms = 4_000;
@@ -77,8 +79,8 @@ export const fetchCounterSeries = async (
   range: TimeRange,
   signal: AbortSignal,
 ): Promise<PrometheusQueryResult> => {
-  const { selector, extract } = source;
-  if (extract === undefined)
+  const { selector, histogramFunction } = source;
+  if (histogramFunction === undefined)
     return runQuery(buildRangeQuery(selector, `${Math.round(range.to - range.from)}ms`), range.to, signal);
   const buildExpressions = (step: SubqueryStep): readonly string[] => [selectCountersInStep(source, step)];
   const targetLabels = listScrapeTargetLabels(replicaLabels);

@@ -17,7 +17,7 @@ import type { QueryProblem, RunQuery } from './response.ts';
 export const PREFLIGHT_QUERY_RANGE = '5m';
 
 export interface QueryCheckResult {
-  readonly notices?: readonly Finding[];
+  readonly planNotes?: readonly Finding[];
   /** Stable's raw series, from which the scrape interval is estimated. */
   readonly rawSeries: readonly LabelledSeries[];
 }
@@ -53,7 +53,7 @@ export const aboutMissingData = (
   where: formatMetricFindingLocation(query),
   message: [message, ...explanations.map(({ text }) => text)].join(' '),
   advice: [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
-  ...(explanations.some(({ isLasting }) => isLasting) ? {} : { passes: 'perhaps' }),
+  ...(explanations.some(({ isLasting }) => isLasting) ? {} : { clearsUp: 'perhaps' }),
 });
 
 /**

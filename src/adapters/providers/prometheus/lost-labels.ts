@@ -18,9 +18,9 @@ export const withMissingLabelDetection = (provider: MetricsProvider): MetricsPro
     sample: async (queries, from, to, signal) => {
       const samples = await provider.sample(queries, from, to, signal);
       return samples.map((sample) => {
-        const query = queries.find(({ metric, arm }) => metric === sample.metric && arm === sample.arm);
-        const stable = samples.find(({ metric, arm }) => metric === sample.metric && arm === 'stable');
-        if (query?.kind !== 'counted' || sample.arm !== 'canary') return sample;
+        const query = queries.find(({ metric, version }) => metric === sample.metric && version === sample.version);
+        const stable = samples.find(({ metric, version }) => metric === sample.metric && version === 'stable');
+        if (query?.kind !== 'counted' || sample.version !== 'canary') return sample;
         const missingLabel = findLabelMissingFromCanary(selectors, query, sample, stable);
         if (missingLabel === null) return sample;
         return createInvalidMetricSample(

@@ -24,16 +24,19 @@ export const sampleFullAndShortenedRange = async (
   to: Ms,
   signal: AbortSignal,
 ): Promise<Sample> => {
-  const { cut } = query;
-  if (query.needsTarget === true && (await areTargetsUnscraped(runQuery, query.targets ?? [], to, signal)))
+  const { shortened } = query;
+  if (query.needsTarget === true && (await areTargetsUnscraped(runQuery, query.scrapeTargets ?? [], to, signal)))
     return createNoDataSample(query, 'empty');
   const sample = await sampleExpressionWithZeroFill(runQuery, query, to, signal);
-  if (cut === undefined || sample.kind !== 'value') return sample;
-  const counts = cut.earlier.map((range) => `count(count_over_time(${range}))`);
-  const earlierPoints = await runQuery(counts.join(' or '), cut.at, signal);
-  if (!earlierPoints.ok) return { ...sample, cut: createErrorSample(query, earlierPoints.problem) };
+  if (shortened === undefined || sample.kind !== 'value') return sample;
+  const counts = shortened.earlier.map((range) => `count(count_over_time(${range}))`);
+  const earlierPoints = await runQuery(counts.join(' or '), shortened.at, signal);
+  if (!earlierPoints.ok) return { ...sample, shortened: createErrorSample(query, earlierPoints.problem) };
   if (earlierPoints.value.series.length === 0) return sample;
-  return { ...sample, cut: await sampleExpressionWithZeroFill(runQuery, { ...query, query: cut.query }, to, signal) };
+  return {
+    ...sample,
+    shortened: await sampleExpressionWithZeroFill(runQuery, { ...query, query: shortened.query }, to, signal),
+  };
 };
 
 const sampleExpressionWithZeroFill = async (
@@ -55,8 +58,8 @@ const sampleExpressionWithZeroFill = async (
   const hasNoFailureSeries = failures.every((response) => response.ok && response.value.series.length === 0);
   if (filledSample.kind === 'no-data' && filledSample.why === 'several') return filledSample;
   if (filledSample.kind !== 'value' || !hasNoFailureSeries) return sample;
-  const assumed = `there are requests but no series for ${zeroFilled.displaySelectors.join(' and ')}, which counts as zero failures`;
-  return { ...filledSample, assumed };
+  const assumption = `there are requests but no series for ${zeroFilled.displaySelectors.join(' and ')}, which counts as zero failures`;
+  return { ...filledSample, assumption };
 };
 
 /**
@@ -119,8 +122,8 @@ export const sampleZeroSuccessRatio = async (
     ![1, 100].some((fullRatio) => Math.abs(totalSample.value - fullRatio) < 1e-6)
   )
     return null;
-  const assumed = `there are requests but no series for ${ratio.displaySelector}, which counts as zero successes`;
-  return { ...totalSample, value: 0, assumed };
+  const assumption = `there are requests but no series for ${ratio.displaySelector}, which counts as zero successes`;
+  return { ...totalSample, value: 0, assumption };
 };
 
 const evaluateExpressionOnce = async (
@@ -129,7 +132,7 @@ const evaluateExpressionOnce = async (
   to: Ms | null,
   signal: AbortSignal,
 ): Promise<Sample> => {
-  const { metric, arm } = query;
+  const { metric, version } = query;
   const response = await runQuery(query.query, to, signal);
   if (!response.ok) return createErrorSample(query, response.problem);
   if (response.value.type === 'matrix') return createInvalidMetricSample(query, RANGE_VECTOR_MESSAGE);
@@ -138,7 +141,7 @@ const evaluateExpressionOnce = async (
   const point = firstResult?.points[0];
   if (point === undefined) return createNoDataSample(query, 'empty');
   const [at, value] = point;
-  return Number.isFinite(value) ? { metric, arm, kind: 'value', value, at } : createNoDataSample(query, 'nan');
+  return Number.isFinite(value) ? { metric, version, kind: 'value', value, at } : createNoDataSample(query, 'nan');
 };
 
 /**
@@ -150,27 +153,34 @@ const EVENT_COUNTER_NAME =
 
 /**
  * Fetches the raw points of the event counters that a PromQL expression reads, without evaluating the expression. If
- * the query's `points` flag is set, every metric in the expression is fetched, not only the counters.
+ * the query's `readsScrapeTimes` flag is set, every metric in the expression is fetched, not only the counters.
  */
 export const sampleExpressionCounters = async (
   runQuery: RunQuery,
-  { metric, arm, query, replicaLabels, points, targets = [] }: BoundQuery & { readonly kind: 'measured' },
+  {
+    metric,
+    version,
+    query,
+    replicaLabels,
+    readsScrapeTimes,
+    scrapeTargets = [],
+  }: BoundQuery & { readonly kind: 'measured' },
   { from, to, signal }: { readonly from: Ms; readonly to: Ms; readonly signal: AbortSignal },
 ): Promise<Sample> => {
   const shouldRead = ({ metric }: SelectorText): boolean =>
-    metric !== null && (points === true || EVENT_COUNTER_NAME.test(metric));
+    metric !== null && (readsScrapeTimes === true || EVENT_COUNTER_NAME.test(metric));
   const counters = listQuerySelectors(query).filter(shouldRead);
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
   const responses = await Promise.all(counters.map(({ text }) => runQuery(buildRangeQuery(text, range), to, signal)));
   // If any Prometheus query fails, the whole sample counts as no data, because the remaining counters could understate
   // the requests.
   if (responses.length === 0 || !responses.every((response) => response.ok))
-    return createNoDataSample({ metric, arm }, 'empty');
+    return createNoDataSample({ metric, version }, 'empty');
   const requests = responses.flatMap(({ value }) => toCounterSeries(value.series, replicaLabels));
   // A query that selects only errors has no series for pods that never failed. Broader selectors for the same pods
-  // (`targets`) are then tried instead.
+  // (`scrapeTargets`) are then tried instead.
   const fallbackTargets =
-    requests.length > 0 ? [] : targets.filter((target) => listQuerySelectors(target).some(shouldRead));
+    requests.length > 0 ? [] : scrapeTargets.filter((target) => listQuerySelectors(target).some(shouldRead));
   const fallbackSeries =
     (await fetchFirstNonEmptyResult(
       runQuery,
@@ -180,7 +190,7 @@ export const sampleExpressionCounters = async (
     )) ?? [];
   return {
     metric,
-    arm,
+    version,
     kind: 'counters',
     requests: [...requests, ...toCounterSeries(fallbackSeries, replicaLabels)],
     failures: [],

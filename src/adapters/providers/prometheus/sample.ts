@@ -25,7 +25,7 @@ export const sampleExpressionQuery = (
   { from, to }: TimeRange,
   signal: AbortSignal,
 ): Promise<Sample> =>
-  query.counters === true || query.points === true
+  query.isCounter === true || query.readsScrapeTimes === true
     ? sampleExpressionCounters(runQuery, query, { from, to, signal })
     : sampleFullAndShortenedRange(runQuery, query, to, signal);
 
@@ -85,7 +85,7 @@ const sampleRequestsAndFailures = async (
   fetchPoints: FetchPoints,
   oldest: Ms,
 ): Promise<Sample> => {
-  const { metric, arm, replicaLabels } = query;
+  const { metric, version, replicaLabels } = query;
   const [requests, failures] = await Promise.all([
     fetchPoints(getRequestCounterSource(query)),
     fetchPoints(getCountedSource(query, 'failures')),
@@ -96,7 +96,7 @@ const sampleRequestsAndFailures = async (
   const noDataSample = detectEmptyOrStaleSeries(query, requestSeries, oldest);
   if (noDataSample !== null) return noDataSample;
   const failureSeries = toCounterSeries(failures.value.series, replicaLabels);
-  return { metric, arm, kind: 'counters', requests: requestSeries, failures: failureSeries };
+  return { metric, version, kind: 'counters', requests: requestSeries, failures: failureSeries };
 };
 
 export const NO_BOUNDS_MESSAGE =
@@ -112,7 +112,7 @@ const sampleLatencyHistogram = async (
   fetchPoints: FetchPoints,
   oldest: Ms,
 ): Promise<Sample> => {
-  const { metric, arm, replicaLabels } = query;
+  const { metric, version, replicaLabels } = query;
   const response = await fetchPoints(getRequestCounterSource(query));
   if (!response.ok) return createErrorSample(query, response.problem);
   const series = query.form === undefined ? response.value.series : response.value.series.map(toInfinityBucket);
@@ -120,7 +120,7 @@ const sampleLatencyHistogram = async (
     return createInvalidMetricSample(query, NO_BOUNDS_MESSAGE);
   }
   const buckets = toHistogramBucketSeries(series, replicaLabels);
-  return detectEmptyOrStaleSeries(query, buckets, oldest) ?? { metric, arm, kind: 'buckets', buckets };
+  return detectEmptyOrStaleSeries(query, buckets, oldest) ?? { metric, version, kind: 'buckets', buckets };
 };
 
 /** Returns a no-data sample if there are no series, or if none has a point since `oldest`. Otherwise returns null. */

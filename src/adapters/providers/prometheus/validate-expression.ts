@@ -93,7 +93,7 @@ export const checkExpressionQuery = async (
     checkMatcherExcludesFailures(where, selector.text, matchedSeries, report);
     if (isAboveMax) checkMatcherExcludesSuccesses(where, selector.text, matchedSeries, report);
   }
-  return { notices: hiddenDiagnosis.notices, rawSeries };
+  return { planNotes: hiddenDiagnosis.planNotes, rawSeries };
 };
 
 /** Reports a PromQL expression that returns no value for stable, naming the most likely cause. */
@@ -123,7 +123,7 @@ const explainMissingQueryValue = async (
       where,
       message: `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
       advice: 'Retry after a few scrape intervals.',
-      passes: 'soon',
+      clearsUp: 'soon',
     });
   } else if (interval !== null && range !== null && range.ms < 2 * interval) {
     // A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data.

@@ -47,11 +47,11 @@ const checkCountAndSum = async (
   signal: AbortSignal,
   report: ReportFinding,
 ): Promise<QueryCheckResult> => {
-  const { selector, extract } = getSumCounterSource(query) ?? getRequestCounterSource(query);
-  const sums = extract === undefined ? selector : `${extract}(${selector})`;
+  const { selector, histogramFunction } = getSumCounterSource(query) ?? getRequestCounterSource(query);
+  const sums = histogramFunction === undefined ? selector : `${histogramFunction}(${selector})`;
   const response = await runQuery(`count(${sums}) and count(${query.histogram})`, null, signal);
   // A provider without native histograms rejects `histogram_sum` as an unknown function.
-  if (!response.ok && (extract === undefined || response.problem.code !== 'metric-invalid')) {
+  if (!response.ok && (histogramFunction === undefined || response.problem.code !== 'metric-invalid')) {
     reportQueryError(query, response.problem, report);
     return { rawSeries: [] };
   }

@@ -49,11 +49,11 @@ export const checkPrometheusQueries = async (
   );
   return {
     findings: deduplicateFindings([...results.flatMap(({ findings }) => findings), ...bucketFindings]),
-    notices: results.flatMap(({ notices = [] }) => notices),
+    planNotes: results.flatMap(({ planNotes = [] }) => planNotes),
     // If the queries have different scrape intervals, the longest is reported, because every query's window must cover
     // at least four scrapes.
     scrapeIntervalMs: intervals.length === 0 ? null : Math.max(...intervals),
-    paceMs: POLL_INTERVAL_MS,
+    minPollIntervalMs: POLL_INTERVAL_MS,
   };
 };
 
@@ -66,7 +66,7 @@ const checkPrometheusQuery = async (
   const findings: Finding[] = [];
   const result = await checkQueryByKind(runQuery, query, signal, reportTo(findings));
   if (query.kind === 'measured') {
-    const fallbackTargets = result.rawSeries.length === 0 ? (query.targets ?? []) : [];
+    const fallbackTargets = result.rawSeries.length === 0 ? (query.scrapeTargets ?? []) : [];
     const targetSeries = await fetchFirstNonEmptyResult(
       runQuery,
       fallbackTargets.map((selector) => buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE)),
@@ -123,10 +123,11 @@ const checkRequestsAndFailuresQuery = async (
       ? await checkEmptyFailuresSelector(runQuery, query, signal)
       : EMPTY_DIAGNOSIS;
     for (const finding of diagnosis.findings) report(finding.rule, finding);
-    return { notices: diagnosis.notices, rawSeries };
+    return { planNotes: diagnosis.planNotes, rawSeries };
   }
   // A preset only tries a native histogram as its last guess, so there is no typo to explain.
-  const selectors = getCountedSource(query, 'requests').extract === undefined ? listQuerySelectors(query.requests) : [];
+  const selectors =
+    getCountedSource(query, 'requests').histogramFunction === undefined ? listQuerySelectors(query.requests) : [];
   const explanations = await Promise.all(
     selectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
   );

@@ -48,7 +48,7 @@ export interface MetricDiscovery {
   readonly isExposed: boolean;
   readonly findings: readonly Finding[];
   /** Informational findings that only `command: plan` shows. */
-  readonly notices?: readonly Finding[];
+  readonly planNotes?: readonly Finding[];
 }
 
 /** Checks whether the scraped pods expose a query's metric, and reports any problems with its selectors. */
@@ -69,7 +69,7 @@ export const discoverMetricOnPods = async (
   const isExposed = round.readings.some((reading) => listMatchingScrapedSeries(selector.value, reading).length > 0);
   if (!isExposed)
     return { metric, isExposed, findings: [buildScrapeNoDataFinding(query, selector.value, round.readings)] };
-  const { findings, notices } = await checkEmptyFailuresSelector(query, selector.value, round.readings, selectors);
+  const { findings, planNotes } = await checkEmptyFailuresSelector(query, selector.value, round.readings, selectors);
   return {
     metric,
     isExposed,
@@ -77,7 +77,7 @@ export const discoverMetricOnPods = async (
       ...collectFindings((report) => checkGaugesUsedAsCounters(query, createGaugeDetector(round.readings), report)),
       ...findings,
     ],
-    notices,
+    planNotes,
   };
 };
 

@@ -65,8 +65,8 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
   };
   return {
     buildSample: (query, readings) => {
-      const { metric, arm } = query;
-      const buildKey = (name: string): string => JSON.stringify([metric, arm, name]);
+      const { metric, version } = query;
+      const buildKey = (name: string): string => JSON.stringify([metric, version, name]);
       if (query.kind === 'latency') {
         const histogram = getExposedLatencySelector(query);
         const buckets = collectSeries(
@@ -82,7 +82,7 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
             : collectSeries({ key: buildKey('sum'), toSeries: toCounterSeries }, sumSelector, readings);
         if (buckets.value.length === 0) return createNoDataSample(query, 'empty');
         const sumsField = sums?.ok === true && sums.value.length > 0 ? { sums: sums.value } : {};
-        return { metric, arm, kind: 'buckets', buckets: buckets.value, ...sumsField };
+        return { metric, version, kind: 'buckets', buckets: buckets.value, ...sumsField };
       }
       const requests = collectSeries(
         { key: buildKey('requests'), toSeries: toCounterSeries },
@@ -97,7 +97,7 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
       );
       if (!failures.ok) return createInvalidMetricSample(query, failures.problem);
       if (requests.value.length === 0) return createNoDataSample(query, 'empty');
-      return { metric, arm, kind: 'counters', requests: requests.value, failures: failures.value };
+      return { metric, version, kind: 'counters', requests: requests.value, failures: failures.value };
     },
   };
 };

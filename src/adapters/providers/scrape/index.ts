@@ -49,7 +49,7 @@ export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: Sc
     ...options,
     name: 'scrape',
     podsDescription: 'the stable pods',
-    getPodSet: ({ pods }) => ({ key: toCacheKey(pods), list: (signal) => cluster.list(pods, signal) }),
+    getPodSet: ({ pods }) => ({ key: toCacheKey(pods), listPods: (signal) => cluster.list(pods, signal) }),
     bytesPerSecond: bytesPerSecond / 2,
   });
 };
@@ -61,7 +61,7 @@ export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: Sc
  */
 export const createRouterPodScraper = (options: ScrapeOptions & { readonly spec: RouterScrapeSpec }): PodSource => {
   const { cluster, bytesPerSecond = MAX_SCRAPE_BYTES_PER_SECOND, spec } = options;
-  const pods = { key: 'router', list: createServicePodLister(cluster, spec) };
+  const pods = { key: 'router', listPods: createServicePodLister(cluster, spec) };
   return createPodScraper({
     ...options,
     spec: { kind: 'port', port: spec.port, path: spec.path },
@@ -79,7 +79,7 @@ export const createRouterPodScraper = (options: ScrapeOptions & { readonly spec:
 const createServicePodLister = (
   cluster: ScrapeOptions['cluster'],
   { namespace, service }: RouterScrapeSpec,
-): PodSet['list'] => {
+): PodSet['listPods'] => {
   let selector: string | null = null;
   return async (signal): Promise<CallResult<readonly KubeObject[]>> => {
     if (selector === null) {
@@ -123,7 +123,7 @@ interface PodSourceOptions {
 
 interface PodSet {
   readonly key: string;
-  readonly list: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
+  readonly listPods: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
 }
 
 /** A metrics provider that scrapes pods directly, and can discover which metrics they expose. */
@@ -150,10 +150,10 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
   const counters = createScrapedCounterTracker(selectors);
   const roundsByPodSet = new Map<string, ScrapeScheduler>();
   const fetchRound = (query: BoundQuery, signal: AbortSignal): Promise<ScrapeRound> => {
-    const { key, list } = options.getPodSet(query);
+    const { key, listPods } = options.getPodSet(query);
     const rounds =
       roundsByPodSet.get(key) ??
-      createScrapeScheduler({ ...options, list, reader, budget: createScrapeByteBudget(clock, bytesPerSecond) });
+      createScrapeScheduler({ ...options, listPods, reader, budget: createScrapeByteBudget(clock, bytesPerSecond) });
     roundsByPodSet.set(key, rounds);
     return rounds.next(signal);
   };
@@ -181,8 +181,8 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
     check: async (queries, signal) => {
       const { podFindings, metrics, scrapeIntervalMs } = await discover(queries, signal);
       const findings = [...podFindings, ...metrics.flatMap((discovery) => discovery.findings)];
-      const notices = metrics.flatMap((discovery) => discovery.notices ?? []);
-      return { findings, notices, scrapeIntervalMs, paceMs: SCRAPE_ROUND_INTERVAL_MS };
+      const planNotes = metrics.flatMap((discovery) => discovery.planNotes ?? []);
+      return { findings, planNotes, scrapeIntervalMs, minPollIntervalMs: SCRAPE_ROUND_INTERVAL_MS };
     },
     sample: (queries, _from, _to, signal) =>
       Promise.all(

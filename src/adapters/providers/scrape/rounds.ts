@@ -58,7 +58,7 @@ export interface ScrapeScheduler {
 
 export interface ScrapeSchedulerOptions {
   /** Lists the pods to scrape. It is called at most once every five seconds. */
-  readonly list: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
+  readonly listPods: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
   readonly spec: ScrapeEndpointSpec;
   /** Polls closer together than this reuse the same pod scrapes. Defaults to just under a second. */
   readonly roundMs?: Ms;
@@ -122,14 +122,14 @@ export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeSc
 /**
  * If refreshing the pod list fails, the old list is kept. That is harmless, because deleted pods simply do not respond.
  */
-const createCachedPodLister = ({ list, clock }: ScrapeSchedulerOptions): ScrapeSchedulerOptions['list'] => {
+const createCachedPodLister = ({ listPods, clock }: ScrapeSchedulerOptions): ScrapeSchedulerOptions['listPods'] => {
   let listedAt: Ms | null = null;
   let cachedList: CallResult<readonly KubeObject[]> | null = null;
   return async (signal) => {
     const now = clock.now();
     if (cachedList === null || listedAt === null || now - listedAt >= POD_LIST_INTERVAL_MS || now < listedAt) {
       listedAt = now;
-      const listResult = await list(
+      const listResult = await listPods(
         AbortSignal.any([signal, AbortSignal.timeout(cachedList === null ? POD_LIST_INTERVAL_MS : RELIST_TIMEOUT_MS)]),
       );
       if (listResult.kind === 'ok' || cachedList?.kind !== 'ok') cachedList = listResult;

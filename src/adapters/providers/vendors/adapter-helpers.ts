@@ -31,9 +31,9 @@ export const keepNameUnescaped = (name: string): string => name;
 export const UNQUOTED_FIELD_NAME = /^[\w.]+$/;
 
 /** Defines the optional `pod` setting, which names the vendor's field or tag that holds the pod name. */
-export const definePodNameFieldSetting = (example: string, form = /^[\w.@/-]+$/): ProviderSetting => ({
+export const definePodNameFieldSetting = (example: string, pattern = /^[\w.@/-]+$/): ProviderSetting => ({
   example,
-  form,
+  pattern,
   default: '',
 });
 

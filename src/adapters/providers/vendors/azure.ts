@@ -54,27 +54,27 @@ export const azureMonitorVendor: CountProvider = {
   name: 'azure',
   title: 'Azure Monitor',
   bucketMs: 30_000,
-  finestMs: 10_000,
+  minBucketMs: 10_000,
   delayMs: 120_000,
   language: {
     quotes: QUOTES,
     pattern: {
-      within: /\bmatches\s+regex\s+@?["']([^"']*)$/,
-      isWhole: false,
+      patternContext: /\bmatches\s+regex\s+@?["']([^"']*)$/,
+      isAnchored: false,
       example: 'AppRoleInstance matches regex "{{pods}}"',
     },
-    partly: /\b(?:has|hasprefix|has_any|contains|startswith|search)(?:_cs)?\s*\(?@?["']$/,
+    substringContext: /\b(?:has|hasprefix|has_any|contains|startswith|search)(?:_cs)?\s*\(?@?["']$/,
   },
   settings: {
     workspace: {
       example: '0b5e7c1a-3f52-4d8e-9a61-7c2d4e8f1b30',
-      form: /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i,
+      pattern: /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i,
     },
     pod: definePodNameFieldSetting('AppRoleInstance', UNQUOTED_FIELD_NAME),
   },
   buildDefaultUrl: () => 'https://api.loganalytics.azure.com',
   login: { cloud: 'azure', resource: 'https://api.loganalytics.io' },
-  perRequest: 20,
+  queriesPerRequest: 20,
   emptyHint:
     'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
   findQueryError: ({ text, use }) => {

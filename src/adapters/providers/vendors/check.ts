@@ -42,7 +42,7 @@ export const checkVendorQueries = async (
     for (const result of results) checkVendorPollResult(options, result, span, report);
   });
   const uniqueFindings = new Map(findings.map((finding) => [`${finding.where} ${finding.message}`, finding]));
-  return { findings: [...uniqueFindings.values()], scrapeIntervalMs: null, paceMs: spec.bucketMs };
+  return { findings: [...uniqueFindings.values()], scrapeIntervalMs: null, minPollIntervalMs: spec.bucketMs };
 };
 
 /**

@@ -49,20 +49,20 @@ export const datadogVendor: CountProvider = {
   // Datadog supports shorter time buckets, but the default is a minute because the whole organization shares its API
   // rate limit.
   bucketMs: 60_000,
-  finestMs: 10_000,
+  minBucketMs: 10_000,
   delayMs: 90_000,
   language: { quotes: '', formatUnquoted: keepNameUnescaped },
   settings: {
     site: {
       example: 'datadoghq.eu',
-      form: /^(?:\w+\.)?(?:datadoghq\.(?:com|eu)|ddog-gov\.com)$/,
+      pattern: /^(?:\w+\.)?(?:datadoghq\.(?:com|eu)|ddog-gov\.com)$/,
       default: 'datadoghq.com',
     },
     pod: definePodNameFieldSetting('pod_name'),
   },
   buildDefaultUrl: ({ site = '' }) => `https://api.${site.replace(/^ap[pi]\./, '')}`,
   headers: ['DD-API-KEY', 'DD-APPLICATION-KEY'],
-  perRequest: 20,
+  queriesPerRequest: 20,
   findQueryError: ({ text, use }) => {
     const textWithoutPlaceholders = text.replace(/\{\{[^{}]*\}\}/g, 'x');
     if (textWithoutPlaceholders.includes('.rollup('))

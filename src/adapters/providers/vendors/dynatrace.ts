@@ -93,16 +93,16 @@ export const dynatraceVendor: CountProvider = {
   name: 'dynatrace',
   title: 'Dynatrace',
   bucketMs: 60_000,
-  finestMs: 60_000,
+  minBucketMs: 60_000,
   delayMs: 120_000,
   language: {
     quotes: '"',
     formatUnquoted: keepNameUnescaped,
-    partly: /\b(?:(?:prefix|contains)\([^()]*|entityName(?:\.startsWith)?\(~?"?)$/,
+    substringContext: /\b(?:(?:prefix|contains)\([^()]*|entityName(?:\.startsWith)?\(~?"?)$/,
   },
   settings: { pod: definePodNameFieldSetting('k8s.pod.name') },
   headers: ['Authorization'],
-  perRequest: 10,
+  queriesPerRequest: 10,
   findQueryError: ({ text }) => {
     if (/^(?:timeseries|fetch)\s/.test(text))
       return 'DQL is not supported. Use a metric selector, such as `shop.requests:filter(eq("k8s.workload.name","{{deployment}}"))`';

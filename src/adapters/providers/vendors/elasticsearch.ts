@@ -83,7 +83,7 @@ const buildSearchRequestBody = ({
       filter: filters[index],
       aggs: {
         times: { date_histogram: histogram, aggs: buildBucketSubAggregation(query, pod) },
-        ...buildAggregationsToVerifyKeywordFields(query.written),
+        ...buildAggregationsToVerifyKeywordFields(query.configuredQuery),
       },
     },
   ]);
@@ -95,23 +95,23 @@ export const elasticsearchVendor: CountProvider = {
   name: 'elasticsearch',
   title: 'Elasticsearch',
   bucketMs: 10_000,
-  finestMs: 1_000,
+  minBucketMs: 1_000,
   delayMs: 30_000,
   language: {
     quotes: '"',
     formatUnquoted: (name) => name.replace(/[-/]/g, '\\$&'),
-    pattern: { within: /:\s*\/([^/\s"]*)$/, isWhole: true, example: 'kubernetes.pod.name:/{{pods}}/' },
-    partly: /(?:^|[^:\s]\s+)\(*"?$/,
+    pattern: { patternContext: /:\s*\/([^/\s"]*)$/, isAnchored: true, example: 'kubernetes.pod.name:/{{pods}}/' },
+    substringContext: /(?:^|[^:\s]\s+)\(*"?$/,
   },
   settings: {
-    index: { example: 'logs-*', form: /^(?!\.+$)[\w.*,:-]+$/ },
-    time: { example: 'timestamp', form: /^[\w.@-]+$/, default: '@timestamp' },
+    index: { example: 'logs-*', pattern: /^(?!\.+$)[\w.*,:-]+$/ },
+    time: { example: 'timestamp', pattern: /^[\w.@-]+$/, default: '@timestamp' },
     pod: definePodNameFieldSetting('kubernetes.pod.name'),
   },
-  inCluster: true,
+  supportsServiceProxy: true,
   // A search through the API server's proxy is sent as a GET. More than four queries would not fit into Elasticsearch's
   // 4 KB limit for the request line.
-  perRequest: 4,
+  queriesPerRequest: 4,
   findQueryError: ({ text, use }) => {
     if (/^\{\s*"/.test(text))
       return 'must be a Lucene query string, such as `kubernetes.pod.name:/{{pods}}/ AND status:>=500`';

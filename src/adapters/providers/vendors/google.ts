@@ -36,24 +36,24 @@ export const googleMonitoringVendor: CountProvider = {
   name: 'google',
   title: 'Google Cloud Monitoring',
   bucketMs: 60_000,
-  finestMs: 60_000,
+  minBucketMs: 60_000,
   delayMs: 240_000,
   language: {
     quotes: '"',
     pattern: {
-      within: /\bfull_match\(\s*"([^"]*)$/,
-      isWhole: true,
+      patternContext: /\bfull_match\(\s*"([^"]*)$/,
+      isAnchored: true,
       example: 'resource.labels.pod_name = monitoring.regex.full_match("{{pods}}")',
     },
-    partly: /(?:\b(?:starts_with|has_substring)\(|:)\s*"$/,
+    substringContext: /(?:\b(?:starts_with|has_substring)\(|:)\s*"$/,
   },
   settings: {
-    project: { example: 'acme-shop', form: /^[a-z0-9][a-z0-9.:-]*$/ },
-    pod: { example: 'resource.labels.pod_name', form: /^(?:resource|metric)\.labels?\.\w+$/, default: '' },
+    project: { example: 'acme-shop', pattern: /^[a-z0-9][a-z0-9.:-]*$/ },
+    pod: { example: 'resource.labels.pod_name', pattern: /^(?:resource|metric)\.labels?\.\w+$/, default: '' },
   },
   buildDefaultUrl: () => 'https://monitoring.googleapis.com',
   login: { cloud: 'google' },
-  perRequest: 1,
+  queriesPerRequest: 1,
   findQueryError: ({ text, use }) => {
     if (!text.includes('metric.type'))
       return 'must be a monitoring filter with `metric.type = "…"`; for PromQL use `prometheus`';

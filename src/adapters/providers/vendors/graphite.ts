@@ -38,18 +38,22 @@ export const graphiteVendor: CountProvider = {
   name: 'graphite',
   title: 'Graphite',
   bucketMs: 60_000,
-  finestMs: 1_000,
+  minBucketMs: 1_000,
   delayMs: 30_000,
   language: {
     quotes: `"'`,
     formatUnquoted: (name) => name.replaceAll('.', '_'),
-    barePods: convertRegexToGraphiteGlob,
-    pattern: { within: /=~([^"']*)$/, isWhole: false, example: "seriesByTag('name=requests','pod=~{{pods}}')" },
-    partly: /\b(?:grep|exclude)\(.*,\s*["']$/s,
+    formatUnquotedPods: convertRegexToGraphiteGlob,
+    pattern: {
+      patternContext: /=~([^"']*)$/,
+      isAnchored: false,
+      example: "seriesByTag('name=requests','pod=~{{pods}}')",
+    },
+    substringContext: /\b(?:grep|exclude)\(.*,\s*["']$/s,
   },
   settings: { pod: definePodNameFieldSetting('2') },
-  inCluster: true,
-  perRequest: 12,
+  supportsServiceProxy: true,
+  queriesPerRequest: 12,
   buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
     path: '/render',
     parameters: [

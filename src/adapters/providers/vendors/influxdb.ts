@@ -50,15 +50,15 @@ export const influxDbVendor: CountProvider = {
   name: 'influxdb',
   title: 'InfluxDB',
   bucketMs: 10_000,
-  finestMs: 1_000,
+  minBucketMs: 1_000,
   delayMs: 20_000,
   language: {
     quotes: QUOTES,
-    pattern: { within: /[=!]~\s*\/((?:\\.|[^/\\])*)$/, isWhole: false, example: 'pod =~ /{{pods}}/' },
+    pattern: { patternContext: /[=!]~\s*\/((?:\\.|[^/\\])*)$/, isAnchored: false, example: 'pod =~ /{{pods}}/' },
   },
-  settings: { database: { example: 'telegraf', form: /^[\w ./-]+$/ }, pod: definePodNameFieldSetting('pod_name') },
-  inCluster: true,
-  perRequest: 12,
+  settings: { database: { example: 'telegraf', pattern: /^[\w ./-]+$/ }, pod: definePodNameFieldSetting('pod_name') },
+  supportsServiceProxy: true,
+  queriesPerRequest: 12,
   findQueryError: ({ text }) => {
     // `;` and `INTO` are rejected even inside quotes. InfluxDB 1 runs statements that write or drop data even on a GET,
     // and a comment can hide where a quote ends.

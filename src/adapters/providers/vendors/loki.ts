@@ -37,19 +37,19 @@ export const lokiVendor: CountProvider = {
   name: 'loki',
   title: 'Loki',
   bucketMs: 10_000,
-  finestMs: 1_000,
+  minBucketMs: 1_000,
   delayMs: 30_000,
   language: {
     quotes: '"`',
     // In LogQL, a label matcher's regex is anchored, but a line filter's is not (grafana/loki at 4f27c75,
     // docs/sources/logql/_index.md).
-    pattern: { within: /\w\s*[=!]~\s*["`]([^"`]*)$/, isWhole: true, example: '{pod=~"{{pods}}"}' },
-    partly: /\|[=~]\s*["`][^"`]*$/,
-    templates: /\|\s*(?:line|label)_format\b[^|]*$/,
+    pattern: { patternContext: /\w\s*[=!]~\s*["`]([^"`]*)$/, isAnchored: true, example: '{pod=~"{{pods}}"}' },
+    substringContext: /\|[=~]\s*["`][^"`]*$/,
+    templateContext: /\|\s*(?:line|label)_format\b[^|]*$/,
   },
   settings: { pod: definePodNameFieldSetting('pod', UNQUOTED_FIELD_NAME) },
-  inCluster: true,
-  perRequest: 8,
+  supportsServiceProxy: true,
+  queriesPerRequest: 8,
   findQueryError: ({ text, use }) => {
     if (use === 'value')
       return text.startsWith('{') ? 'must return a number, such as `sum(rate({pod=~"{{pods}}"}[{{window}}]))`' : null;

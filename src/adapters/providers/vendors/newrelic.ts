@@ -57,15 +57,15 @@ export const newRelicVendor: CountProvider = {
   name: 'newrelic',
   title: 'New Relic',
   bucketMs: 60_000,
-  finestMs: 10_000,
+  minBucketMs: 10_000,
   delayMs: 120_000,
   language: {
     quotes: QUOTES,
-    pattern: { within: /\bRLIKE\s+r?['"]([^'"]*)$/i, isWhole: true, example: "host RLIKE '{{pods}}'" },
+    pattern: { patternContext: /\bRLIKE\s+r?['"]([^'"]*)$/i, isAnchored: true, example: "host RLIKE '{{pods}}'" },
   },
   settings: {
-    account: { example: '1234567', form: /^\d+$/ },
-    region: { example: 'eu', form: /^(?:us|eu|jp)$/i, default: 'us' },
+    account: { example: '1234567', pattern: /^\d+$/ },
+    region: { example: 'eu', pattern: /^(?:us|eu|jp)$/i, default: 'us' },
     pod: definePodNameFieldSetting('host'),
   },
   // The regional API hosts come from newrelic-client-go at dc87be3, pkg/region/region_constants.go.
@@ -73,7 +73,7 @@ export const newRelicVendor: CountProvider = {
     `https://api.${/^us$/i.test(region) ? '' : `${region.toLowerCase()}.`}newrelic.com`,
   emptyHint: "New Relic's agents write `appName` and `host`; OpenTelemetry writes `service.name` and `k8s.pod.name`",
   headers: ['Api-Key'],
-  perRequest: 20,
+  queriesPerRequest: 20,
   findQueryError: ({ text }) => {
     if (!/^(?:select|from)\s/i.test(text))
       return "must be NRQL, such as `SELECT count(*) FROM Log WHERE pod_name RLIKE '{{pods}}'`";

@@ -34,7 +34,7 @@ export interface PollTimeRange {
 }
 
 interface SubQuery extends ProviderQuery {
-  readonly written: string;
+  readonly configuredQuery: string;
   readonly role: QueryRole;
 }
 
@@ -52,8 +52,8 @@ const fillPlaceholdersInVendorQueries = async (
   query: BoundQuery,
   signal: AbortSignal,
 ): Promise<Result<readonly SubQuery[], ProviderProblem>> => {
-  const { store } = query;
-  if (store === undefined || !isSameProvider(store, spec))
+  const { provider } = query;
+  if (provider === undefined || !isSameProvider(provider, spec))
     return createInvalidQueryProblem(
       'the rollout started with a different `store`, `bucket` or `delay`. Use the same values as the run that started it',
     );
@@ -61,21 +61,21 @@ const fillPlaceholdersInVendorQueries = async (
     findPlaceholders(text).some(({ name }) => name === TARGET_GROUP_PLACEHOLDER);
   const texts = listVendorQueryTexts(query);
   const targetGroups = texts.some(([, text]) => usesTargetGroup(text))
-    ? await findServiceTargetGroups(cluster, store.values, signal)
+    ? await findServiceTargetGroups(cluster, provider.values, signal)
     : ok([]);
   if (!targetGroups.ok) return createInvalidQueryProblem(targetGroups.problem);
   const parts: SubQuery[] = [];
-  for (const [role, written] of texts) {
+  for (const [role, configuredQuery] of texts) {
     const usage = { use: role === 'values' ? 'value' : 'count', isFailures: role === 'failures' } as const;
     // The query is validated again because it may come from the state ConfigMap. Someone who can edit that ConfigMap
     // must not be able to run an unsafe query with the metrics provider's credentials.
-    const validationError = vendor.findQueryError?.({ text: written, ...usage }) ?? null;
+    const validationError = vendor.findQueryError?.({ text: configuredQuery, ...usage }) ?? null;
     if (validationError !== null) return createInvalidQueryProblem(validationError);
-    for (const group of usesTargetGroup(written) ? targetGroups.value : ['']) {
-      const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP_PLACEHOLDER]: group };
-      const boundText = bindProviderQueryPlaceholders(vendor.language, written, values);
+    for (const group of usesTargetGroup(configuredQuery) ? targetGroups.value : ['']) {
+      const values = { ...provider.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP_PLACEHOLDER]: group };
+      const boundText = bindProviderQueryPlaceholders(vendor.language, configuredQuery, values);
       if (!boundText.ok) return createInvalidQueryProblem(boundText.problem);
-      parts.push({ role, ...usage, written, text: boundText.value });
+      parts.push({ role, ...usage, configuredQuery, text: boundText.value });
     }
   }
   return ok(parts);

@@ -19,7 +19,7 @@ const createMissingInputsProvider = (inputs: string): MetricsProvider => {
           report('metrics-provider-missing', { where: formatMetricFindingLocation(query), ...problem });
       }),
       scrapeIntervalMs: null,
-      paceMs: 5_000,
+      minPollIntervalMs: 5_000,
     }),
     sample: returnErrors,
     readHistory: returnErrors,
@@ -35,8 +35,8 @@ export const routeQueriesToVendor = (
   const fallbackProvider = fallback ?? createMissingInputsProvider('`prometheus` or `scrape`');
   const vendorProvider = vendor ?? createMissingInputsProvider('`store`');
   const splitQueries = (queries: readonly BoundQuery[]): readonly [readonly BoundQuery[], readonly BoundQuery[]] => [
-    queries.filter((query) => query.store === undefined),
-    queries.filter((query) => query.store !== undefined),
+    queries.filter((query) => query.provider === undefined),
+    queries.filter((query) => query.provider !== undefined),
   ];
   const createDispatcher =
     (method: 'sample' | 'readHistory'): MetricsProvider['sample'] =>

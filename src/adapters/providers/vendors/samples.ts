@@ -20,7 +20,7 @@ export const toErrorSampleWithoutRetry = (
 
 /** Returns the value of the latest non-empty time bucket, timestamped at the bucket's end. */
 const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint[], bucketMs: Ms): Sample => {
-  const { metric, arm } = query;
+  const { metric, version } = query;
   const start = getTimeBucketStart(
     { bucketMs },
     values.reduce((latest, { at }) => Math.max(latest, at), 0),
@@ -29,7 +29,7 @@ const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint
   if (point === undefined) return createNoDataSample(query, 'empty');
   if (others.length > 0) return createNoDataSample(query, 'several');
   return Number.isFinite(point.value)
-    ? { metric, arm, kind: 'value', value: point.value, at: start + bucketMs }
+    ? { metric, version, kind: 'value', value: point.value, at: start + bucketMs }
     : createNoDataSample(query, 'nan');
 };
 
@@ -68,5 +68,5 @@ export const convertPollResultToSample = (
   const totals = accumulateBucketCounts(previousTotals, dropIncompleteTimeBuckets(points.value, bucketMs), bucketMs);
   if (totals.requests.size === 0) return { sample: createNoDataSample(query, 'empty'), totals };
   const series = { requests: toCumulativeSeries(totals.requests), failures: toCumulativeSeries(totals.failures) };
-  return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...series }, totals };
+  return { sample: { metric: query.metric, version: query.version, kind: 'counters', ...series }, totals };
 };

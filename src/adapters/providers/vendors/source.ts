@@ -32,12 +32,12 @@ export const createVendorProvider = (options: VendorProviderOptions): MetricsPro
  * The query cache key includes the namespace and Deployment, because `command: sweep` queries several rollouts, whose
  * metrics may have the same name.
  */
-const getQueryCacheKey = ({ metric, arm, store }: BoundQuery): string =>
-  JSON.stringify([metric, arm, store?.values.namespace, store?.values.deployment]);
+const getQueryCacheKey = ({ metric, version, provider }: BoundQuery): string =>
+  JSON.stringify([metric, version, provider?.values.namespace, provider?.values.deployment]);
 
 /** True if the query requests the raw series behind a value, which only Prometheus supports. */
 const isRawSeriesQuery = (query: BoundQuery): boolean =>
-  query.kind === 'measured' && (query.counters ?? query.points) === true;
+  query.kind === 'measured' && (query.isCounter ?? query.readsScrapeTimes) === true;
 
 /**
  * Creates a sampler that queries the metrics vendor only once per time bucket, however often it is called. It backs off

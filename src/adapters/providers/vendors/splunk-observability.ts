@@ -33,13 +33,13 @@ export const splunkObservabilityVendor: CountProvider = {
   name: 'splunk-observability',
   title: 'Splunk Observability',
   bucketMs: 60_000,
-  finestMs: 10_000,
+  minBucketMs: 10_000,
   delayMs: 60_000,
   language: { quotes: QUOTES },
-  settings: { realm: { example: 'eu0', form: /^[a-z]+\d+$/ }, pod: definePodNameFieldSetting('k8s.pod.name') },
+  settings: { realm: { example: 'eu0', pattern: /^[a-z]+\d+$/ }, pod: definePodNameFieldSetting('k8s.pod.name') },
   buildDefaultUrl: ({ realm }) => `https://stream.${realm}.signalfx.com`,
   headers: ['X-SF-Token'],
-  perRequest: 20,
+  queriesPerRequest: 20,
   findQueryError: ({ text, use }) => {
     if (/\bpublish\s*\(|^\w+\s*=/.test(text))
       return 'must be a single unnamed stream without `.publish()`, which is added automatically';

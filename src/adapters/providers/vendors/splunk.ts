@@ -49,24 +49,24 @@ export const splunkVendor: CountProvider = {
   title: 'Splunk',
   // Time buckets default to a minute, because each poll is a Splunk search job and a user may run only a few.
   bucketMs: 60_000,
-  finestMs: 10_000,
+  minBucketMs: 10_000,
   delayMs: 60_000,
   language: {
     quotes: '"',
     formatUnquoted: keepNameUnescaped,
     pattern: {
-      within: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
-      isWhole: false,
+      patternContext: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
+      isAnchored: false,
       example: '| regex k8s.pod.name="{{pods}}"',
     },
-    partly: /(?:^|[^=,\s]\s+)"?$/,
+    substringContext: /(?:^|[^=,\s]\s+)"?$/,
   },
   settings: { pod: definePodNameFieldSetting('k8s.pod.name') },
   headers: ['Authorization'],
   emptyHint:
     "Splunk's OpenTelemetry Collector writes `k8s.namespace.name` and `k8s.pod.name`; Splunk Connect for Kubernetes writes `namespace` and `pod`",
-  perRequest: 20,
-  isAlone: ({ use }) => use === 'value',
+  queriesPerRequest: 20,
+  needsOwnRequest: ({ use }) => use === 'value',
   findQueryError: ({ text, use }) => {
     if (use === 'value' && !TRAILING_STATS.test(text))
       return 'must end in one function without `as` or `by`, such as `| stats p99(duration)`';

@@ -69,7 +69,7 @@ export const readExternalMetric = async (
 ): Promise<SampleResult> => {
   if (query.kind !== 'measured' || query.endpoint?.kind !== 'external')
     return createInvalidEndpointProblem('an external metric is a single value');
-  const { metric, arm, query: name, endpoint, pods } = query;
+  const { metric, version, query: name, endpoint, pods } = query;
   const ref = createListRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, endpoint.labels);
   const response = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   if (response.kind !== 'ok') return classifyExternalMetricError(name, response);
@@ -87,5 +87,5 @@ export const readExternalMetric = async (
       advice: 'Check that the adapter can reach its metrics backend.',
     });
   // Floating-point error is rounded away, so that the quantity `9m` does not exceed `max: 0.009`.
-  return ok({ metric, arm, kind: 'value', value: Number(parsed.value.toPrecision(15)), at });
+  return ok({ metric, version, kind: 'value', value: Number(parsed.value.toPrecision(15)), at });
 };

@@ -58,9 +58,9 @@ export const withWebAndExternalMetrics = (
     };
   return {
     ...baseProvider,
-    readAhead: async (queries, signal) => {
+    enableDirectScrape: async (queries, signal) => {
       if (queries.every(isWebOrExternalMetricQuery)) return null;
-      return baseProvider?.readAhead?.(excludeWebAndExternalQueries(queries), signal) ?? null;
+      return baseProvider?.enableDirectScrape?.(excludeWebAndExternalQueries(queries), signal) ?? null;
     },
     sample: createDispatcher('sample'),
     readHistory: createDispatcher('readHistory'),
@@ -87,7 +87,7 @@ export const withWebAndExternalMetrics = (
  * is not known yet, so the permission covers every name.
  */
 export const listWebAndExternalMetricPermissions = (
-  { metrics, sources }: Pick<Spec, 'metrics' | 'sources'>,
+  { metrics, providers }: Pick<Spec, 'metrics' | 'providers'>,
   namespace: string,
 ): readonly Permission[] => {
   const permissions: Permission[] = [];
@@ -97,7 +97,7 @@ export const listWebAndExternalMetricPermissions = (
       const resource = metric.query.includes('{{') ? '*' : metric.query;
       permissions.push({ group: EXTERNAL_METRICS_GROUP, resource, verbs: ['list'], why: 'read external metrics' });
     } else if (endpoint?.kind === 'web') {
-      const url = resolveWebUrl(bindUrlPlaceholders(endpoint.url, { namespace }), sources.web);
+      const url = resolveWebUrl(bindUrlPlaceholders(endpoint.url, { namespace }), providers.web);
       const permission = url === null ? null : buildWebEndpointPermission(url, namespace);
       if (permission !== null) permissions.push(permission);
     }

@@ -133,11 +133,11 @@ const readCountAtJsonPath = (content: unknown, text: string): Result<number, Mis
  * have renamed the field.
  */
 export const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, counts: CountHistory): SampleResult => {
-  const { metric, arm } = query;
+  const { metric, version } = query;
   if (query.kind === 'latency') return createInvalidEndpointProblem('web endpoints do not support histograms');
   if (query.kind === 'measured') {
     const parsed = readNumberAtJsonPath(content, query.query);
-    return parsed.ok ? ok({ metric, arm, kind: 'value', value: parsed.value, at }) : parsed;
+    return parsed.ok ? ok({ metric, version, kind: 'value', value: parsed.value, at }) : parsed;
   }
   const [requests, failures] = [
     readCountAtJsonPath(content, query.requests),
@@ -145,7 +145,7 @@ export const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, co
   ];
   if (!requests.ok) return requests;
   if (!failures.ok) return failures;
-  const key = JSON.stringify([metric, arm, query.pods, query.requests]);
+  const key = JSON.stringify([metric, version, query.pods, query.requests]);
   const earlierSnapshots = (counts.get(key) ?? []).filter(([time]) => time < at);
   const snapshots: readonly CountSnapshot[] = [
     ...earlierSnapshots.slice(-MAX_KEPT_SNAPSHOTS),
@@ -155,5 +155,5 @@ export const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, co
   const toSeries = (column: 1 | 2): readonly Series[] => [
     { id: '[]', pod: null, points: snapshots.map((snapshot) => [snapshot[0], snapshot[column]]) },
   ];
-  return ok({ metric, arm, kind: 'counters', requests: toSeries(1), failures: toSeries(2) });
+  return ok({ metric, version, kind: 'counters', requests: toSeries(1), failures: toSeries(2) });
 };

@@ -48,7 +48,7 @@ const createEndpointPoller =
   (queries, at, counts, signal) => {
     const responseByUrl = new Map<string, Promise<JsonResult>>();
     const readQuery = async (query: BoundQuery): Promise<SampleResult> => {
-      if (query.kind === 'measured' && (query.counters || query.points))
+      if (query.kind === 'measured' && (query.isCounter || query.readsScrapeTimes))
         return problem({ kind: 'no-data', why: 'empty', message: 'the underlying request counts are not available' });
       if (query.endpoint?.kind !== 'web') return readExternalMetric(options, query, at, signal);
       const { url } = query.endpoint;
@@ -104,7 +104,7 @@ const checkWebAndExternalQueries = async (
   return {
     findings,
     scrapeIntervalMs: Math.max(WEB_POLL_INTERVAL_MS, ...firstResults.map((entry) => estimateMetricDelay(entry, now))),
-    paceMs: WEB_POLL_INTERVAL_MS,
+    minPollIntervalMs: WEB_POLL_INTERVAL_MS,
   };
 };
 
@@ -117,7 +117,7 @@ export const createEndpointMetricsProvider = (options: EndpointOptions): Metrics
     sample: async (queries, _from, to, signal) => {
       // Counts from before the rollout, when only stable is polled, are not kept. Stable would otherwise have minutes
       // of data that the canary lacks.
-      const history = queries.some(({ arm }) => arm === 'canary') ? counts : new Map();
+      const history = queries.some(({ version }) => version === 'canary') ? counts : new Map();
       return (await poll(queries, to, history, signal)).map((entry) => convertEndpointResultToSample(...entry));
     },
     readHistory: async (queries) =>

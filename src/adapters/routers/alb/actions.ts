@@ -124,11 +124,11 @@ const createTargetGroupParser =
       role: classifyBackendService(service === null ? null : { name: service, namespace }, serviceNames),
       name: service ?? parseTargetGroupName(group ?? ''),
       // The port is compared as a string, because `80` and `"80"` are the same port.
-      pair: String(servicePort),
+      pairKey: String(servicePort),
       key: toCanonicalJson([service, group, servicePort === undefined ? null : String(servicePort)]),
       // The JSON Patch need not test that this target group is still at its index, because it already tests the whole
       // text of the action annotation.
-      identity: [],
+      identityTests: [],
     };
   };
 
@@ -154,7 +154,7 @@ const parseTargetGroups = (
   return backends.map((backend, index) => {
     const fields = asRecord(list[index]);
     const weightKey = findKeyIgnoringCase(fields, 'weight') ?? 'weight';
-    return { ...backend, fields, weightAt: `${backend.at}/${escapePointerSegment(weightKey)}` };
+    return { ...backend, fields, weightPointer: `${backend.pointer}/${escapePointerSegment(weightKey)}` };
   });
 };
 

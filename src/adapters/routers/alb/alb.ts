@@ -66,13 +66,13 @@ const toDirectBackendRule = ({ text, signature, service }: AlbIngressBackend, in
     {
       role: 'stable',
       name: service,
-      at: `${DECODED_POINTER_PREFIX}/path`,
-      weightAt: `${DECODED_POINTER_PREFIX}/path`,
+      pointer: `${DECODED_POINTER_PREFIX}/path`,
+      weightPointer: `${DECODED_POINTER_PREFIX}/path`,
       weight: 1,
-      written: null,
+      writtenWeight: null,
       key: text,
-      pair: 'path',
-      identity: [],
+      pairKey: 'path',
+      identityTests: [],
       fields: {},
     },
   ],
@@ -119,7 +119,7 @@ const restoreAlbActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (ru
     if (originalWeight !== undefined) changes.push(...buildOriginalWeightOperations(backend, originalWeight));
   }
   const canaries = rule.backends.filter(({ role }) => role === 'canary');
-  for (const { at } of canaries.toReversed()) changes.push(buildRemoveOperation(at));
+  for (const { pointer } of canaries.toReversed()) changes.push(buildRemoveOperation(pointer));
   return buildRestoreAnnotationOperations(
     object,
     {
@@ -162,9 +162,9 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   // ALB weights range from 0 to 999, so only whole percentages are possible. Tenths of a percent would need a total of
   // 1000.
   // https://docs.aws.amazon.com/elasticloadbalancing/latest/application/rule-action-types.html#forward-actions
-  limits: { relative: { largest: 999, parts: 100 }, maxBackends: 5 },
-  zeroWeightEntry: true,
-  noneIfAbsent: true,
+  limits: { relative: { maxWeight: 999, weightTotal: 100 }, maxBackends: 5 },
+  allowsZeroWeight: true,
+  missingWeightIsZero: true,
   parseRules: parseAlbIngressRules,
   handlesObject: isAlbIngress,
   insert: (_rule, stable, { canary }, { canaryService }) => {
@@ -180,12 +180,12 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   },
   remove: buildRemoveBackendOperations,
   restoreForm: restoreAlbActionAnnotation,
-  rename: ({ at, fields }, { service }) => {
+  rename: ({ pointer, fields }, { service }) => {
     const name = findKeyIgnoringCase(fields, 'serviceName');
-    return service === null || name === null ? [] : [buildAddOperation(`${at}/${name}`, service)];
+    return service === null || name === null ? [] : [buildAddOperation(`${pointer}/${name}`, service)];
   },
-  define: (route, serviceNames) => copyServiceAnnotationsToIngress(route, service, serviceNames),
-  undefine: removeCopiedAnnotations,
+  addDefinitions: (route, serviceNames) => copyServiceAnnotationsToIngress(route, service, serviceNames),
+  removeDefinitions: removeCopiedAnnotations,
   encode: encodeAlbActionPatchOperations,
   check: checkAlbIngress,
   listWrittenFields: ({ form }: RouteRule) => {
@@ -222,7 +222,7 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
     adapters: [createAlbRouteAdapter(service)],
     // A weight can only be confirmed as written to the Ingress. An Ingress has no status for its rules, and the ALB
     // controller's Events do not say which generation they refer to.
-    rung: 'V0',
+    verificationLevel: 'V0',
     // The controller calls AWS, which then programs every node of the load balancer. Users report delays of up to
     // several minutes.
     // https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/3588
@@ -230,7 +230,7 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
     listRelatedReads: ({ namespace, service: name }) =>
       name === null ? [] : [createObjectRef(SERVICE, namespace, name)],
     checkRelated: checkAlbSettingsOfStableService,
-    writes: [
+    writtenFields: [
       'the JSON of the annotations `alb.ingress.kubernetes.io/actions.<name>` that forward to the Service',
       'during the rollout, the `auth-…` and `target-control-port.…` annotations that apply only to the stable Service',
     ],

@@ -185,10 +185,10 @@ export const checkAlbForwardActionPorts = (
     .filter(({ form }) => parseSavedAlbActionAnnotation(form) !== null)
     .flatMap((rule) => listBackendsByRole(rule, 'stable'));
   const unknownPortBackend = backends.find(
-    ({ pair }) => !ports.some(({ port, name }) => pair === String(port) || pair === name),
+    ({ pairKey }) => !ports.some(({ port, name }) => pairKey === String(port) || pairKey === name),
   );
   if (unknownPortBackend === undefined || ports.length === 0) return;
-  const text = ` has an action for port ${truncateForMessage(unknownPortBackend.pair)}, which Service ${service.metadata.name} does not expose. The controller ignores the action and its weights`;
+  const text = ` has an action for port ${truncateForMessage(unknownPortBackend.pairKey)}, which Service ${service.metadata.name} does not expose. The controller ignores the action and its weights`;
   report('alb-unknown-port', {
     ...aboutRoute(route, text),
     advice: `Set \`servicePort\` to a port of the Service: ${formatNameList(ports.map(({ port }) => String(port)))}.`,

@@ -7,7 +7,7 @@ import {
   type PatchOperation,
 } from '../../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../../base/util/units.ts';
 import { type IngressPathEntry, listIngressPaths } from '../base/ingress.ts';
@@ -79,21 +79,21 @@ const isPreviewAlbActionName = (name: string, service: string): boolean =>
   name.startsWith(`${buildPreviewAlbActionBaseName(service)}-`) &&
   /^\d+$/.test(name.slice(buildPreviewAlbActionBaseName(service).length + 1));
 
-const getCohortHeaderName = ({ kind, name }: Cohort): string => (kind === 'header' ? name : 'Cookie');
+const getRoutingHeaderName = ({ kind, name }: HeaderRouting): string => (kind === 'header' ? name : 'Cookie');
 
 /**
  * Builds the ALB conditions that match the header or cookie of a preview, with `*` as a wildcard. A cookie takes four
  * patterns, depending on its position in the header. A condition allows only three values, so a cookie needs two
  * conditions.
  */
-const buildCohortHeaderConditions = (cohort: Cohort): readonly UnknownRecord[] => {
+const buildHeaderConditions = (headerRouting: HeaderRouting): readonly UnknownRecord[] => {
   const buildCondition = (...values: readonly string[]): UnknownRecord => ({
     field: 'http-header',
-    httpHeaderConfig: { httpHeaderName: getCohortHeaderName(cohort), values },
+    httpHeaderConfig: { httpHeaderName: getRoutingHeaderName(headerRouting), values },
   });
-  if (cohort.pattern?.type === 'prefix') return [buildCondition(`${cohort.pattern.text}*`)];
-  if (cohort.kind === 'header') return [buildCondition(cohort.value)];
-  const cookie = `${cohort.name}=${cohort.value}`;
+  if (headerRouting.pattern?.type === 'prefix') return [buildCondition(`${headerRouting.pattern.text}*`)];
+  if (headerRouting.kind === 'header') return [buildCondition(headerRouting.value)];
+  const cookie = `${headerRouting.name}=${headerRouting.value}`;
   return [buildCondition(cookie, `${cookie};*`), buildCondition(`*; ${cookie}`, `*; ${cookie};*`)];
 };
 
@@ -135,7 +135,7 @@ interface StablePath {
 const listPathsForPreview = (
   object: KubeObject,
   service: string,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
 ): Result<readonly StablePath[], string> => {
   const stablePaths: StablePath[] = [];
   for (const backend of listAlbIngressBackends(object)) {
@@ -145,9 +145,9 @@ const listPathsForPreview = (
     const conditions = readAlbActionConditions(object, backend.service);
     if (path === undefined) return problem(`${backend.text} cannot have conditions. Use a path instead`);
     if (conditions === null) return problem(`the annotation ${CONDITIONS_PREFIX}${backend.service} is not a list`);
-    const name = getCohortHeaderName(cohort);
+    const name = getRoutingHeaderName(headerRouting);
     if (hasHeaderCondition(conditions, name)) return problem(`${backend.text} already matches on the header ${name}`);
-    const evaluationCounts = buildCohortHeaderConditions(cohort).map((condition) =>
+    const evaluationCounts = buildHeaderConditions(headerRouting).map((condition) =>
       countAlbRuleMatchEvaluations(path, [...conditions, condition]),
     );
     if (evaluationCounts.some((count) => count > MAX_MATCH_EVALUATIONS))
@@ -185,15 +185,15 @@ const withAlbActionAsBackend = (path: UnknownRecord, name: string): Json =>
 const readPreviewIngressPaths = (object: KubeObject, service: string): readonly PreviewRule[] => {
   const previewPaths = listIngressPaths(object).filter((path) => isPreviewAlbActionName(path.service ?? '', service));
   if (previewPaths.length === 0) return [];
-  const identity = previewPaths.map((path) =>
-    buildTestOperation(`${path.at}/backend/service/name`, path.service ?? ''),
+  const identityTests = previewPaths.map((path) =>
+    buildTestOperation(`${path.pointer}/backend/service/name`, path.service ?? ''),
   );
   return [
     {
       service: null,
-      identity,
+      identityTests,
       pointAtService: () => [],
-      remove: [...previewPaths].reverse().map(({ at }) => buildRemoveOperation(at)),
+      remove: [...previewPaths].reverse().map(({ pointer }) => buildRemoveOperation(pointer)),
     },
   ];
 };
@@ -224,7 +224,7 @@ const readPreviewAlbAction = (object: KubeObject, name: string, service: string)
   const hasConditions = keys.includes(`${CONDITIONS_PREFIX}${name}`);
   return {
     service: hasConditions ? (asString(targetGroup?.serviceName) ?? '') : '',
-    identity: [],
+    identityTests: [],
     pointAtService: (targetService) => {
       if (!hasConditions && targetService !== service) return [];
       const actionJson = buildForwardActionJson(targetService, targetGroup?.servicePort);
@@ -237,10 +237,10 @@ const readPreviewAlbAction = (object: KubeObject, name: string, service: string)
   };
 };
 
-const insertPreviewPaths: PreviewRulesAdapter['open'] = (object, service, targetService, cohort) => {
-  const stablePaths = listPathsForPreview(object, service, cohort);
+const insertPreviewPaths: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
+  const stablePaths = listPathsForPreview(object, service, headerRouting);
   if (!stablePaths.ok) return stablePaths;
-  const headers = buildCohortHeaderConditions(cohort);
+  const headers = buildHeaderConditions(headerRouting);
   const stableActions = [...new Set(stablePaths.value.map(({ action }) => action))];
   const buildPreviewActionName = ({ action }: StablePath, conditionIndex: number): string =>
     `${buildPreviewAlbActionBaseName(service)}-${stableActions.indexOf(action) * headers.length + conditionIndex}`;
@@ -256,7 +256,7 @@ const insertPreviewPaths: PreviewRulesAdapter['open'] = (object, service, target
   for (const stablePath of stablePaths.value.toReversed()) {
     for (const conditionIndex of headers.keys()) {
       const name = buildPreviewActionName(stablePath, conditionIndex);
-      operations.push(buildAddOperation(stablePath.path.at, withAlbActionAsBackend(stablePath.path.fields, name)));
+      operations.push(buildAddOperation(stablePath.path.pointer, withAlbActionAsBackend(stablePath.path.fields, name)));
     }
   }
   return ok(operations);
@@ -273,8 +273,8 @@ export const albPreviewAdapter: PreviewRulesAdapter = {
   // that AWS rejects would block all changes to the load balancer, and a dry run cannot detect that:
   // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_HttpHeaderConditionConfig.html
   headerPatterns: ['prefix'],
-  open: insertPreviewPaths,
-  address: (object, service) => {
+  addRules: insertPreviewPaths,
+  findAddress: (object, service) => {
     const backend = listAlbIngressBackends(object).find(
       (candidate) => candidate.isAction && findStablePortInAlbAction(object, candidate.service, service) !== null,
     );

@@ -62,9 +62,9 @@ const createApisixBackendParser =
     return {
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: toCanonicalJson([port, backend.subset ?? null, backend.resolveGranularity ?? null]),
+      pairKey: toCanonicalJson([port, backend.subset ?? null, backend.resolveGranularity ?? null]),
       key: toCanonicalJson(['Service', name, port, backend.subset ?? null]),
-      identity: ['/serviceName', '/servicePort'],
+      identityTests: ['/serviceName', '/servicePort'],
     };
   };
 
@@ -73,7 +73,7 @@ const parseUpstreamBackend = (upstream: ApisixUpstreamReference): BackendDescrip
   const name = asString(upstream.name);
   return name === null
     ? null
-    : { role: 'foreign', name, pair: '', key: toCanonicalJson(['ApisixUpstream', name]), identity: ['/name'] };
+    : { role: 'foreign', name, pairKey: '', key: toCanonicalJson(['ApisixUpstream', name]), identityTests: ['/name'] };
 };
 
 const parseHttpRule = (
@@ -222,7 +222,7 @@ const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRela
   if (stable === null || canary === null) return;
   const stableUpstream = getCachedObject(cache, stable);
   if (stableUpstream === null) return;
-  const isCopiedByRollout = target.companions.some(({ ref }) => toCacheKey(ref) === toCacheKey(canary));
+  const isCopiedByRollout = target.copiedResources.some(({ ref }) => toCacheKey(ref) === toCacheKey(canary));
   if (!isCopiedByRollout) {
     const canaryUpstream = getCachedObject(cache, canary);
     const differingFields = canaryUpstream === null ? [] : listDifferingSpecFields(stableUpstream, canaryUpstream);
@@ -248,7 +248,7 @@ const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRela
 /** The preview pod has its own Service, which also needs an ApisixUpstream if stable has one. */
 const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target, report) => {
   const stable = buildApisixUpstreamRef(target, target.service);
-  const preview = buildApisixUpstreamRef(target, target.preview?.own?.service);
+  const preview = buildApisixUpstreamRef(target, target.preview?.pod?.service);
   if (stable === null || preview === null || getCachedObject(cache, stable) === null) return;
   if (getCachedObject(cache, preview) !== null) return;
   report('apisix-upstream-mismatch', {
@@ -261,8 +261,8 @@ const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRel
 
 const apisixRouteAdapter: RouteAdapter = {
   kind: APISIX_ROUTE,
-  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  zeroWeightEntry: true,
+  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  allowsZeroWeight: true,
   parseRules: parseApisixRouteRules,
   routesOutsideRules: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
   ...createBackendListWriters('serviceName', ({ text }) => text),
@@ -275,7 +275,7 @@ const apisixWeightedRouter = createWeightedRouter({
   title: 'Apache APISIX: ApisixRoute',
   dataPlanes: [APISIX_DATA_PLANE],
   adapters: [apisixRouteAdapter],
-  rung: 'V1',
+  verificationLevel: 'V1',
   // The APISIX controller applies changes within a few seconds. No official figure is published.
   settleMs: 10_000,
   permissions: [
@@ -287,14 +287,14 @@ const apisixWeightedRouter = createWeightedRouter({
     },
   ],
   listRelatedReads: (target) =>
-    [target.service, target.canaryService, target.preview?.own?.service]
+    [target.service, target.canaryService, target.preview?.pod?.service]
       .map((service) => buildApisixUpstreamRef(target, service))
       .filter((ref) => ref !== null),
   checkRelated: (cache, target, report) => {
     checkCanaryApisixUpstream(cache, target, report);
     checkPreviewApisixUpstream(cache, target, report);
   },
-  writes: ['`spec.http[].backends[].weight`', 'an entry of `spec.http[].backends` for the canary'],
+  writtenFields: ['`spec.http[].backends[].weight`', 'an entry of `spec.http[].backends` for the canary'],
 });
 
 /** The router for Apache APISIX, which sets weights in the ingress controller's ApisixRoutes. */

@@ -2,7 +2,7 @@
 
 import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
 import { buildHeaderPatternRegex } from '../../../base/model/header-pattern.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { formatPublicAddress, type PreviewRouteAdapter, type ServiceNameField } from '../base/preview/adapter.ts';
@@ -19,18 +19,18 @@ import {
 const getRulePriority = (rule: ApisixHttpRule): number => rule.priority ?? 0;
 
 /** APISIX parses cookies itself, so a cookie needs no regular expression (apisix/core/ctx.lua). */
-const buildCohortMatchExpression = ({ kind, name, value, pattern }: Cohort): UnknownRecord => ({
+const buildMatchExpression = ({ kind, name, value, pattern }: HeaderRouting): UnknownRecord => ({
   subject: { scope: kind === 'header' ? 'Header' : 'Cookie', name },
   op: pattern === undefined ? 'Equal' : 'RegexMatch',
   value: pattern === undefined ? value : buildHeaderPatternRegex(pattern),
 });
 
-const buildPreviewRule = (rule: ApisixHttpRule, service: string, cohort: Cohort): ApisixHttpRule => {
+const buildPreviewRule = (rule: ApisixHttpRule, service: string, headerRouting: HeaderRouting): ApisixHttpRule => {
   const { upstreams: _others, ...rest } = rule;
   return {
     ...rest,
     priority: getRulePriority(rule) + 1,
-    match: { ...rule.match, exprs: [...(rule.match?.exprs ?? []), buildCohortMatchExpression(cohort)] },
+    match: { ...rule.match, exprs: [...(rule.match?.exprs ?? []), buildMatchExpression(headerRouting)] },
     backends: listBackendsForService(rule, service).map(({ weight: _weight, ...entry }) => entry),
   };
 };
@@ -80,7 +80,7 @@ export const apisixPreviewRoute: PreviewRouteAdapter = {
   // lua-resty-expr, lib/resty/expr/v1.lua).
   headerPatterns: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'ApisixRoute',
-  copy: (object, service, cohort) => {
+  copy: (object, service, headerRouting) => {
     const rules = listHttpRules(object);
     const stableRules = rules.filter((rule) => hasBackendForService(rule, service));
     if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
@@ -92,11 +92,11 @@ export const apisixPreviewRoute: PreviewRouteAdapter = {
     const { stream: _stream, ...spec } = getApisixRouteSpec(object);
     const copy = cloneJsonWithChanges({
       ...spec,
-      http: stableRules.map((rule) => buildPreviewRule(rule, service, cohort)),
+      http: stableRules.map((rule) => buildPreviewRule(rule, service, headerRouting)),
     });
     return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec: copy } });
   },
-  address: (object, service) => {
+  findAddress: (object, service) => {
     const rule = listHttpRules(object).find((candidate) => hasBackendForService(candidate, service));
     return formatPublicAddress(rule?.match?.hosts?.[0], rule?.match?.paths?.[0]);
   },

@@ -71,7 +71,7 @@ export const verifyApisixRouteStatus = (route: {
   const name = formatObjectRef(route.ref);
   // An ApisixRoute may have no status, because the APISIX controller's status updates can be disabled. The rollout then
   // knows that it wrote the weight, but not that APISIX applied it.
-  if (condition === null) return { kind: 'reached', rung: 'V0' };
+  if (condition === null) return { kind: 'reached', level: 'V0' };
   if ((asCount(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
     return { kind: 'pending', waitingFor: `the APISIX controller to accept ${name}` };
   if (isConditionTrue(condition)) return null;

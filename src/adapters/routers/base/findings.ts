@@ -2,9 +2,9 @@
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { ANNOTATION_PREFIX, createRolloutFencingTokens } from '../../../base/kube/objects/fencing-tokens.ts';
 import { formatObjectRef, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { describeRoutingHeaderOrCookie } from '../../../base/model/cohort-text.ts';
+import { describeRoutingHeaderOrCookie } from '../../../base/model/header-routing.ts';
 import type { Target } from '../../../base/model/target.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 
 interface RouteObject {
@@ -66,8 +66,8 @@ const listOwnershipAnnotationKeysOnRoute = ({ object }: Pick<RouteObject, 'objec
   Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ANNOTATION_PREFIX));
 
 const listRolloutOwnershipAnnotationKeys = (target: Target): readonly string[] => {
-  const { holder, wayBack } = createRolloutFencingTokens(target.namespace, target.deployment, '', '');
-  return [holder.key, wayBack.key];
+  const { holder, rollbackPatch } = createRolloutFencingTokens(target.namespace, target.deployment, '', '');
+  return [holder.key, rollbackPatch.key];
 };
 
 /**
@@ -102,9 +102,14 @@ export const reportPodAffinity = (route: { readonly ref: ObjectRef }, setting: s
 };
 
 /** Reports a route that cannot send preview requests to the canary. `reason` is a clause about the route. */
-export const reportPreviewUnsupported = (ref: ObjectRef, reason: string, cohort: Cohort, report: ReportFinding): void =>
+export const reportPreviewUnsupported = (
+  ref: ObjectRef,
+  reason: string,
+  headerRouting: HeaderRouting,
+  report: ReportFinding,
+): void =>
   report('preview-route-unsupported', {
     where: formatObjectRef(ref),
-    message: `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(cohort)} to the canary: ${reason}`,
+    message: `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(headerRouting)} to the canary: ${reason}`,
     advice: 'Use another header or cookie, or remove `preview` or `match`.',
   });

@@ -21,7 +21,7 @@ export interface IngressPathEntry {
   /** The index of the Ingress rule that contains this path. */
   readonly rule: number;
   /** The JSON Pointer to this path in the Ingress. */
-  readonly at: string;
+  readonly pointer: string;
   /** The path's location for messages, such as `spec.rules[0].http.paths[1]`. */
   readonly text: string;
   readonly host: string | undefined;
@@ -34,7 +34,7 @@ export const listIngressPaths = (ingress: KubeObject): readonly IngressPathEntry
   (getIngressSpec(ingress).rules ?? []).flatMap(({ host, http }, rule) =>
     (http?.paths ?? []).map((fields, index) => ({
       rule,
-      at: `/spec/rules/${rule}/http/paths/${index}`,
+      pointer: `/spec/rules/${rule}/http/paths/${index}`,
       text: `spec.rules[${rule}].http.paths[${index}]`,
       host,
       service: fields.backend.service?.name,

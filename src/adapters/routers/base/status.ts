@@ -28,6 +28,6 @@ export const formatControllerMessage = (source: { readonly reason?: unknown; rea
  */
 export const selectWeakestVerification = (verifications: readonly Verification[]): Verification | undefined =>
   verifications.find(({ kind }) => kind === 'refused') ??
-  verifications.find((verification) => verification.kind === 'pending' && verification.taken !== true) ??
+  verifications.find((verification) => verification.kind === 'pending' && verification.areWeightsApplied !== true) ??
   verifications.find(({ kind }) => kind === 'pending') ??
   verifications[0];

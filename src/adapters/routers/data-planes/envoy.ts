@@ -87,7 +87,10 @@ export const ISTIO_DATA_PLANE: DataPlane = {
 /** Source: 1.33.8, internal/envoy/v3/route.go (weightedClusters), and internal/dag/policy.go (retryOn). */
 export const CONTOUR_DATA_PLANE: DataPlane = { ...ENVOY_DEFAULTS, title: 'Contour', preset: 'contour' };
 
-/** Source: 1.22.0, agent/xds/routes.go (makeRouteActionForSplitter). Its retries are in a ServiceRouter, which is not read. */
+/**
+ * Source: 1.22.0, agent/xds/routes.go (makeRouteActionForSplitter). Its retries are in a ServiceRouter, which is not
+ * read.
+ */
 export const CONSUL_DATA_PLANE: DataPlane = {
   ...ENVOY_MESH_DEFAULTS,
   title: 'Consul',
@@ -107,7 +110,9 @@ export const CILIUM_DATA_PLANE: DataPlane = { ...ENVOY_DEFAULTS, title: 'Cilium'
 /** Source: 06ff8b9d of February 2025, irtranslator/route.go (translateRouteAction). */
 export const KGATEWAY_DATA_PLANE: DataPlane = { ...ENVOY_DEFAULTS, title: 'kgateway' };
 
-/** Source: 348b6528, pkg/plugins/policies/core/xds/meshroute (handleRealResources), and pkg/defaults/mesh/meshretry.go. */
+/**
+ * Source: 348b6528, pkg/plugins/policies/core/xds/meshroute (handleRealResources), and pkg/defaults/mesh/meshretry.go.
+ */
 export const KUMA_DATA_PLANE: DataPlane = {
   ...ENVOY_MESH_DEFAULTS,
   title: 'Kuma',

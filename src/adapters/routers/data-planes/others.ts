@@ -31,7 +31,7 @@ export const TRAEFIK_CRD_DATA_PLANE: DataPlane = {
   needsReadyStable: {
     controller: 'Traefik',
     status: 404,
-    unless: '`providers.kubernetesCRD.allowEmptyServices` is enabled',
+    workaround: '`providers.kubernetesCRD.allowEmptyServices` is enabled',
   },
 };
 

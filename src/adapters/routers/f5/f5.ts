@@ -51,9 +51,15 @@ const createVirtualServerSplitParser =
     if (!isRecord(action)) return null;
     const upstream = findActionUpstream(action);
     if (upstream === null)
-      return { role: 'foreign', name: 'a direct response', pair: '', key: toCanonicalJson(action), identity: [] };
-    const { role, pair } = classifyUpstream(upstream.name);
-    return { role, name: upstream.name, pair, key: upstream.name, identity: [upstream.at] };
+      return {
+        role: 'foreign',
+        name: 'a direct response',
+        pairKey: '',
+        key: toCanonicalJson(action),
+        identityTests: [],
+      };
+    const { role, pairKey } = classifyUpstream(upstream.name);
+    return { role, name: upstream.name, pairKey, key: upstream.name, identityTests: [upstream.at] };
   };
 
 /**
@@ -74,20 +80,20 @@ const parseSplitsOrAction = (
   if (!isRecord(action)) return action === undefined ? [] : null;
   const description = createVirtualServerSplitParser(classifyUpstream)({ action });
   if (description === null) return null;
-  const { role, name, pair, key } = description;
+  const { role, name, pairKey, key } = description;
   const fields = asRecord(routeOrMatch);
-  const identity = buildBackendIdentityTests(fields, pointer, description.identity);
+  const identityTests = buildBackendIdentityTests(fields, pointer, description.identityTests);
   return [
     {
       role,
       name,
-      pair,
-      at: pointer,
-      weightAt: `${pointer}/weight`,
+      pairKey,
+      pointer,
+      weightPointer: `${pointer}/weight`,
       weight: TOTAL_WEIGHT,
-      written: null,
+      writtenWeight: null,
       key,
-      identity,
+      identityTests,
       fields,
     },
   ];
@@ -97,7 +103,7 @@ const parseSplitsOrAction = (
 interface LocatedRouteOrMatch {
   readonly routeOrMatch: ActionOrSplits;
   readonly text: string;
-  readonly at: string;
+  readonly pointer: string;
   readonly signature: string;
 }
 
@@ -113,14 +119,14 @@ const listVirtualServerRoutesAndMatches = (
   const routesAndMatches: LocatedRouteOrMatch[] = [];
   for (const [routeIndex, route] of listVirtualServerRoutes(object).entries()) {
     const text = formatRouteFieldPath(object, routeIndex);
-    const at = buildRoutePointer(object, routeIndex);
-    routesAndMatches.push({ routeOrMatch: route, text, at, signature: toCanonicalJson([route.path]) });
+    const pointer = buildRoutePointer(object, routeIndex);
+    routesAndMatches.push({ routeOrMatch: route, text, pointer, signature: toCanonicalJson([route.path]) });
     for (const [matchIndex, match] of (route.matches ?? []).entries()) {
       if (isPreviewMatch(match, previewUpstreamNames)) continue;
       routesAndMatches.push({
         routeOrMatch: match,
         text: `${text}.matches[${matchIndex}]`,
-        at: `${at}/matches/${matchIndex}`,
+        pointer: `${pointer}/matches/${matchIndex}`,
         signature: toCanonicalJson([route.path, match.conditions]),
       });
     }
@@ -135,8 +141,8 @@ const parseVirtualServerRules: RouteAdapter['parseRules'] = (object, serviceName
   const classifyUpstream = createUpstreamClassifier(object, serviceNames);
   return parseRouteRules(
     listVirtualServerRoutesAndMatches(object, serviceNames),
-    ({ routeOrMatch, text, at, signature }, index) => {
-      const backends = parseSplitsOrAction(routeOrMatch, at, classifyUpstream);
+    ({ routeOrMatch, text, pointer, signature }, index) => {
+      const backends = parseSplitsOrAction(routeOrMatch, pointer, classifyUpstream);
       if (backends === null) return `${text} has no action and no splits with integer weights`;
       return { index, text, signature, backends, form: Array.isArray(routeOrMatch.splits) ? SPLITS_FORM : ACTION_FORM };
     },
@@ -145,11 +151,11 @@ const parseVirtualServerRules: RouteAdapter['parseRules'] = (object, serviceName
 
 const insertCanarySplit: RouteAdapter['insert'] = (rule, stable, weights) => {
   const action = getBackendAction(stable);
-  const entry = { weight: weights.canary, action: withUpstream(action, toCanaryUpstreamName(stable.pair)) };
+  const entry = { weight: weights.canary, action: withUpstream(action, toCanaryUpstreamName(stable.pairKey)) };
   if (rule.form === SPLITS_FORM) return [buildInsertAfterOperation(stable, entry)];
   return [
-    buildRemoveOperation(`${stable.at}/action`),
-    buildAddOperation(`${stable.at}/splits`, [
+    buildRemoveOperation(`${stable.pointer}/action`),
+    buildAddOperation(`${stable.pointer}/splits`, [
       { weight: weights.stable, action: cloneJsonWithChanges({ ...action }) },
       entry,
     ]),
@@ -157,7 +163,7 @@ const insertCanarySplit: RouteAdapter['insert'] = (rule, stable, weights) => {
 };
 
 /** Returns the JSON Pointer to the route or match that contains this split. */
-const getSplitParentPointer = ({ at }: Backend): string => at.replace(/\/splits\/\d+$/, '');
+const getSplitParentPointer = ({ pointer }: Backend): string => pointer.replace(/\/splits\/\d+$/, '');
 
 /**
  * Builds the operations that remove the canary's splits. A single remaining split becomes a plain `action`, because the
@@ -168,7 +174,7 @@ const removeCanarySplits = (rule: RouteRule): ReturnType<RouteAdapter['remove']>
   const [first, ...others] = rule.backends.filter(({ role }) => role !== 'canary');
   const [canary] = canaries;
   if (canary === undefined || first === undefined) return [];
-  if (others.length > 0) return [...canaries].reverse().map(({ at }) => buildRemoveOperation(at));
+  if (others.length > 0) return [...canaries].reverse().map(({ pointer }) => buildRemoveOperation(pointer));
   const parentPointer = getSplitParentPointer(canary);
   return [
     buildRemoveOperation(`${parentPointer}/splits`),
@@ -184,20 +190,20 @@ const restoreStableOnlyRule: NonNullable<RouteAdapter['restoreForm']> = (rule) =
   if (canaries.length === 0) return [];
   if (stable === undefined || others.length + foreignBackends.length === 0) return removeCanarySplits(rule);
   const total = canaries.reduce((sum, { weight }) => sum + weight, stable.weight);
-  return [buildAddOperation(stable.weightAt, total), ...removeCanarySplits(rule)];
+  return [buildAddOperation(stable.weightPointer, total), ...removeCanarySplits(rule)];
 };
 
 const listWrittenRuleFields: RouteAdapter['listWrittenFields'] = (rule) => {
   const fields: string[] = [];
   for (const stable of listBackendsByRole(rule, 'stable')) {
-    const canaryName = toCanaryUpstreamName(stable.pair);
+    const canaryName = toCanaryUpstreamName(stable.pairKey);
     if (rule.form === ACTION_FORM) {
       fields.push(`${rule.text}.action`, `${rule.text}.splits`);
     } else {
       const upstreamField = findActionUpstream(getBackendAction(stable))?.at.slice(1).replaceAll('/', '.') ?? '';
       fields.push(
         `${rule.text}.splits[${upstreamField}=${canaryName}]`,
-        `${rule.text}.splits[${upstreamField}=${stable.pair}].weight`,
+        `${rule.text}.splits[${upstreamField}=${stable.pairKey}].weight`,
       );
     }
     fields.push(`spec.upstreams[${canaryName}]`);
@@ -213,7 +219,7 @@ const listWrittenRuleFields: RouteAdapter['listWrittenFields'] = (rule) => {
 const createSplitsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   limits: { sum: { total: TOTAL_WEIGHT, decimals: 0 }, maxBackends: null },
-  zeroWeightEntry: true,
+  allowsZeroWeight: true,
   parseRules: parseVirtualServerRules,
   insertSetsStableWeight: ({ form }) => form === ACTION_FORM,
   insert: insertCanarySplit,
@@ -221,10 +227,10 @@ const createSplitsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   restoreForm: restoreStableOnlyRule,
   rename: (backend) => {
     const upstream = findActionUpstream(getBackendAction(backend));
-    return upstream === null ? [] : [buildAddOperation(`${backend.at}${upstream.at}`, backend.pair)];
+    return upstream === null ? [] : [buildAddOperation(`${backend.pointer}${upstream.at}`, backend.pairKey)];
   },
-  define: addCanaryUpstreams,
-  undefine: removeCanaryUpstreams,
+  addDefinitions: addCanaryUpstreams,
+  removeDefinitions: removeCanaryUpstreams,
   check: checkVirtualServer,
   readStatus: verifyVirtualServerStatus,
   listWrittenFields: listWrittenRuleFields,
@@ -257,12 +263,12 @@ const f5WeightedRouter = createWeightedRouter({
     createSplitsAdapter(createRouteKind(API_VERSION, 'VirtualServer', 'virtualservers')),
     createSplitsAdapter(createRouteKind(API_VERSION, 'VirtualServerRoute', 'virtualserverroutes')),
   ],
-  unsplit: [transportServer],
+  unsplittableKinds: [transportServer],
   // A VirtualServer's `status.state` has no generation, so it cannot confirm a weight.
-  rung: 'V0',
+  verificationLevel: 'V0',
   // A weight change reloads NGINX, which takes seconds if there are many hosts. No official figure is published.
   settleMs: 15_000,
-  writes: [
+  writtenFields: [
     '`spec.routes[].splits[].weight` (`subroutes` in a VirtualServerRoute), also of `matches`; a rule with one action becomes two splits, and back',
     "a copy of stable's entry in `spec.upstreams` for the canary",
   ],

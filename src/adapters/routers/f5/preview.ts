@@ -5,7 +5,7 @@ import {
   type PatchOperation,
 } from '../../../base/kube/objects/json-patch.ts';
 import { buildHeaderPatternRegex } from '../../../base/model/header-pattern.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import {
   formatPublicAddress,
@@ -47,7 +47,7 @@ export const isPreviewMatch = (match: VirtualServerMatch, previewUpstreamNames: 
  */
 const VALID_COOKIE_NAME = /^[_A-Za-z0-9]+$/;
 
-const describeUnsupportedHeaderOrCookieName = ({ kind, name }: Cohort): string | null => {
+const describeUnsupportedHeaderOrCookieName = ({ kind, name }: HeaderRouting): string | null => {
   if (kind === 'cookie')
     return VALID_COOKIE_NAME.test(name) ? null : 'the controller accepts only letters, digits and `_` in cookie names';
   // NGINX ignores headers with underscores by default:
@@ -59,7 +59,7 @@ const describeUnsupportedHeaderOrCookieName = ({ kind, name }: Cohort): string |
  * A condition's value becomes a quoted key of an NGINX `map` (internal/configs/virtualserver.go,
  * generateValueForMatchesRouteMap). There, `~` starts a case-sensitive PCRE search, and backslashes are unescaped once.
  */
-const toVirtualServerCondition = ({ kind, name, value, pattern }: Cohort): VirtualServerCondition => ({
+const toVirtualServerCondition = ({ kind, name, value, pattern }: HeaderRouting): VirtualServerCondition => ({
   [kind]: name,
   value: pattern === undefined ? value : `~${buildHeaderPatternRegex(pattern).replaceAll('\\', '\\\\')}`,
 });
@@ -86,10 +86,10 @@ const buildPreviewMatchOperations = (
   route: VirtualServerRouteEntry,
   pointer: string,
   classifyUpstream: ClassifyUpstream,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
 ): readonly PatchOperation[] => {
   const matches = route.matches ?? [];
-  const condition = toVirtualServerCondition(cohort);
+  const condition = toVirtualServerCondition(headerRouting);
   const operations: PatchOperation[] = [];
 
   const defaultAction = buildPreviewAction(route, classifyUpstream);
@@ -108,7 +108,7 @@ const buildPreviewMatchOperations = (
   return operations;
 };
 
-const matchesOnPreviewHeaderOrCookie = (route: VirtualServerRouteEntry, { kind, name }: Cohort): boolean =>
+const matchesOnPreviewHeaderOrCookie = (route: VirtualServerRouteEntry, { kind, name }: HeaderRouting): boolean =>
   (route.matches ?? [])
     .flatMap(({ conditions }) => conditions ?? [])
     .some((condition) => condition[kind]?.toLowerCase() === name.toLowerCase());
@@ -123,22 +123,22 @@ const readPreviewMatches = (
   previewUpstreamNames: ReadonlySet<string>,
 ): PreviewRule | null => {
   const matches = route.matches ?? [];
-  const identity: PatchOperation[] = [];
+  const identityTests: PatchOperation[] = [];
   const removeOperations: PatchOperation[] = [];
   for (const [index, match] of matches.entries()) {
     const upstream = findActionUpstream(match.action);
     if (upstream === null || !previewUpstreamNames.has(upstream.name)) continue;
-    identity.push(buildTestOperation(`${pointer}/matches/${index}${upstream.at}`, upstream.name));
+    identityTests.push(buildTestOperation(`${pointer}/matches/${index}${upstream.at}`, upstream.name));
     removeOperations.unshift(buildRemoveOperation(`${pointer}/matches/${index}`));
   }
   if (removeOperations.length === 0) return null;
   const hasOnlyPreviewMatches = removeOperations.length === matches.length;
   const remove = hasOnlyPreviewMatches ? [buildRemoveOperation(`${pointer}/matches`)] : removeOperations;
-  return { service: null, identity, pointAtService: () => [], remove };
+  return { service: null, identityTests, pointAtService: () => [], remove };
 };
 
-const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targetService, cohort) => {
-  const unsupportedReason = describeUnsupportedHeaderOrCookieName(cohort);
+const insertPreviewMatches: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
+  const unsupportedReason = describeUnsupportedHeaderOrCookieName(headerRouting);
   if (unsupportedReason !== null) return problem(unsupportedReason);
   const serviceNames = toPreviewServiceNames(object, service, targetService);
   const [conflictingUpstream] = listPreviewUpstreamNames(object, serviceNames);
@@ -150,10 +150,10 @@ const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targ
     [route, ...(route.matches ?? [])].some(
       (routeOrMatch) => buildPreviewAction(routeOrMatch, classifyUpstream) !== null,
     );
-  if (routes.some((route) => routesToStable(route) && matchesOnPreviewHeaderOrCookie(route, cohort)))
-    return problem(`its matches already use the ${cohort.kind} ${cohort.name}`);
+  if (routes.some((route) => routesToStable(route) && matchesOnPreviewHeaderOrCookie(route, headerRouting)))
+    return problem(`its matches already use the ${headerRouting.kind} ${headerRouting.name}`);
   const matchOperations = routes.flatMap((route, index) =>
-    buildPreviewMatchOperations(route, buildRoutePointer(object, index), classifyUpstream, cohort),
+    buildPreviewMatchOperations(route, buildRoutePointer(object, index), classifyUpstream, headerRouting),
   );
   if (matchOperations.length === 0) return problem(`no rule routes to Service ${service}`);
 
@@ -186,7 +186,7 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object
     );
     previewRules.push({
       service: currentService ?? '',
-      identity: [buildTestOperation(`${pointer}/name`, name)],
+      identityTests: [buildTestOperation(`${pointer}/name`, name)],
       pointAtService: (targetService) => [
         buildAddOperation(`${pointer}/service`, formatUpstreamService(upstream, targetService)),
       ],
@@ -206,8 +206,8 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object
  */
 export const f5PreviewAdapter: PreviewRulesAdapter = {
   headerPatterns: ['prefix', 'regex'],
-  open: insertPreviewMatches,
-  address: (object, service) => {
+  addRules: insertPreviewMatches,
+  findAddress: (object, service) => {
     const classifyUpstream = createUpstreamClassifier(object, toPreviewServiceNames(object, service, ''));
     const route = listVirtualServerRoutes(object).find(
       (candidate) => buildPreviewAction(candidate, classifyUpstream) !== null,

@@ -48,7 +48,9 @@ const listRoutesToRewriteAsSplits = ({ object, rules }: WeightedRoute): readonly
     // A route with a single `action` has no list of backends, so its one backend has the same JSON Pointer as the route
     // itself.
     const pointer = buildRoutePointer(object, routeIndex);
-    const rule = rules.find(({ backends }) => backends.some(({ role, at }) => role === 'stable' && at === pointer));
+    const rule = rules.find(({ backends }) =>
+      backends.some(({ role, pointer: at }) => role === 'stable' && at === pointer),
+    );
     if (rule === undefined) continue;
     const upstreamName = findActionUpstream(entry.action)?.name;
     const upstream = listUpstreams(object).find(({ name }) => name === upstreamName) ?? {};

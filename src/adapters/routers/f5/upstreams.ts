@@ -79,7 +79,7 @@ export const listPreviewUpstreamNames = (object: KubeObject, serviceNames: Servi
 interface UpstreamClassification {
   readonly role: BackendRole;
   /** The name that pairs a stable upstream with its canary copy. For both, it is the stable upstream's name. */
-  readonly pair: string;
+  readonly pairKey: string;
 }
 
 export type ClassifyUpstream = (name: string) => UpstreamClassification;
@@ -102,17 +102,19 @@ export const createUpstreamClassifier = (object: KubeObject, serviceNames: Servi
   const stableByCanaryName = new Map([...stable].map((name) => [toCanaryUpstreamName(name), name]));
   const definedNames = new Set(upstreams.map(({ name }) => name));
   return (name) => {
-    if (stable.has(name)) return { role: 'stable', pair: name };
+    if (stable.has(name)) return { role: 'stable', pairKey: name };
     const isCanary =
       canary.has(name) ||
       (stableByCanaryName.has(name) && !definedNames.has(name) && serviceNames.canaryService !== null);
-    return { role: isCanary ? 'canary' : 'foreign', pair: stableByCanaryName.get(name) ?? name };
+    return { role: isCanary ? 'canary' : 'foreign', pairKey: stableByCanaryName.get(name) ?? name };
   };
 };
 
 /** Lists the stable upstreams that the route's rules reference. */
 export const listUsedStableUpstreams = (route: WeightedRoute): readonly VirtualServerUpstream[] => {
-  const usedNames = new Set(route.rules.flatMap((rule) => listBackendsByRole(rule, 'stable').map(({ pair }) => pair)));
+  const usedNames = new Set(
+    route.rules.flatMap((rule) => listBackendsByRole(rule, 'stable').map(({ pairKey }) => pairKey)),
+  );
   return listUpstreams(route.object).filter((upstream) => usedNames.has(upstream.name ?? ''));
 };
 
@@ -154,7 +156,7 @@ export const copyUpstreamForService = (
 };
 
 /** Builds the operations that add a canary copy of each stable upstream that the rules use. */
-export const addCanaryUpstreams: NonNullable<RouteAdapter['define']> = (route, { canaryService }) => {
+export const addCanaryUpstreams: NonNullable<RouteAdapter['addDefinitions']> = (route, { canaryService }) => {
   if (canaryService === null) return [];
   const definedNames = new Set(listUpstreams(route.object).map(({ name }) => name));
   const operations: PatchOperation[] = [];
@@ -171,7 +173,7 @@ export const addCanaryUpstreams: NonNullable<RouteAdapter['define']> = (route, {
  * Builds the operations that remove the canary upstreams. They start from the end of the list, so that earlier indexes
  * stay valid.
  */
-export const removeCanaryUpstreams: NonNullable<RouteAdapter['undefine']> = (route, serviceNames) => {
+export const removeCanaryUpstreams: NonNullable<RouteAdapter['removeDefinitions']> = (route, serviceNames) => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
   const upstreams = listUpstreams(route.object);
   const canaryNames = new Set(

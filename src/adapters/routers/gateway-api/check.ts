@@ -115,7 +115,7 @@ const checkSessionPersistence = (route: WeightedRoute, rule: RouteRule, report: 
   const profiles = listRouteGatewayProfiles(route.object);
   if (profiles.every(({ sharesClusterPerRule }) => sharesClusterPerRule === true)) {
     reportSharedClusterPersistence(route, rule, report);
-  } else if (profiles.some(({ holdsPodOnly }) => holdsPodOnly === true)) {
+  } else if (profiles.some(({ pinsPodOnly }) => pinsPodOnly === true)) {
     const text = `: ${rule.text} has sessionPersistence, which this controller applies to pods but not to versions. A user's requests can go to either version`;
     report('route-pod-affinity', {
       ...aboutRoute(route, text),

@@ -44,9 +44,9 @@ const createBackendRefParser =
     return {
       role: classifyBackendService(isService ? { name, namespace } : null, serviceNames),
       name,
-      pair: String(port),
+      pairKey: String(port),
       key: toCanonicalJson([isService ? 'Service' : [group, kind], namespace, name, port]),
-      identity: ['/name', '/port'],
+      identityTests: ['/name', '/port'],
     };
   };
 
@@ -71,7 +71,7 @@ const createBackendRefsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   limits: GATEWAY_API_LIMITS,
   detectLimits: computeGatewayWeightLimits,
-  zeroWeightEntry: true,
+  allowsZeroWeight: true,
   parseRules: parseGatewayRouteRules,
   ...createBackendListWriters('name', ({ text }) => `${text}.backendRefs`),
   check: checkGatewayApiRoute,
@@ -134,17 +134,17 @@ const gatewayWeightedRouter = createWeightedRouter({
   title: 'Kubernetes Gateway API: HTTPRoute, GRPCRoute, TLSRoute, TCPRoute',
   dataPlanes: GATEWAY_PROFILES.map(({ dataPlane }) => dataPlane),
   adapters: ROUTE_KINDS.map(createBackendRefsAdapter),
-  unsplit: [
+  unsplittableKinds: [
     {
       kind: UDP_ROUTE,
       routesToService: (object, service) =>
         doesRouteSendTrafficToStable({ parseRules: parseGatewayRouteRules }, object, service),
     },
   ],
-  rung: 'V1',
+  verificationLevel: 'V1',
   settleMs: GENERIC_GATEWAY_PROFILE.settleMs,
   getSettleMs: (routes) => computeGatewaySettleMs(routes.map(({ object }) => object)),
-  writes: ['`spec.rules[].backendRefs[].weight`', 'an entry of `spec.rules[].backendRefs` for the canary'],
+  writtenFields: ['`spec.rules[].backendRefs[].weight`', 'an entry of `spec.rules[].backendRefs` for the canary'],
 });
 
 /** The router for the Kubernetes Gateway API, which sets the weights of a route's `backendRefs`. */

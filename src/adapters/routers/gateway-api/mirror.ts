@@ -23,7 +23,7 @@ const readRuleMirrorFilter = (
   if (mirrorIndex < 0)
     return {
       share: null,
-      identity: [],
+      identityTests: [],
       setShare: (share) => {
         const filter = cloneJsonWithChanges({
           type: 'RequestMirror',
@@ -38,7 +38,7 @@ const readRuleMirrorFilter = (
   const filterPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((filters[mirrorIndex]?.requestMirror?.percent ?? 100) * 100),
-    identity: [buildTestOperation(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
+    identityTests: [buildTestOperation(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
     setShare: (share) => [buildAddOperation(`${filterPointer}/requestMirror/percent`, share / 100)],
     remove: [buildRemoveOperation(filters.length === 1 ? pointer : filterPointer)],
   };

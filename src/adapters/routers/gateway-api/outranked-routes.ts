@@ -11,7 +11,7 @@ import {
   type ObjectCache,
   type ObjectRef,
 } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { NeighbourCheck } from '../../../base/ports/traffic-router.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';

@@ -1,8 +1,8 @@
 // Implements previews for HTTPRoutes and GRPCRoutes.
 import { getApiGroup } from '../../../base/kube/objects/objects.ts';
 import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
-import { buildCohortHeaderCondition } from '../../../base/model/cohort-text.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import { toHeaderCondition } from '../../../base/model/header-routing.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import {
   listRuleMatches,
@@ -25,8 +25,8 @@ import { verifyGatewayRouteStatus } from './status.ts';
 const PREVIEW_KINDS = ['HTTPRoute', 'GRPCRoute'];
 const PREVIEW_API_GROUPS = ['gateway.networking.k8s.io', 'policy.linkerd.io'];
 
-const buildPreviewHeaderMatch = (cohort: Cohort): HttpHeaderMatch => {
-  const { name, value, isRegex } = buildCohortHeaderCondition(cohort);
+const buildPreviewHeaderMatch = (headerRouting: HeaderRouting): HttpHeaderMatch => {
+  const { name, value, isRegex } = toHeaderCondition(headerRouting);
   return { type: isRegex ? 'RegularExpression' : 'Exact', name, value };
 };
 
@@ -63,8 +63,8 @@ export const gatewayPreviewAdapter: PreviewRouteAdapter = {
   // https://gateway-api.sigs.k8s.io/reference/spec/#httpheadermatch
   headerPatterns: ['prefix', 'regex'],
   handlesKind: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(getApiGroup(route)),
-  copy: (object, service, cohort) => {
-    const condition = buildPreviewHeaderMatch(cohort);
+  copy: (object, service, headerRouting) => {
+    const condition = buildPreviewHeaderMatch(headerRouting);
     const allRules = listGatewayRouteRules(object);
     const stableRules = allRules.filter((rule) => listActiveBackendRefs(rule, service).length > 0);
     if (stableRules.length === 0) return problem(`no rule routes to Service ${service}`);
@@ -82,7 +82,7 @@ export const gatewayPreviewAdapter: PreviewRouteAdapter = {
     });
     return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec } });
   },
-  address: (object, service) => {
+  findAddress: (object, service) => {
     const host = getGatewayRouteSpec(object).hostnames?.[0];
     if (host === undefined) return null;
     const stableRule = listGatewayRouteRules(object).find((rule) => listActiveBackendRefs(rule, service).length > 0);

@@ -35,32 +35,34 @@ export interface GatewayProfile {
    * way to the proxies. V0 means that the condition shows nothing about the proxies, so the rollout waits for
    * `settleMs`.
    */
-  readonly accepted: 'V0' | 'V1';
+  readonly acceptedLevel: 'V0' | 'V1';
   /** A description of when the implementation reports `Accepted`, for the table in the docs. */
-  readonly acceptance: string;
+  readonly acceptanceNote: string;
   /**
    * The types of the status conditions which confirm that the proxies have the route. The rollout waits for those that
    * are present. If one is missing, the weight counts only as stored by the API server (level V0).
    */
-  readonly applied: readonly string[];
+  readonly appliedConditions: readonly string[];
   readonly limits: RelativeLimits;
   /**
    * A description of how sticky sessions are configured in this implementation. Sessions on the canary outlive weight
    * 0: https://gateway-api.sigs.k8s.io/geps/gep-1619/
    */
-  readonly stickiness: string;
+  readonly stickinessNote: string;
   /**
    * Set if `sessionPersistence` pins a client to a pod but not to a version, because the weights choose the backend
    * first.
    */
-  readonly holdsPodOnly?: true;
+  readonly pinsPodOnly?: true;
   /**
    * Set if a rule's backends share one Envoy cluster, unless one has a filter. `sessionPersistence` then pins the
    * version, until weight 0 removes its pods from the cluster. With a filter, the weights choose the cluster first.
    * Source: Envoy Gateway 1.9.1, internal/gatewayapi/route.go, and NeedsClusterPerSetting in internal/ir/xds.go.
    */
   readonly sharesClusterPerRule?: true;
-  /** Set if the controller skips a backend with weight 0 (Envoy Gateway 1.9.1, processHTTPRouteRules). See `priming.ts`. */
+  /**
+   * Set if the controller skips a backend with weight 0 (Envoy Gateway 1.9.1, processHTTPRouteRules). See `priming.ts`.
+   */
   readonly needsPriming?: true;
   /**
    * Set if the implementation's conformance reports include `RequestMirror` with `percent`
@@ -75,15 +77,18 @@ export interface GatewayProfile {
  * The Gateway API allows relative weights from 0 to 1,000,000, and at most 16 backends in a rule:
  * https://gateway-api.sigs.k8s.io/reference/spec/#backendref
  */
-export const GATEWAY_API_LIMITS: RelativeLimits = { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: 16 };
+export const GATEWAY_API_LIMITS: RelativeLimits = {
+  relative: { maxWeight: 1_000_000, weightTotal: 1000 },
+  maxBackends: 16,
+};
 
 const PROFILE_DEFAULTS = {
   settleMs: 5000,
-  accepted: 'V1',
-  acceptance: 'for this generation',
-  applied: [],
+  acceptedLevel: 'V1',
+  acceptanceNote: 'for this generation',
+  appliedConditions: [],
   limits: GATEWAY_API_LIMITS,
-  stickiness: '`sessionPersistence`, if supported',
+  stickinessNote: '`sessionPersistence`, if supported',
   metrics: 'use application metrics',
 } as const satisfies Partial<GatewayProfile>;
 
@@ -113,7 +118,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'Envoy Gateway',
     controllers: ['gateway.envoyproxy.io'],
     settleMs: 1000,
-    stickiness: '`sessionPersistence`, or a BackendTrafficPolicy',
+    stickinessNote: '`sessionPersistence`, or a BackendTrafficPolicy',
     sharesClusterPerRule: true,
     needsPriming: true,
     metrics: 'needs `mergeBackends` or a backend filter',
@@ -128,7 +133,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     // https://docs.openshift.com/container-platform/4.19/networking/
     controllers: ['istio.io', 'openshift.io'],
     settleMs: 1000,
-    stickiness: 'DestinationRule hashing only',
+    stickinessNote: 'DestinationRule hashing only',
     metrics: 'by destination Service, from the waypoint in ambient mode',
   },
   {
@@ -141,8 +146,8 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     settleMs: 10_000,
     // Linkerd does not set `observedGeneration`:
     // https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs
-    accepted: 'V0',
-    acceptance: 'for any generation (no `observedGeneration`)',
+    acceptedLevel: 'V0',
+    acceptanceNote: 'for any generation (no `observedGeneration`)',
     metrics: "by backend, from the callers' proxies",
   },
   {
@@ -153,8 +158,8 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'Cilium',
     controllers: ['io.cilium'],
     settleMs: 15_000,
-    accepted: 'V0',
-    acceptance: "by the operator, before each node's Envoy is updated",
+    acceptedLevel: 'V0',
+    acceptanceNote: "by the operator, before each node's Envoy is updated",
     metrics: 'metrics: `envoy_cluster_upstream_rq`, Hubble',
   },
   {
@@ -164,13 +169,13 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'GKE Gateway',
     controllers: ['networking.gke.io'],
     settleMs: 120_000,
-    accepted: 'V0',
-    acceptance: 'about a minute before the load balancer adds the backends',
-    applied: ['Reconciled'],
+    acceptedLevel: 'V0',
+    acceptanceNote: 'about a minute before the load balancer adds the backends',
+    appliedConditions: ['Reconciled'],
     // Google Cloud load balancers accept backend weights from 0 to 1000:
     // https://cloud.google.com/load-balancing/docs/url-map-concepts
-    limits: { ...GATEWAY_API_LIMITS, relative: { largest: 1000, parts: 1000, coarser: 100 } },
-    stickiness: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
+    limits: { ...GATEWAY_API_LIMITS, relative: { maxWeight: 1000, weightTotal: 1000, fallbackTotal: 100 } },
+    stickinessNote: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
     metrics: 'metrics: Cloud Monitoring by backend service',
   },
   {
@@ -180,12 +185,12 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'AWS Load Balancer Controller',
     controllers: ['gateway.k8s.aws'],
     settleMs: 60_000,
-    accepted: 'V0',
-    acceptance: 'before it calls AWS',
+    acceptedLevel: 'V0',
+    acceptanceNote: 'before it calls AWS',
     // An ALB accepts weights from 0 to 999, and has a quota of 5 target groups for each action:
     // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html
-    limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 5 },
-    stickiness: 'target group stickiness (up to 7 days)',
+    limits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 5 },
+    stickinessNote: 'target group stickiness (up to 7 days)',
     metrics: 'metrics: CloudWatch by target group',
   },
   {
@@ -195,12 +200,12 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'AWS Gateway API Controller (VPC Lattice)',
     controllers: ['application-networking.k8s.aws'],
     settleMs: 60_000,
-    accepted: 'V0',
-    acceptance: 'before VPC Lattice has propagated it',
+    acceptedLevel: 'V0',
+    acceptanceNote: 'before VPC Lattice has propagated it',
     // VPC Lattice accepts weights from 0 to 999
     // (https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html) and 10 target groups
     // (API_ForwardAction).
-    limits: { relative: { largest: 999, parts: 1000, coarser: 100 }, maxBackends: 10 },
+    limits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 10 },
     metrics: 'metrics: CloudWatch by target group',
   },
   {
@@ -218,8 +223,8 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     dataPlane: KONG_DATA_PLANE,
     title: 'Kong',
     controllers: ['konghq.com'],
-    applied: ['Programmed'],
-    stickiness: 'a KongUpstreamPolicy',
+    appliedConditions: ['Programmed'],
+    stickinessNote: 'a KongUpstreamPolicy',
     metrics: 'its metrics count both backends as one service',
   },
   {
@@ -229,7 +234,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     mirrors: true,
     title: 'NGINX Gateway Fabric',
     controllers: ['gateway.nginx.org'],
-    acceptance: 'for this generation; weights are rounded down to 0.01%',
+    acceptanceNote: 'for this generation; weights are rounded down to 0.01%',
     metrics: 'per-upstream metrics need NGINX Plus',
   },
   {
@@ -239,9 +244,9 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'Azure Application Gateway for Containers',
     controllers: ['alb.networking.azure.io'],
     settleMs: 60_000,
-    applied: ['Programmed'],
-    acceptance: 'for this generation, and `Programmed`',
-    stickiness: 'a RoutePolicy (up to a day)',
+    appliedConditions: ['Programmed'],
+    acceptanceNote: 'for this generation, and `Programmed`',
+    stickinessNote: 'a RoutePolicy (up to a day)',
     metrics: 'metrics: Azure Monitor',
   },
   {
@@ -256,10 +261,10 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'HAProxy Unified Gateway',
     controllers: ['gate.haproxy.org'],
     settleMs: 10_000,
-    accepted: 'V0',
-    acceptance: 'before HAProxy is updated (changes are batched for 5s)',
-    stickiness: '`sessionPersistence` (pins a pod, not a version)',
-    holdsPodOnly: true,
+    acceptedLevel: 'V0',
+    acceptanceNote: 'before HAProxy is updated (changes are batched for 5s)',
+    stickinessNote: '`sessionPersistence` (pins a pod, not a version)',
+    pinsPodOnly: true,
     metrics: 'metrics: `haproxy_backend_http_responses_total`',
   },
   {
@@ -328,8 +333,8 @@ export const computeGatewayWeightLimits = (object: KubeObject): RelativeLimits =
   return {
     relative: {
       ...GATEWAY_API_LIMITS.relative,
-      largest: Math.min(...profileLimits.map(({ relative }) => relative.largest)),
-      ...(profileLimits.some(({ relative }) => relative.coarser !== undefined) ? { coarser: 100 } : {}),
+      maxWeight: Math.min(...profileLimits.map(({ relative }) => relative.maxWeight)),
+      ...(profileLimits.some(({ relative }) => relative.fallbackTotal !== undefined) ? { fallbackTotal: 100 } : {}),
     },
     maxBackends: Math.min(...profileLimits.map(({ maxBackends }) => maxBackends ?? Number.POSITIVE_INFINITY)),
   };

@@ -97,7 +97,7 @@ const verifyRouteParentStatus = (
       isCurrentSpecAccepted &&
       resolvedCondition.status === 'False' &&
       isConditionForCurrentGeneration(resolvedCondition, generation);
-    return isRouteApplied ? { ...pending, taken: true } : pending;
+    return isRouteApplied ? { ...pending, areWeightsApplied: true } : pending;
   }
   if (resolvedCondition === null || isConditionStale(resolvedCondition, generation))
     return waitForParentTo(`resolve the backends of ${routeName}`);
@@ -107,8 +107,8 @@ const verifyRouteParentStatus = (
     return waitForParentTo(`accept all rules of ${routeName} (${formatControllerMessage(partialCondition)})`);
 
   // How much `Accepted` proves about the proxies depends on the Gateway API implementation.
-  const { accepted: acceptanceLevel, applied } = getGatewayProfile(status.controllerName);
-  const reportedConditions = applied
+  const { acceptedLevel: acceptanceLevel, appliedConditions } = getGatewayProfile(status.controllerName);
+  const reportedConditions = appliedConditions
     .map((type) => findParentCondition(status, type))
     .filter((condition) => condition !== null);
   const unmetCondition = reportedConditions.find(
@@ -116,8 +116,9 @@ const verifyRouteParentStatus = (
   );
   if (unmetCondition !== undefined)
     return waitForParentTo(`apply ${routeName} (${formatControllerMessage(unmetCondition)})`);
-  const isProven = acceptanceLevel === 'V1' && isCurrentSpecAccepted && reportedConditions.length === applied.length;
-  return isProven ? null : { kind: 'reached', rung: 'V0' };
+  const isProven =
+    acceptanceLevel === 'V1' && isCurrentSpecAccepted && reportedConditions.length === appliedConditions.length;
+  return isProven ? null : { kind: 'reached', level: 'V0' };
 };
 
 /**

@@ -3,7 +3,7 @@
 // (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { getApiGroup } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import { aboutRoute } from '../base/findings.ts';
 import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
@@ -146,8 +146,8 @@ export const createHttpRouteStickyAdapter = (rules: RouteAdapter['parseRules']):
     withCookie: withSetCookieFilter,
     check: checkStickyHttpRoute,
     kinds: 'HTTPRoute',
-    list: 'rules',
-    matches: 'matches',
+    rulesField: 'rules',
+    matchesField: 'matches',
     headers: 'filters',
     position: 'end',
     // Traefik keeps only one list of filters for each Service and port, taken from the last backendRef (3.7.1,

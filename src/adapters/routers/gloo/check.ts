@@ -53,7 +53,11 @@ export const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null
   if (rejection !== undefined)
     return { kind: 'refused', code: 'route-not-accepted', reason: formatGlooStatus(route, rejection) };
   if (warning === undefined) return null;
-  return { kind: 'pending', waitingFor: `Gloo to accept ${formatObjectRef(route.ref)} (${warning.text})`, taken: true };
+  return {
+    kind: 'pending',
+    waitingFor: `Gloo to accept ${formatObjectRef(route.ref)} (${warning.text})`,
+    areWeightsApplied: true,
+  };
 };
 
 const reportEndOfLife = (report: ReportFinding): void =>

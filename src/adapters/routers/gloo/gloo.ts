@@ -55,22 +55,33 @@ const describeGlooDestination = (
       serviceNames,
     ),
     name: destinationService?.service ?? upstream?.name ?? kube?.ref?.name ?? '?',
-    pair: toCanonicalJson([
+    pairKey: toCanonicalJson([
       kube === undefined ? ['upstream', upstream?.namespace ?? null] : ['kube', kube.port ?? null],
       findUpstreamPort(destination) ?? null,
       rest,
     ]),
     key: toCanonicalJson(destination),
-    identity: (destinationService?.identity ?? []).map((pointer) => `${pointerPrefix}${pointer}`),
+    identityTests: (destinationService?.identityTests ?? []).map((pointer) => `${pointerPrefix}${pointer}`),
   };
 };
 
 /** Parses a route's `single` destination, which gets all traffic and has no weight field. */
 const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceNames: ServiceNames): Backend => {
-  const { role, name, pair, key, identity: members } = describeGlooDestination(single, '', serviceNames);
-  const identity = buildBackendIdentityTests(single, pointer, members);
+  const { role, name, pairKey, key, identityTests: members } = describeGlooDestination(single, '', serviceNames);
+  const identityTests = buildBackendIdentityTests(single, pointer, members);
   const fields = { destination: single };
-  return { role, name, pair, key, at: pointer, weightAt: `${pointer}/weight`, weight: 1, written: 1, identity, fields };
+  return {
+    role,
+    name,
+    pairKey,
+    key,
+    pointer,
+    weightPointer: `${pointer}/weight`,
+    weight: 1,
+    writtenWeight: 1,
+    identityTests,
+    fields,
+  };
 };
 
 /**
@@ -96,7 +107,7 @@ const parseGlooRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) =
     if (isGlooPreviewRoute(route)) return null;
     const text = `${list.text}[${index}]`;
     const action = route.routeAction ?? {};
-    const backends = parseRouteActionBackends(action, `${list.at}/${index}/routeAction`, serviceNames);
+    const backends = parseRouteActionBackends(action, `${list.pointer}/${index}/routeAction`, serviceNames);
     if (backends === null)
       return `${text}.routeAction.multi.destinations is not a list of destinations with integer weights`;
     const form = isRecord(action.single) ? 'single' : null;
@@ -118,12 +129,12 @@ const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, 
         cloneJsonWithChanges(stable.fields, { destination: canaryDestination, weight: weights.canary }),
       ),
     ];
-  const actionPointer = stable.at.slice(0, stable.at.lastIndexOf('/'));
+  const actionPointer = stable.pointer.slice(0, stable.pointer.lastIndexOf('/'));
   const destinations = [
     buildWeightedDestination(cloneJsonWithChanges({ ...destination }), weights.stable),
     buildWeightedDestination(canaryDestination, weights.canary),
   ];
-  return [buildRemoveOperation(stable.at), buildAddOperation(`${actionPointer}/multi`, { destinations })];
+  return [buildRemoveOperation(stable.pointer), buildAddOperation(`${actionPointer}/multi`, { destinations })];
 };
 
 /**
@@ -135,7 +146,7 @@ const restoreSingleDestination: NonNullable<RouteAdapter['restoreForm']> = ({ ba
   const [stable, ...others] = backends.filter(({ role }) => role !== 'canary');
   const stableEntry: GlooWeightedDestination = stable?.fields ?? {};
   if (stable?.role === 'stable' && others.length === 0 && stableEntry.options === undefined) {
-    const actionPointer = stable.at.slice(0, stable.at.indexOf('/multi/'));
+    const actionPointer = stable.pointer.slice(0, stable.pointer.indexOf('/multi/'));
     return [
       buildRemoveOperation(`${actionPointer}/multi`),
       buildAddOperation(`${actionPointer}/single`, cloneJsonWithChanges({ ...stableEntry.destination })),
@@ -144,16 +155,16 @@ const restoreSingleDestination: NonNullable<RouteAdapter['restoreForm']> = ({ ba
   const [first] = backends.filter(({ role }) => role === 'stable');
   if (first === undefined) return null;
   const combinedWeight = canaries.reduce((sum, { weight }) => sum + weight, first.weight);
-  const removeOperations = canaries.toReversed().map(({ at }) => buildRemoveOperation(at));
+  const removeOperations = canaries.toReversed().map(({ pointer }) => buildRemoveOperation(pointer));
   if (combinedWeight === first.weight) return removeOperations;
-  return [buildAddOperation(first.weightAt, combinedWeight), ...removeOperations];
+  return [buildAddOperation(first.weightPointer, combinedWeight), ...removeOperations];
 };
 
 const pointDestinationAtStable: RouteAdapter['rename'] = (backend, serviceNames) => {
   const destinationService = resolveDestinationService(getBackendDestination(backend), serviceNames);
   if (destinationService === null || serviceNames.service === null) return [];
   const stableDestination = destinationService.withService(serviceNames.service);
-  return [buildAddOperation(`${backend.at}${DESTINATION_FIELD_POINTER}`, stableDestination)];
+  return [buildAddOperation(`${backend.pointer}${DESTINATION_FIELD_POINTER}`, stableDestination)];
 };
 
 /**
@@ -164,8 +175,8 @@ const createGlooRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   // Envoy rejects a route whose weights add up to more than 4294967295. With each weight capped at 100,000,000, even
   // dozens of backends stay below that.
-  limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
-  zeroWeightEntry: true,
+  limits: { relative: { maxWeight: 100_000_000, weightTotal: 1000 }, maxBackends: null },
+  allowsZeroWeight: true,
   parseRules: parseGlooRouteRules,
   insert: insertCanaryDestination,
   insertSetsStableWeight: ({ form }) => form !== null,
@@ -193,9 +204,9 @@ const glooWeightedRouter = createWeightedRouter({
   dataPlanes: [GLOO_DATA_PLANE],
   adapters: GLOO_ROUTE_KINDS.map(createGlooRouteAdapter),
   // Gloo's status has no generation, so `Accepted` may refer to the previous version of the route.
-  rung: 'V0',
+  verificationLevel: 'V0',
   settleMs: 10_000,
-  writes: [
+  writtenFields: [
     '`routeAction.multi.destinations[].weight`',
     'an entry of `routeAction.multi.destinations` for the canary; `multi` in place of `single`, and back',
   ],

@@ -1,6 +1,6 @@
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
-import { buildCohortHeaderCondition } from '../../../base/model/cohort-text.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import { toHeaderCondition } from '../../../base/model/header-routing.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import { formatPublicAddress, type PreviewRule, type PreviewRulesAdapter } from '../base/preview/adapter.ts';
@@ -31,8 +31,8 @@ export const isGlooPreviewRoute = ({ name }: GlooRoute): boolean => name?.starts
 /** The JSON Pointer to the only destination of a preview route. */
 const PREVIEW_DESTINATION_POINTER = `/routeAction/multi/destinations/0${DESTINATION_FIELD_POINTER}`;
 
-const buildPreviewHeaderMatcher = (cohort: Cohort): GlooHeaderMatcher => {
-  const { name, value, isRegex } = buildCohortHeaderCondition(cohort);
+const buildPreviewHeaderMatcher = (headerRouting: HeaderRouting): GlooHeaderMatcher => {
+  const { name, value, isRegex } = toHeaderCondition(headerRouting);
   return isRegex ? { name, value, regex: true } : { name, value };
 };
 
@@ -92,7 +92,7 @@ const buildPreviewRoute = (
   route: GlooRoute,
   entry: GlooWeightedDestination,
   services: PreviewServices,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
 ): Json => {
   const matchers: readonly GlooMatcher[] = route.matchers?.length ? route.matchers : [{ prefix: '/' }];
   const destination = pointDestinationAtPreview(entry, services);
@@ -101,7 +101,7 @@ const buildPreviewRoute = (
     name: `${PREVIEW_ROUTE_PREFIX}${services.service}`,
     matchers: matchers.map((matcher) => ({
       ...matcher,
-      headers: [...(matcher.headers ?? []), buildPreviewHeaderMatcher(cohort)],
+      headers: [...(matcher.headers ?? []), buildPreviewHeaderMatcher(headerRouting)],
     })),
     routeAction: { multi: { destinations: [{ ...entry, destination, weight: 1 }] } },
   });
@@ -112,7 +112,7 @@ const hasHeaderMatcher = (route: GlooRoute, header: GlooHeaderMatcher): boolean 
     .flatMap(({ headers }) => headers ?? [])
     .some(({ name }) => name?.toLowerCase() === header.name?.toLowerCase());
 
-const insertPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targetService, cohort) => {
+const insertPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
   const services = { namespace: object.metadata.namespace ?? '', service, targetService };
   const stableRoutes: { route: GlooRoute; index: number; entry: GlooWeightedDestination }[] = [];
   for (const [index, route] of listGlooRoutes(object).entries()) {
@@ -121,9 +121,9 @@ const insertPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
   }
   if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
 
-  const sizeProblem = describeOversizedHeaderPattern(cohort, MAX_REGEX_PROGRAM_SIZE);
+  const sizeProblem = describeOversizedHeaderPattern(headerRouting, MAX_REGEX_PROGRAM_SIZE);
   if (sizeProblem !== null) return problem(sizeProblem);
-  const header = buildPreviewHeaderMatcher(cohort);
+  const header = buildPreviewHeaderMatcher(headerRouting);
   if (stableRoutes.some(({ route }) => hasHeaderMatcher(route, header)))
     return problem(`its rules already match on the header ${header.name}`);
   const previewDestinations = stableRoutes.map(({ entry }) => asRecord(pointDestinationAtPreview(entry, services)));
@@ -131,12 +131,12 @@ const insertPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
     return problem('it uses an Upstream, and the preview Upstream would get a truncated name that cannot be predicted');
 
   // Routes are inserted starting from the last, so that no index moves before it is used.
-  const { at } = locateGlooRouteList(object);
+  const { pointer } = locateGlooRouteList(object);
   return ok(
     stableRoutes
       .toReversed()
       .map(({ route, index, entry }) =>
-        buildAddOperation(`${at}/${index}`, buildPreviewRoute(route, entry, services, cohort)),
+        buildAddOperation(`${pointer}/${index}`, buildPreviewRoute(route, entry, services, headerRouting)),
       ),
   );
 };
@@ -146,11 +146,11 @@ const listPreviewRoutes: PreviewRulesAdapter['listRules'] = (object, service) =>
   const previewRules: PreviewRule[] = [];
   for (const [index, route] of listGlooRoutes(object).entries()) {
     if (route.name !== name) continue;
-    const pointer = `${locateGlooRouteList(object).at}/${index}`;
+    const pointer = `${locateGlooRouteList(object).pointer}/${index}`;
     const currentService = readPreviewRouteService(route, object.metadata.namespace ?? '');
     previewRules.push({
       service: currentService?.service ?? '',
-      identity: [buildTestOperation(`${pointer}/name`, name)],
+      identityTests: [buildTestOperation(`${pointer}/name`, name)],
       pointAtService: (targetService) => {
         if (currentService === null) return [];
         const destination = currentService.withService(targetService);
@@ -170,8 +170,8 @@ const listPreviewRoutes: PreviewRulesAdapter['listRules'] = (object, service) =>
 export const glooPreviewAdapter: PreviewRulesAdapter = {
   // A regex becomes Envoy's full RE2 match (projects/gloo/pkg/translator, envoyHeaderMatcher).
   headerPatterns: ['prefix', 'regex'],
-  open: insertPreviewRoutes,
-  address: (object, service) => {
+  addRules: insertPreviewRoutes,
+  findAddress: (object, service) => {
     const namespace = object.metadata.namespace ?? '';
     const route = listGlooRoutes(object).find(
       (candidate) => findActiveStableDestination(candidate, namespace, service) !== null,

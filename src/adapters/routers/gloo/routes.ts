@@ -61,15 +61,15 @@ interface GlooRouteList {
   /** The list's field path for messages, such as `spec.routes`. */
   readonly text: string;
   /** The JSON Pointer to the list. */
-  readonly at: string;
+  readonly pointer: string;
   /** The list's value, which has not been checked to be a list. */
   readonly value: unknown;
 }
 
 export const locateGlooRouteList = (object: KubeObject): GlooRouteList => {
   const { routes, virtualHost } = getGlooSpec(object);
-  if (object.kind === 'RouteTable') return { text: 'spec.routes', at: '/spec/routes', value: routes ?? [] };
-  return { text: 'spec.virtualHost.routes', at: '/spec/virtualHost/routes', value: virtualHost?.routes ?? [] };
+  if (object.kind === 'RouteTable') return { text: 'spec.routes', pointer: '/spec/routes', value: routes ?? [] };
+  return { text: 'spec.virtualHost.routes', pointer: '/spec/virtualHost/routes', value: virtualHost?.routes ?? [] };
 };
 
 export const listGlooRoutes = (object: KubeObject): readonly GlooRoute[] =>
@@ -95,7 +95,7 @@ export interface DestinationService {
   readonly service: string;
   readonly withService: (service: string) => Json;
   /** The JSON Pointers to the fields that name the Service, relative to the destination. */
-  readonly identity: BackendDescription['identity'];
+  readonly identityTests: BackendDescription['identityTests'];
 }
 
 const PORT_NUMBER = /^[0-9]{1,5}$/;
@@ -114,7 +114,7 @@ export const resolveDestinationService = (
     if (kube.ref.namespace !== namespace) return null;
     const withService = (otherService: string): Json =>
       cloneJsonWithChanges({ ...destination, kube: { ...kube, ref: { ...kube.ref, name: otherService } } });
-    return { service: kube.ref.name, withService, identity: ['/kube/ref/name'] };
+    return { service: kube.ref.name, withService, identityTests: ['/kube/ref/name'] };
   }
   const upstreamName = upstream?.name ?? '';
   for (const serviceName of [service, canaryService]) {
@@ -123,7 +123,7 @@ export const resolveDestinationService = (
     if (serviceName === null || !upstreamName.startsWith(prefix) || !PORT_NUMBER.test(port)) continue;
     const withService = (otherService: string): Json =>
       cloneJsonWithChanges({ ...destination, upstream: { ...upstream, name: `${namespace}-${otherService}-${port}` } });
-    return { service: serviceName, withService, identity: ['/upstream/name'] };
+    return { service: serviceName, withService, identityTests: ['/upstream/name'] };
   }
   return null;
 };

@@ -144,10 +144,10 @@ const checkSharedServiceSubsets = (
 ): void => {
   const { subsets, service } = serviceNames;
   if (subsets === undefined) return;
-  if (listRuleStableSubsets(rule).some((subset) => subset === null || !subsets.own.includes(subset))) {
+  if (listRuleStableSubsets(rule).some((subset) => subset === null || !subsets.stableOnly.includes(subset))) {
     report('istio-shared-service', {
       ...aboutRoute(route, `: ${rule.text} routes to pods of Service ${service} that are not all stable's`),
-      advice: `Set \`subset: ${truncateForMessage(subsets.own[0] ?? '')}\` on its destination.`,
+      advice: `Set \`subset: ${truncateForMessage(subsets.stableOnly[0] ?? '')}\` on its destination.`,
     });
     return;
   }
@@ -170,7 +170,7 @@ const checkSharedServiceSubsets = (
 const checkStableSubsetIsRouted = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   const backends = route.rules.flatMap((rule) => rule.backends);
   const otherSubsets = backends.flatMap((backend) => findOtherDeploymentSubset(route, backend, serviceNames) ?? []);
-  const [stableSubset] = serviceNames.subsets?.own ?? [];
+  const [stableSubset] = serviceNames.subsets?.stableOnly ?? [];
   if (stableSubset === undefined || otherSubsets.length === 0 || backends.some(({ role }) => role !== 'foreign'))
     return;
   const text = ` sends no traffic to stable, the subset ${truncateForMessage(stableSubset)} of Service ${serviceNames.service}. Its rules route only to ${formatNameList([...new Set(otherSubsets)].map(truncateForMessage))}`;

@@ -71,7 +71,7 @@ export const classifyDestinationHost = (host: string, namespace: string, service
 
 /** Returns true if this subset of stable's host belongs to another Deployment. */
 export const isOtherDeploymentSubset = (subset: string | null, { subsets }: ServiceNames): boolean =>
-  subset !== null && subsets?.foreign.includes(subset) === true;
+  subset !== null && subsets?.withoutStable.includes(subset) === true;
 
 interface ClassifiedDestination {
   readonly role: BackendRole;
@@ -124,8 +124,8 @@ interface SavedDestinationRuleSpec {
 }
 
 /** Returns true if a DestinationRule that was copied for the canary Service defines this subset. */
-const hasCanarySubset = ({ namespace, canaryService, companions }: ServiceNames, subset: string): boolean =>
-  companions.some(({ ref, body }) => {
+const hasCanarySubset = ({ namespace, canaryService, copiedResources }: ServiceNames, subset: string): boolean =>
+  copiedResources.some(({ ref, body }) => {
     const { host, subsets }: SavedDestinationRuleSpec = asRecord(asRecord(body)['spec']);
     const service = parseServiceHost(asString(host) ?? '', namespace);
     return (

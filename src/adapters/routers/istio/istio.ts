@@ -53,9 +53,9 @@ const createRouteDestinationParser = (
     return {
       role: role === 'stable' && !subsets.has(subset) ? 'foreign' : role,
       name: subset === null ? name : `${name} (subset ${subset.slice(0, 63)})`,
-      pair: String(port),
+      pairKey: String(port),
       key: toCanonicalJson([parseServiceHost(host, namespace) ?? host, port, subset]),
-      identity: ['/destination/host', '/destination/subset', '/destination/port/number'],
+      identityTests: ['/destination/host', '/destination/subset', '/destination/port/number'],
     };
   };
 };
@@ -119,11 +119,11 @@ const virtualServiceAdapter: RouteAdapter = {
     aliases: ['virtualservice', 'virtualservices'],
     versions: ['v1', 'v1beta1', 'v1alpha3'],
   },
-  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
+  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   // The canary can stay in the rule at weight 0, because Istio then gives Envoy only the other destination.
-  zeroWeightEntry: true,
+  allowsZeroWeight: true,
   parseRules: parseVirtualServiceRules,
-  noneIfAbsent: true,
+  missingWeightIsZero: true,
   insert: (_rule, stable, { canary }, serviceNames) => [
     buildInsertAfterOperation(
       stable,
@@ -134,13 +134,13 @@ const virtualServiceAdapter: RouteAdapter = {
     ),
   ],
   remove: buildRemoveBackendOperations,
-  rename: ({ at, fields }, { service, subsets }) => {
+  rename: ({ pointer, fields }, { service, subsets }) => {
     const { host, subset } = parseIstioDestination(fields) ?? {};
     if (service === null || host === undefined) return [];
-    const operations = [buildAddOperation(`${at}/destination/host`, replaceServiceInHost(host, service))];
-    const stableSubset = subsets?.own[0];
+    const operations = [buildAddOperation(`${pointer}/destination/host`, replaceServiceInHost(host, service))];
+    const stableSubset = subsets?.stableOnly[0];
     if (subset === null && stableSubset !== undefined)
-      operations.push(buildAddOperation(`${at}/destination/subset`, stableSubset));
+      operations.push(buildAddOperation(`${pointer}/destination/subset`, stableSubset));
     return operations;
   },
   check: checkIstioVirtualService,
@@ -162,11 +162,11 @@ const istioWeightedRouter = createWeightedRouter({
   dataPlanes: [ISTIO_DATA_PLANE],
   adapters: [virtualServiceAdapter],
   // A VirtualService has a status only if istiod's analysis is on, and that status does not cover the proxies.
-  rung: 'V0',
+  verificationLevel: 'V0',
   // Istiod pushes a change once the mesh has been quiet for 100 ms, or after 10s at most (PILOT_DEBOUNCE_AFTER, _MAX).
   // With few proxies, 0.1 to 0.7s was measured. Large meshes need seconds, and the `drain` input covers longer delays.
   settleMs: 5000,
-  writes: [
+  writtenFields: [
     '`spec.http[].route[].weight`, `spec.tls[].route[].weight`, `spec.tcp[].route[].weight`',
     'an entry of that `route` for the canary',
   ],
@@ -180,5 +180,5 @@ export const istioRouter: TrafficRouter = {
     withPreviewRules(withTrafficMirroring(istioWeightedRouter, istioMirrorAdapter), istioPreviewAdapter),
     createVirtualServiceStickyAdapter(parseVirtualServiceRules),
   ),
-  bySubsets: true,
+  supportsSubsets: true,
 };

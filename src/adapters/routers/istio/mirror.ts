@@ -15,7 +15,7 @@ const readHttpRuleMirror = ({ rule, index, stable }: StableHttpRule, canaryServi
   if (mirrorIndex < 0)
     return {
       share: null,
-      identity: [],
+      identityTests: [],
       setShare: (share) => {
         const mirror = cloneJsonWithChanges({
           destination: { ...destination, host },
@@ -30,7 +30,7 @@ const readHttpRuleMirror = ({ rule, index, stable }: StableHttpRule, canaryServi
   const mirrorPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((mirrors[mirrorIndex]?.percentage?.value ?? 100) * 100),
-    identity: [buildTestOperation(`${mirrorPointer}/destination/host`, host)],
+    identityTests: [buildTestOperation(`${mirrorPointer}/destination/host`, host)],
     setShare: (share) => [buildAddOperation(`${mirrorPointer}/percentage`, { value: share / 100 })],
     remove: [buildRemoveOperation(mirrors.length === 1 ? pointer : mirrorPointer)],
   };

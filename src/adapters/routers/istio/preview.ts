@@ -1,8 +1,8 @@
 // Implements previews for VirtualServices, with rules that are inserted into `spec.http`.
 import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
 import { replaceServiceInHost } from '../../../base/kube/objects/service-host.ts';
-import { buildCohortHeaderCondition } from '../../../base/model/cohort-text.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import { toHeaderCondition } from '../../../base/model/header-routing.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { PreviewRule, PreviewRulesAdapter } from '../base/preview/adapter.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
@@ -27,9 +27,9 @@ export const isIstioPreviewRule = ({ name }: VirtualServiceRule): boolean =>
  * Istio requires header names in lower case:
  * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPMatchRequest
  */
-const buildIstioPreviewHeaderMatch = (cohort: Cohort): readonly [name: string, match: StringMatch] => {
-  const { name, value, isRegex } = buildCohortHeaderCondition(cohort);
-  if (cohort.pattern?.type === 'prefix') return [name.toLowerCase(), { prefix: cohort.pattern.text }];
+const buildIstioPreviewHeaderMatch = (headerRouting: HeaderRouting): readonly [name: string, match: StringMatch] => {
+  const { name, value, isRegex } = toHeaderCondition(headerRouting);
+  if (headerRouting.pattern?.type === 'prefix') return [name.toLowerCase(), { prefix: headerRouting.pattern.text }];
   return [name.toLowerCase(), isRegex ? { regex: value } : { exact: value }];
 };
 
@@ -37,7 +37,7 @@ const buildPreviewRule = (
   { rule, stable }: StableHttpRule,
   service: string,
   previewService: string,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
 ): VirtualServiceRule => {
   const { mirrors = [], ...ruleFields } = rule;
   // The rollout's own mirror, which is at 0% at this point, is dropped so that preview requests are never mirrored.
@@ -51,7 +51,7 @@ const buildPreviewRule = (
     ...ruleFields,
     ...(keptMirrors.length === 0 ? {} : { mirrors: keptMirrors }),
     name: `${PREVIEW_RULE_PREFIX}${service}`,
-    match: addHeaderCondition(rule, ...buildIstioPreviewHeaderMatch(cohort)),
+    match: addHeaderCondition(rule, ...buildIstioPreviewHeaderMatch(headerRouting)),
     route: [{ ...entryFields, destination: { ...destinationFields, host } }],
   };
 };
@@ -70,20 +70,20 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
   // A StringMatch has `prefix`, and an RE2 `regex`:
   // https://istio.io/latest/docs/reference/config/networking/virtual-service/#StringMatch
   headerPatterns: ['prefix', 'regex'],
-  open: (object, service, previewService, cohort) => {
-    const [header] = buildIstioPreviewHeaderMatch(cohort);
+  addRules: (object, service, previewService, headerRouting) => {
+    const [header] = buildIstioPreviewHeaderMatch(headerRouting);
     const stableRules = listStableHttpRules(object, service).filter(({ rule }) => !isIstioPreviewRule(rule));
     if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
     if (stableRules.some(({ rule }) => hasHeaderMatch(rule, header)))
       return problem(`its rules already match on the header ${header}`);
     // Rules are inserted starting from the last, so that no index moves before it is used.
     const operations = stableRules.toReversed().map((stableRule) => {
-      const previewRule = buildPreviewRule(stableRule, service, previewService, cohort);
+      const previewRule = buildPreviewRule(stableRule, service, previewService, headerRouting);
       return buildAddOperation(`/spec/http/${stableRule.index}`, cloneJsonWithChanges(previewRule));
     });
     return ok(operations);
   },
-  address: (object, service) => {
+  findAddress: (object, service) => {
     const host = getVirtualServiceSpec(object).hosts?.[0];
     if (host === undefined || host.startsWith('*')) return null;
     const uri = listStableHttpRules(object, service)[0]?.rule.match?.[0]?.uri;
@@ -98,7 +98,7 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
       const host = rule.route?.[0]?.destination?.host ?? '';
       previewRules.push({
         service: host.split('.')[0] ?? '',
-        identity: [buildTestOperation(`${pointer}/name`, name)],
+        identityTests: [buildTestOperation(`${pointer}/name`, name)],
         pointAtService: (targetService) => [
           buildAddOperation(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
         ],

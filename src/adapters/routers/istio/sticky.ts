@@ -41,8 +41,8 @@ export const createVirtualServiceStickyAdapter = (rules: RouteAdapter['parseRule
     copy: buildCookieMatchRule,
     withCookie: withSetCookieHeader,
     kinds: 'VirtualService',
-    list: 'http',
-    matches: 'match',
+    rulesField: 'http',
+    matchesField: 'match',
     headers: 'headers',
     position: 'before',
     check: (route, sources, report) => {

@@ -1,9 +1,10 @@
-// Checks an Ingress's own cookie affinity, and whether `sticky` can add one. Source paths refer to ingress-nginx 1.11.0.
+// Checks an Ingress's own cookie affinity, and whether `sticky` can add one. Source paths refer to ingress-nginx
+// 1.11.0.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { listNginxAnnotationNames, readNginxAnnotation } from '../../../base/kube/objects/nginx-ingress.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
 import { aboutRoute } from '../base/findings.ts';
 import type { TargetWithServices, UserRoute } from '../base/sibling/adapter.ts';
 import { reportStickyUnsupported } from '../base/sticky/adapter.ts';

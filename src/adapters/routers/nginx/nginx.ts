@@ -127,8 +127,8 @@ const isIdleCanaryIngress = (object: KubeObject): boolean =>
  */
 const nginxIngressAdapter: SiblingRouteAdapter = {
   kind: createIngressKind('nginx'),
-  parts: WEIGHT_TOTAL_FOR_TENTHS,
-  nameLimit: 253,
+  weightTotal: WEIGHT_TOTAL_FOR_TENTHS,
+  maxNameLength: 253,
   handlesObject: isNginxCompatibleIngress,
   readsSiblings: true,
   findLocations: (object, _namespace, service) => listStableIngressPathSignatures(object, service),
@@ -149,12 +149,12 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
     },
   }),
   sharedFields: listClassFieldsForCanaryIngress,
-  weightAt: toNginxAnnotationPointer('canary-weight'),
+  weightPointer: toNginxAnnotationPointer('canary-weight'),
   zeroWeight: '0',
   listRollbackFields: listAffinityRollbackFields,
   write: buildCanaryWeightFields,
   read: readCanaryIngressWeight,
-  field: `metadata.annotations[${NGINX_ANNOTATION_PREFIX}canary-weight]`,
+  weightField: `metadata.annotations[${NGINX_ANNOTATION_PREFIX}canary-weight]`,
   check: checkNginxIngress,
 };
 
@@ -197,7 +197,7 @@ const nginxSiblingRouter = createSiblingRouter({
   // Ingress-nginx syncs at most every 3.3s (--sync-rate-limit 0.3), and a worker reads its backends up to 1s later
   // (balancer.lua).
   settleMs: 10_000,
-  writes: [
+  writtenFields: [
     'a canary Ingress (`checkout-canary`) with the rules that route to the Service',
     'its annotation `nginx.ingress.kubernetes.io/canary-weight`',
   ],
@@ -207,9 +207,13 @@ const nginxSiblingRouter = createSiblingRouter({
  * Traefik's ingress-nginx provider does not need a ready stable pod, because it builds one weighted service from both
  * backends (3.7: pkg/provider/kubernetes/ingress-nginx/translator.go).
  */
-const adjustCapabilitiesForTraefik: NonNullable<TrafficRouter['narrowAbilities']> = (abilities, cache, target) => {
+const adjustCapabilitiesForTraefik: NonNullable<TrafficRouter['narrowCapabilities']> = (
+  capabilities,
+  cache,
+  target,
+) => {
   const isTraefik = listExistingRoutes(cache, target).every(({ object }) => isServedByTraefik(object));
-  return isTraefik ? { ...abilities, needsReadyStable: null } : abilities;
+  return isTraefik ? { ...capabilities, needsReadyStable: null } : capabilities;
 };
 
 const routerWithPreview = withPreviewFields(nginxSiblingRouter, nginxPreviewFields);
@@ -220,7 +224,7 @@ const routerWithPreview = withPreviewFields(nginxSiblingRouter, nginxPreviewFiel
  */
 export const nginxRouter: TrafficRouter = {
   ...withStickyIngressCookie(routerWithPreview),
-  narrowAbilities: adjustCapabilitiesForTraefik,
+  narrowCapabilities: adjustCapabilitiesForTraefik,
   granularityReads: listIngressClassRefs,
   findGranularityLimit: findNginxGranularityLimit,
   sharesSplit: sharesNginxUpstream,

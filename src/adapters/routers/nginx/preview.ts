@@ -34,7 +34,7 @@ const buildPatternAnnotation = (pattern: HeaderPattern): string =>
  */
 export const nginxPreviewFields: PreviewFieldsAdapter = {
   headerPatterns: ['prefix', 'regex'],
-  open: ({ kind, name, value, pattern }) => {
+  listOpenFields: ({ kind, name, value, pattern }) => {
     if (kind === 'cookie') return [[toNginxAnnotationPointer('canary-by-cookie'), name]];
     const headerField = [toNginxAnnotationPointer('canary-by-header'), name] as const;
     if (pattern === undefined) return [headerField, [toNginxAnnotationPointer('canary-by-header-value'), value]];
@@ -53,7 +53,7 @@ export const nginxPreviewFields: PreviewFieldsAdapter = {
           [toNginxAnnotationPointer('canary-by-header'), name],
           [toNginxAnnotationPointer('canary-by-header-value'), DISABLED_PREVIEW_VALUE],
         ],
-  address: (object, service) => {
+  findAddress: (object, service) => {
     const [path] = listIngressPathsToService(object, service);
     return path === undefined || path.host === '' ? null : `${path.host}${path.path}`;
   },

@@ -27,7 +27,7 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
   headerPatterns: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'Ingress',
   conditionAnnotation: SKIPPER_PREDICATE_ANNOTATION,
-  copy: (object, service, cohort) => {
+  copy: (object, service, headerRouting) => {
     const { tls: _tls, defaultBackend: _default, ...spec } = getIngressSpec(object);
     const groups = groupIngressBackendsByPath(object).filter(({ entries }) =>
       entries.some((entry) => entry.service === service),
@@ -35,8 +35,8 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
     const ingressPredicates = object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '';
     const maxBackends = Math.max(0, ...groups.map(({ entries }) => entries.length));
     if (groups.length === 0) return problem(`no path routes to Service ${service}`);
-    if (hasPredicateOnPreviewHeader(ingressPredicates, cohort))
-      return problem(`annotation ${SKIPPER_PREDICATE_ANNOTATION} already matches on the header ${cohort.name}`);
+    if (hasPredicateOnPreviewHeader(ingressPredicates, headerRouting))
+      return problem(`annotation ${SKIPPER_PREDICATE_ANNOTATION} already matches on the header ${headerRouting.name}`);
     if (wouldOutrankAnnotationRoute(object, maxBackends + 1))
       return problem(
         `a route in annotation ${SKIPPER_ROUTES_ANNOTATION} would lose requests that match both routes. Add \`Weight(${maxBackends + 1})\` to it`,
@@ -50,7 +50,7 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
       const paths = (rule.http?.paths ?? []).filter(({ backend }) => backend.service?.name === service);
       if (paths.length > 0) rules.push({ ...rule, http: { ...rule.http, paths } });
     }
-    const predicates = [ingressPredicates, ...buildPreviewPredicates(cohort, maxBackends)]
+    const predicates = [ingressPredicates, ...buildPreviewPredicates(headerRouting, maxBackends)]
       .filter((predicate) => predicate !== '')
       .join(' && ');
     return ok({
@@ -59,10 +59,10 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
       fields: { spec: cloneJsonWithChanges({ ...spec, rules }) },
     });
   },
-  address: (object, service) => {
+  findAddress: (object, service) => {
     const path = listIngressPaths(object).find((candidate) => candidate.service === service);
     return formatPublicAddress(path?.host, path?.fields.path);
   },
   listServiceFields: (copy) =>
-    listIngressPaths(copy).map(({ at, service = '' }) => [`${at}/backend/service/name`, service] as const),
+    listIngressPaths(copy).map(({ pointer, service = '' }) => [`${pointer}/backend/service/name`, service] as const),
 };

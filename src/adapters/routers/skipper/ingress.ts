@@ -51,10 +51,10 @@ const MAX_QUOTED_LENGTH = 100;
  */
 export const groupIngressBackendsByPath = (object: KubeObject): readonly PathGroup[] => {
   const groups = new Map<string, Omit<PathGroup, 'duplicateService'>>();
-  for (const { rule, host, service, at, fields } of listIngressPaths(object)) {
+  for (const { rule, host, service, pointer, fields } of listIngressPaths(object)) {
     if (service === undefined) continue;
     const { path = '' } = fields;
-    const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at, fields }];
+    const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at: pointer, fields }];
     const text = `spec.rules[${rule}].http.paths[${path.slice(0, MAX_QUOTED_LENGTH)}]`;
     groups.set(`${rule} ${path}`, { text, signature: toCanonicalJson([host, path]), entries });
   }
@@ -182,11 +182,11 @@ const createEffectiveWeightLookup = (weights: ServiceWeights) => {
 const buildWeightedBackend = (service: string, role: BackendRole, weights: ServiceWeights) => ({
   role,
   name: service,
-  weightAt: buildServiceWeightPointer(service),
+  weightPointer: buildServiceWeightPointer(service),
   weight: createEffectiveWeightLookup(weights)(service),
-  written: weights.get(service) ?? null,
+  writtenWeight: weights.get(service) ?? null,
   key: service,
-  pair: '',
+  pairKey: '',
 });
 
 /**
@@ -203,8 +203,8 @@ const listIngressPathBackends = (
     .filter(({ service }) => service === serviceNames.service || service === serviceNames.canaryService)
     .map(({ service, at, fields }) => ({
       ...buildWeightedBackend(service, service === serviceNames.service ? 'stable' : 'canary', weights),
-      at,
-      identity: [buildTestOperation(`${at}/backend/service/name`, service)],
+      pointer: at,
+      identityTests: [buildTestOperation(`${at}/backend/service/name`, service)],
       fields,
     }));
   const otherServices = [...sharingServices].filter(
@@ -214,8 +214,8 @@ const listIngressPathBackends = (
     ...rolloutBackends,
     ...otherServices.map((service) => ({
       ...buildWeightedBackend(service, 'foreign', weights),
-      at: buildServiceWeightPointer(service),
-      identity: [],
+      pointer: buildServiceWeightPointer(service),
+      identityTests: [],
       fields: {},
     })),
   ];
@@ -251,9 +251,9 @@ const parseSkipperIngressRules = (
   );
 };
 
-const removeIngressPathAndWeight = ({ at, weightAt }: Backend): readonly PatchOperation[] => [
-  buildRemoveOperation(at),
-  buildRemoveOperation(weightAt),
+const removeIngressPathAndWeight = ({ pointer, weightPointer }: Backend): readonly PatchOperation[] => [
+  buildRemoveOperation(pointer),
+  buildRemoveOperation(weightPointer),
 ];
 
 /**
@@ -265,7 +265,7 @@ const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule
   const weightOperations: PatchOperation[] = [];
   for (const backend of rule.backends) {
     if (backend.role === 'canary') {
-      weightOperations.push(buildRemoveOperation(backend.weightAt));
+      weightOperations.push(buildRemoveOperation(backend.weightPointer));
       continue;
     }
     const originalWeight =
@@ -279,7 +279,7 @@ const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule
     weightOperations,
   );
   if (restoreOperations === null) return null;
-  return [...canaries.map(({ at }) => buildRemoveOperation(at)), ...restoreOperations];
+  return [...canaries.map(({ pointer }) => buildRemoveOperation(pointer)), ...restoreOperations];
 };
 
 const isStableDefaultBackend = (object: KubeObject, { service }: ServiceNames): boolean =>
@@ -325,16 +325,16 @@ const isSkipperIngress = (object: KubeObject): boolean =>
 export const skipperIngressAdapter: RouteAdapter = {
   kind: createIngressKind('skipper'),
   // Skipper's weights are relative numbers. The rollout writes integers, because they are exact.
-  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  zeroWeightEntry: true,
-  noneIfAbsent: true,
+  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  allowsZeroWeight: true,
+  missingWeightIsZero: true,
   parseRules: parseSkipperIngressRules,
   handlesObject: isSkipperIngress,
   routesOutsideRules: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
   insert: (_rule, stable, { canary }, { canaryService }, object) => {
     if (canaryService === null) return [];
     const entries = groupIngressBackendsByPath(object).find((group) =>
-      group.entries.some(({ at }) => at === stable.at),
+      group.entries.some(({ at }) => at === stable.pointer),
     )?.entries;
     const { backend }: Partial<IngressPath> = stable.fields;
     const canaryBackend = { ...backend, service: { ...backend?.service, name: canaryService } };
@@ -342,7 +342,7 @@ export const skipperIngressAdapter: RouteAdapter = {
       // The canary is inserted ahead of its path's other entries, so that only its route gains Skipper predicates (see
       // `buildInsertFirstOperation`).
       buildAddOperation(
-        entries?.[0]?.at ?? stable.at,
+        entries?.[0]?.at ?? stable.pointer,
         cloneJsonWithChanges({ ...stable.fields, backend: canaryBackend }),
       ),
       buildAddOperation(buildServiceWeightPointer(canaryService), canary),
@@ -350,8 +350,9 @@ export const skipperIngressAdapter: RouteAdapter = {
   },
   remove: (_rule, backend) => removeIngressPathAndWeight(backend),
   restoreForm: restoreWeightsAnnotation,
-  rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/backend/service/name`, service)]),
-  undefine: ({ object }, { canaryService }) => {
+  rename: ({ pointer }, { service }) =>
+    service === null ? [] : [buildAddOperation(`${pointer}/backend/service/name`, service)],
+  removeDefinitions: ({ object }, { canaryService }) => {
     const weights = parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION) ?? {};
     if (canaryService === null || !Object.hasOwn(weights, canaryService)) return [];
     return [buildRemoveOperation(buildServiceWeightPointer(canaryService))];

@@ -1,6 +1,6 @@
 import { buildAddOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
 import { buildHeaderPatternRegex } from '../../../base/model/header-pattern.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import type { Json } from '../../../base/util/units.ts';
 import type { Backend } from '../base/weighted/adapter.ts';
 
@@ -43,7 +43,7 @@ export const CONSISTENT_HASH = 'consistentHash';
  * as JSON does (eskip/lexer.go, scanEscaped). A cookie's value is matched as a regex:
  * https://opensource.zalando.com/skipper/reference/predicates/#cookie
  */
-const buildCohortPredicate = ({ kind, name, value, pattern }: Cohort): string => {
+const buildHeaderPredicate = ({ kind, name, value, pattern }: HeaderRouting): string => {
   if (pattern !== undefined) return `HeaderRegexp("${name}", ${JSON.stringify(buildHeaderPatternRegex(pattern))})`;
   return kind === 'header' ? `Header("${name}", "${value}")` : `Cookie("${name}", "^${value}$")`;
 };
@@ -52,8 +52,8 @@ const buildCohortPredicate = ({ kind, name, value, pattern }: Cohort): string =>
  * Builds the predicates of a preview route. `Weight()` makes it outrank the stable and canary routes, which get one
  * more predicate for each additional backend.
  */
-export const buildPreviewPredicates = (cohort: Cohort, backendCount: number): readonly string[] => [
-  buildCohortPredicate(cohort),
+export const buildPreviewPredicates = (headerRouting: HeaderRouting, backendCount: number): readonly string[] => [
+  buildHeaderPredicate(headerRouting),
   `Weight(${backendCount})`,
 ];
 
@@ -62,7 +62,7 @@ export const buildPreviewPredicates = (cohort: Cohort, backendCount: number): re
  * own (eskip, Canonical). A second `HeaderRegexp()` on one header would not raise the preview's priority
  * (routing/matcher.go, leafWeight).
  */
-export const hasPredicateOnPreviewHeader = (predicates: string, { kind, name, pattern }: Cohort): boolean => {
+export const hasPredicateOnPreviewHeader = (predicates: string, { kind, name, pattern }: HeaderRouting): boolean => {
   const predicateName = pattern === undefined ? 'Header' : 'Header(Regexp)?';
   return kind === 'header' && new RegExp(`${predicateName}\\s*\\(\\s*["\`]${name}["\`]`, 'i').test(predicates);
 };
@@ -74,5 +74,5 @@ export const hasPredicateOnPreviewHeader = (predicates: string, { kind, name, pa
  * https://github.com/zalando/skipper at v0.27.65: dataclients/kubernetes/traffic.go (trafficPredicateCalculator),
  * routing/matcher.go (leafWeight)
  */
-export const buildInsertFirstOperation = ({ at }: Pick<Backend, 'at'>, value: Json): PatchOperation =>
-  buildAddOperation(`${at.slice(0, at.lastIndexOf('/'))}/0`, value);
+export const buildInsertFirstOperation = ({ pointer }: Pick<Backend, 'pointer'>, value: Json): PatchOperation =>
+  buildAddOperation(`${pointer.slice(0, pointer.lastIndexOf('/'))}/0`, value);

@@ -5,7 +5,7 @@ import {
   type PatchOperation,
 } from '../../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import {
@@ -71,10 +71,10 @@ const resolveStableBackendPerRoute = (object: KubeObject, service: string): read
   });
 };
 
-const buildPreviewRoute = ({ route, stableBackend, backendCount }: ResolvedRoute, cohort: Cohort): Json =>
+const buildPreviewRoute = ({ route, stableBackend, backendCount }: ResolvedRoute, headerRouting: HeaderRouting): Json =>
   cloneJsonWithChanges({
     ...route,
-    predicates: [...(route.predicates ?? []), ...buildPreviewPredicates(cohort, backendCount)],
+    predicates: [...(route.predicates ?? []), ...buildPreviewPredicates(headerRouting, backendCount)],
     backends: [{ backendName: toPreviewBackendName(stableBackend ?? '') }],
   });
 
@@ -103,16 +103,16 @@ const findRouteOutrankedByPreview = (
  */
 const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>): PreviewRule | null => {
   const routes = listRouteGroupRoutes(object);
-  const identity: PatchOperation[] = [];
+  const identityTests: PatchOperation[] = [];
   const removeOperations: PatchOperation[] = [];
   for (const [index, route] of routes.entries()) {
     const pointer = `/spec/routes/${index}`;
     if (isAddedCatchAllRoute(route)) {
-      identity.push(buildTestOperation(pointer, CATCH_ALL_ROUTE));
+      identityTests.push(buildTestOperation(pointer, CATCH_ALL_ROUTE));
       removeOperations.unshift(buildRemoveOperation(pointer));
     } else if (isRouteGroupPreviewRoute(route, previewNames)) {
       for (const [backendIndex, { backendName }] of (route.backends ?? []).entries()) {
-        identity.push(buildTestOperation(`${pointer}/backends/${backendIndex}/backendName`, backendName ?? null));
+        identityTests.push(buildTestOperation(`${pointer}/backends/${backendIndex}/backendName`, backendName ?? null));
       }
       removeOperations.unshift(buildRemoveOperation(pointer));
     }
@@ -120,18 +120,18 @@ const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>
   if (removeOperations.length === 0) return null;
   const hasOnlyAddedRoutes = removeOperations.length === routes.length;
   const remove = hasOnlyAddedRoutes ? [buildRemoveOperation('/spec/routes')] : removeOperations;
-  return { service: null, identity, pointAtService: () => [], remove };
+  return { service: null, identityTests, pointAtService: () => [], remove };
 };
 
-const appendPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targetService, cohort) => {
+const appendPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
   const [conflictingName] = listPreviewBackendNames(object, toPreviewServiceNames(object, service, targetService));
   if (conflictingName !== undefined) return problem(`spec.backends already defines ${conflictingName}`);
   const resolvedRoutes = resolveStableBackendPerRoute(object, service);
   const stableRoutes = resolvedRoutes.filter(({ stableBackend }) => stableBackend !== null);
   if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
   const predicates = stableRoutes.flatMap(({ route }) => route.predicates ?? []);
-  if (predicates.some((predicate) => hasPredicateOnPreviewHeader(predicate, cohort)))
-    return problem(`its rules already match on the header ${cohort.name}`);
+  if (predicates.some((predicate) => hasPredicateOnPreviewHeader(predicate, headerRouting)))
+    return problem(`its rules already match on the header ${headerRouting.name}`);
   for (const stableRoute of stableRoutes) {
     const outrankedRoute = findRouteOutrankedByPreview(resolvedRoutes, stableRoute);
     if (outrankedRoute !== undefined)
@@ -151,7 +151,7 @@ const appendPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
     });
     operations.push(buildAddOperation('/spec/backends/-', definition));
   }
-  const previewRoutes = stableRoutes.map((stableRoute) => buildPreviewRoute(stableRoute, cohort));
+  const previewRoutes = stableRoutes.map((stableRoute) => buildPreviewRoute(stableRoute, headerRouting));
   if (listRouteGroupRoutes(object).length === 0) {
     operations.push(buildAddOperation('/spec/routes', [cloneJsonWithChanges(CATCH_ALL_ROUTE), ...previewRoutes]));
   } else {
@@ -170,7 +170,7 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, 
     const pointer = `/spec/backends/${index}`;
     previewRules.push({
       service: serviceName ?? '',
-      identity: [buildTestOperation(`${pointer}/name`, name)],
+      identityTests: [buildTestOperation(`${pointer}/name`, name)],
       pointAtService: (targetService) => [buildAddOperation(`${pointer}/serviceName`, targetService)],
       remove: [buildRemoveOperation(pointer)],
     });
@@ -186,8 +186,8 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, 
  */
 export const routeGroupPreviewAdapter: PreviewRulesAdapter = {
   headerPatterns: ['prefix', 'regex'],
-  open: appendPreviewRoutes,
-  address: (object, service) => {
+  addRules: appendPreviewRoutes,
+  findAddress: (object, service) => {
     const route = resolveStableBackendPerRoute(object, service).find(
       ({ stableBackend }) => stableBackend !== null,
     )?.route;

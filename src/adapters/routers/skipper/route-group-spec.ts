@@ -57,6 +57,6 @@ export const findStableBackendListForRoute = (
   const route = listRouteGroupRoutes(object)[index] ?? {};
   const listPointer = usesDefaultBackends(route) ? DEFAULT_BACKENDS_POINTER : buildRouteBackendsPointer(index);
   return rules.find(({ backends }) =>
-    backends.some(({ role, at }) => role === 'stable' && at.startsWith(`${listPointer}/`)),
+    backends.some(({ role, pointer }) => role === 'stable' && pointer.startsWith(`${listPointer}/`)),
   );
 };

@@ -65,7 +65,7 @@ const toCanaryBackendName = (name: string): string => `${name}-canary`;
 
 export interface BackendDefinition {
   readonly name: string;
-  readonly at: string;
+  readonly pointer: string;
   readonly role: BackendRole;
   readonly fields: RouteGroupBackend;
 }
@@ -82,7 +82,7 @@ export const classifyRouteGroupBackends = (
     if (name === undefined || previewNames.has(name)) continue;
     const isService = (!type || type === 'service') && serviceName !== undefined;
     const role = classifyBackendService(isService ? { name: serviceName, namespace } : null, serviceNames);
-    definitions.push({ name, at: `/spec/backends/${index}`, role, fields });
+    definitions.push({ name, pointer: `/spec/backends/${index}`, role, fields });
   }
   return definitions;
 };
@@ -108,15 +108,15 @@ const createRouteGroupBackendParser = (definitions: readonly BackendDefinition[]
     // A reference to the canary backend still counts as the canary's if its definition was removed. The next patch
     // restores the definition.
     const role = definition?.role ?? (stableName === null ? 'foreign' : 'canary');
-    const pair = role === 'canary' ? (stableName ?? name) : name;
-    return { role, name, pair, key: name, identity: ['/backendName'] };
+    const pairKey = role === 'canary' ? (stableName ?? name) : name;
+    return { role, name, pairKey, key: name, identityTests: ['/backendName'] };
   };
 };
 
 /** A list of backends in a RouteGroup, with its location and the match conditions of its route. */
 interface LocatedBackendList {
   readonly text: string;
-  readonly at: string;
+  readonly pointer: string;
   readonly list: readonly RouteGroupBackendReference[] | undefined;
   readonly conditions: unknown;
 }
@@ -129,13 +129,18 @@ const collectRouteGroupBackendLists = (
   const { defaultBackends } = getRouteGroupSpec(object);
   const lists: LocatedBackendList[] = [];
   if (defaultBackends !== undefined) {
-    lists.push({ text: 'spec.defaultBackends', at: DEFAULT_BACKENDS_POINTER, list: defaultBackends, conditions: null });
+    lists.push({
+      text: 'spec.defaultBackends',
+      pointer: DEFAULT_BACKENDS_POINTER,
+      list: defaultBackends,
+      conditions: null,
+    });
   }
   for (const [index, route] of listRouteGroupRoutes(object).entries()) {
     if (usesDefaultBackends(route) || isRouteGroupPreviewRoute(route, previewNames)) continue;
     lists.push({
       text: `spec.routes[${index}].backends`,
-      at: buildRouteBackendsPointer(index),
+      pointer: buildRouteBackendsPointer(index),
       list: route.backends,
       conditions: [route.path, route.pathSubtree, route.pathRegexp, route.methods, route.predicates],
     });
@@ -150,8 +155,8 @@ const parseRouteGroupRules = (object: KubeObject, serviceNames: ServiceNames): R
   if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
   const describeEntry = createRouteGroupBackendParser(classifyRouteGroupBackends(object, serviceNames));
   const lists = collectRouteGroupBackendLists(object, listPreviewBackendNames(object, serviceNames));
-  return parseRouteRules(lists, ({ text, at, list, conditions }, index) => {
-    const backends = parseBackendList(list, at, describeEntry, BACKEND_LIST_FORMAT);
+  return parseRouteRules(lists, ({ text, pointer, list, conditions }, index) => {
+    const backends = parseBackendList(list, pointer, describeEntry, BACKEND_LIST_FORMAT);
     if (backends === null) return `${text} is not a list of backends with integer weights`;
     return { index, text, signature: toCanonicalJson(conditions), backends, form: null };
   });
@@ -180,11 +185,11 @@ const removeCanaryBackendDefinitions = (
 ): readonly PatchOperation[] => {
   const definitions = classifyRouteGroupBackends(object, serviceNames).filter(({ role }) => role === 'canary');
   return [
-    ...definitions.flatMap(({ at, name }) => [
-      buildTestOperation(`${at}/name`, name),
-      buildTestOperation(`${at}/serviceName`, serviceNames.canaryService),
+    ...definitions.flatMap(({ pointer, name }) => [
+      buildTestOperation(`${pointer}/name`, name),
+      buildTestOperation(`${pointer}/serviceName`, serviceNames.canaryService),
     ]),
-    ...[...definitions].reverse().map(({ at }) => buildRemoveOperation(at)),
+    ...[...definitions].reverse().map(({ pointer }) => buildRemoveOperation(pointer)),
   ];
 };
 
@@ -222,9 +227,9 @@ const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: Service
 /** The adapter for Skipper's RouteGroups: https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
 export const routeGroupAdapter: RouteAdapter = {
   kind: ROUTE_GROUP,
-  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
-  zeroWeightEntry: true,
-  noneIfAbsent: true,
+  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  allowsZeroWeight: true,
+  missingWeightIsZero: true,
   parseRules: parseRouteGroupRules,
   insert: (_rule, stable, { canary }) => [
     buildInsertFirstOperation(
@@ -233,9 +238,9 @@ export const routeGroupAdapter: RouteAdapter = {
     ),
   ],
   remove: buildRemoveBackendOperations,
-  rename: ({ at, pair }) => [buildAddOperation(`${at}/backendName`, pair)],
-  define: addCanaryBackendDefinitions,
-  undefine: removeCanaryBackendDefinitions,
+  rename: ({ pointer, pairKey }) => [buildAddOperation(`${pointer}/backendName`, pairKey)],
+  addDefinitions: addCanaryBackendDefinitions,
+  removeDefinitions: removeCanaryBackendDefinitions,
   check: (route, serviceNames, isRolloutStarted, report) => {
     if (isRolloutStarted) return;
     checkCanaryBackendNameConflict(route, serviceNames, report);

@@ -49,7 +49,8 @@ const reportRoutePriority = (
     ...aboutRoute(route, text),
     advice: `Add the predicate \`Weight(${backendCount})\` to ${otherLabel} to keep its priority.`,
     // Users can override this finding with `allow`, because it does not apply if Skipper runs with
-    // `-kubernetes-backend-traffic-algorithm=traffic-segment-predicate`. A split then leaves route priorities unchanged.
+    // `-kubernetes-backend-traffic-algorithm=traffic-segment-predicate`. A split then leaves route priorities
+    // unchanged.
     allow: `${route.ref.kind}/${route.ref.name}`,
   });
 };

@@ -18,10 +18,10 @@ const skipperWeightedRouter = createWeightedRouter({
   dataPlanes: [SKIPPER_DATA_PLANE],
   adapters: [skipperIngressAdapter, routeGroupAdapter],
   // Skipper does not report in the status of an Ingress or a RouteGroup which weights it has applied.
-  rung: 'V0',
+  verificationLevel: 'V0',
   // Each Skipper instance polls the API server every 3s (source-poll-timeout), and then rebuilds its routes.
   settleMs: 10_000,
-  writes: [
+  writtenFields: [
     'Ingress: the annotation `zalando.org/backend-weights`, and a canary path for each stable path',
     'RouteGroup: `spec.routes[].backends` and `spec.defaultBackends`, and a definition in `spec.backends` for the canary',
   ],
@@ -35,10 +35,10 @@ const mixedKindsRouter: TrafficRouter = {
   ...skipperWeightedRouter,
   check: (cache, target, original) => {
     const findings = [...skipperWeightedRouter.check(cache, target, original)];
-    const cohort = target.preview?.cohort;
-    if (cohort === undefined || original !== undefined) return findings;
+    const headerRouting = target.preview?.headerRouting;
+    if (headerRouting === undefined || original !== undefined) return findings;
     const reason = 'the rollout uses both an Ingress and a RouteGroup';
-    for (const ref of target.routes) reportPreviewUnsupported(ref, reason, cohort, reportTo(findings));
+    for (const ref of target.routes) reportPreviewUnsupported(ref, reason, headerRouting, reportTo(findings));
     return findings;
   },
 };

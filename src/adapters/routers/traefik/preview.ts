@@ -1,7 +1,7 @@
 // Implements previews for IngressRoutes. Source paths refer to github.com/traefik/traefik at v3.7.10.
 import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
-import { buildCohortHeaderCondition } from '../../../base/model/cohort-text.ts';
-import type { Cohort } from '../../../base/model/traffic.ts';
+import { toHeaderCondition } from '../../../base/model/header-routing.ts';
+import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { asCount } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { PreviewRouteAdapter } from '../base/preview/adapter.ts';
@@ -19,9 +19,9 @@ import {
  * Traefik's v2 rule syntax has different names for the header matchers:
  * https://doc.traefik.io/traefik/v3.6/migrate/v2-to-v3-details/
  */
-const formatPreviewHeaderMatcher = (cohort: Cohort, syntax: string | undefined): string => {
+const formatPreviewHeaderMatcher = (headerRouting: HeaderRouting, syntax: string | undefined): string => {
   const [exactMatcher, regexMatcher] = syntax === 'v2' ? ['Headers', 'HeadersRegexp'] : ['Header', 'HeaderRegexp'];
-  const { name, value, isRegex } = buildCohortHeaderCondition(cohort);
+  const { name, value, isRegex } = toHeaderCondition(headerRouting);
   return `${isRegex ? regexMatcher : exactMatcher}(\`${name}\`, \`${value}\`)`;
 };
 
@@ -80,9 +80,13 @@ const findRouteTiedWithPreview = (
       ),
   );
 
-const buildPreviewRoute = (route: IngressRouteRule, service: string, cohort: Cohort): IngressRouteRule => ({
+const buildPreviewRoute = (
+  route: IngressRouteRule,
+  service: string,
+  headerRouting: HeaderRouting,
+): IngressRouteRule => ({
   ...route,
-  match: `(${route.match ?? ''}) && ${formatPreviewHeaderMatcher(cohort, route.syntax)}`,
+  match: `(${route.match ?? ''}) && ${formatPreviewHeaderMatcher(headerRouting, route.syntax)}`,
   // The preview route gets an explicit priority just above the original route's. Traefik's default is the length of
   // `match`, so the added condition could make the preview outrank longer paths that route to other Services.
   priority: getEffectiveRoutePriority(route) + 1,
@@ -97,7 +101,7 @@ export const traefikPreviewAdapter: PreviewRouteAdapter = {
   // `HeaderRegexp` searches the value with Go's RE2 (pkg/muxer/http/matcher.go, headerRegexp).
   headerPatterns: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'IngressRoute',
-  copy: (object, service, cohort) => {
+  copy: (object, service, headerRouting) => {
     const allRoutes = listIngressRouteRules(object);
     const stableRoutes = allRoutes.filter((route) => listActiveBackendsForService(route, service).length > 0);
     if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
@@ -108,11 +112,11 @@ export const traefikPreviewAdapter: PreviewRouteAdapter = {
       );
     const spec = cloneJsonWithChanges({
       ...getIngressRouteSpec(object),
-      routes: stableRoutes.map((route) => buildPreviewRoute(route, service, cohort)),
+      routes: stableRoutes.map((route) => buildPreviewRoute(route, service, headerRouting)),
     });
     return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec } });
   },
-  address: (object, service) => {
+  findAddress: (object, service) => {
     const stableRoute = listIngressRouteRules(object).find(
       (route) => listActiveBackendsForService(route, service).length > 0,
     );

@@ -83,7 +83,7 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['parseRules'
       const stable = listRouteBackends(route).find(({ role }) => role === 'stable');
       return buildStickyCookieOperations(route, stable);
     },
-    release: () => [],
+    unpinClients: () => [],
     remove: restoreStickyConfig,
     listWrittenFields: () => ['spec.weighted.sticky'],
   };

@@ -56,9 +56,9 @@ const createTraefikBackendParser = (
     return {
       role: classifyBackendService(getBackendService(entry, namespace), serviceNames),
       name,
-      pair: toCanonicalJson([port, scheme]),
+      pairKey: toCanonicalJson([port, scheme]),
       key: toCanonicalJson([kind, entry.namespace ?? namespace, name, port]),
-      identity: ['/name', '/port'],
+      identityTests: ['/name', '/port'],
     };
   };
 };
@@ -66,13 +66,13 @@ const createTraefikBackendParser = (
 /** The adapter fields that all Traefik kinds share. Each has a list of weighted services, whose default weight is 1. */
 const commonAdapterFields: Pick<
   RouteAdapter,
-  'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'listWrittenFields'
+  'limits' | 'allowsZeroWeight' | 'insert' | 'remove' | 'rename' | 'listWrittenFields'
 > = {
-  limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
+  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   // The canary is removed at weight 0, because it may be broken. A Traefik route fails entirely if any of its Services
   // has no ready endpoints, at any weight, unless `allowEmptyServices` is on
   // (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found").
-  zeroWeightEntry: false,
+  allowsZeroWeight: false,
   ...createBackendListWriters('name', ({ text }) => text),
 };
 
@@ -106,7 +106,7 @@ const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<RouteRul
   const [firstBackend, ...others] = backends;
   return firstBackend === undefined || others.length > 0 || firstBackend.weight > 0
     ? { backends, form: null }
-    : { backends: [{ ...firstBackend, weight: 1, written: null }], form: ALONE_WITH_ZERO };
+    : { backends: [{ ...firstBackend, weight: 1, writtenWeight: null }], form: ALONE_WITH_ZERO };
 };
 
 /**
@@ -117,10 +117,10 @@ const restoreZeroWeightOfOnlyBackend: NonNullable<RouteAdapter['restoreForm']> =
   const [firstBackend, ...others] = listBackendsByRole(rule, 'stable');
   if (firstBackend === undefined || others.length > 0 || listBackendsByRole(rule, 'foreign').length > 0) return null;
   return [
-    buildAddOperation(firstBackend.weightAt, 0),
+    buildAddOperation(firstBackend.weightPointer, 0),
     ...listBackendsByRole(rule, 'canary')
       .toReversed()
-      .map(({ at }) => buildRemoveOperation(at)),
+      .map(({ pointer }) => buildRemoveOperation(pointer)),
   ];
 };
 
@@ -160,7 +160,7 @@ const doesIngressRouteTargetStable: NonNullable<RouteAdapter['routesOutsideRules
  */
 const ingressRouteAdapter: RouteAdapter = {
   ...commonAdapterFields,
-  kind: { ...createTraefikRouteKind('IngressRoute', 'ingressroutes'), yields: true },
+  kind: { ...createTraefikRouteKind('IngressRoute', 'ingressroutes'), isDetectedLast: true },
   parseRules: parseIngressRouteRules,
   restoreForm: restoreZeroWeightOfOnlyBackend,
   routesOutsideRules: doesIngressRouteTargetStable,
@@ -281,12 +281,12 @@ const traefikWeightedRouter = createWeightedRouter({
   title: 'Traefik: IngressRoute, TraefikService and IngressRouteTCP',
   dataPlanes: [TRAEFIK_CRD_DATA_PLANE],
   adapters: [ingressRouteAdapter, traefikServiceAdapter, ingressRouteTcpAdapter],
-  unsplit: UNSPLITTABLE_KINDS,
-  rung: 'V0',
+  unsplittableKinds: UNSPLITTABLE_KINDS,
+  verificationLevel: 'V0',
   // Traefik's `providersThrottleDuration` (default 2s) can delay a change. On the e2e stack, the change itself took
   // under 0.25s.
   settleMs: 3000,
-  writes: [
+  writtenFields: [
     '`spec.routes[].services[].weight` of an IngressRoute or IngressRouteTCP',
     '`spec.weighted.services[].weight` of a TraefikService',
     'a canary entry in the same list, while its weight is above 0',

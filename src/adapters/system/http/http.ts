@@ -108,7 +108,7 @@ const sendWithRetries = async (
       shouldRetry: ({ error }) => isTransientError(error),
     });
   } catch (error) {
-    if (error instanceof ServerError) return error.answer;
+    if (error instanceof ServerError) return error.response;
     const [reason, cause] = describeRequestFailure(error, options, deadline);
     return { kind: 'unreachable', message: redact(`${url.origin}: ${reason}`), ...(cause && { cause }) };
   }
@@ -132,10 +132,10 @@ const parseUrlWithCredentials = (
 
 /** Wraps a 5xx response, so that the request is retried. The last response is returned to the caller. */
 class ServerError extends Error {
-  readonly answer: HttpResult;
+  readonly response: HttpResult;
   constructor(response: HttpResult) {
     super('server error');
-    this.answer = response;
+    this.response = response;
   }
 }
 
@@ -168,7 +168,7 @@ const fetchWithAgent = async (
  * caller decides when to retry it.
  */
 const isTransientError = (error: Error): boolean => {
-  if (error instanceof ServerError) return error.answer.kind === 'answer' && error.answer.retryAfterMs === null;
+  if (error instanceof ServerError) return error.response.kind === 'answer' && error.response.retryAfterMs === null;
   const { code, type } = getErrorCodeAndType(error);
   return code !== BLOCKED_ADDRESS_ERROR_CODE && type !== 'max-size' && !isCertificateErrorCode(code);
 };

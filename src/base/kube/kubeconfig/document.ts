@@ -13,7 +13,7 @@ export interface KubeconfigDocument {
   readonly contexts: readonly KubeconfigFields[];
   readonly currentContext: string | null;
   /** True if the file has further YAML documents, which are ignored. */
-  readonly hasMore?: boolean;
+  readonly hasMoreDocuments?: boolean;
 }
 
 export interface KubeconfigProblem {
@@ -75,7 +75,7 @@ export const readKubeconfigDocument = (
     ),
     contexts: asKubeconfigEntries(root['contexts']),
     currentContext: asKubeconfigString(root['current-context']) || null,
-    hasMore,
+    hasMoreDocuments: hasMore,
   });
 };
 
@@ -110,7 +110,7 @@ export const mergeKubeconfigDocuments = (documents: readonly KubeconfigDocument[
   users: documents.flatMap(({ users }) => users),
   contexts: documents.flatMap(({ contexts }) => contexts),
   currentContext: documents.find(({ currentContext }) => currentContext !== null)?.currentContext ?? null,
-  hasMore: documents.some(({ hasMore }) => hasMore),
+  hasMoreDocuments: documents.some(({ hasMoreDocuments }) => hasMoreDocuments),
 });
 
 export const isEmptyKubeconfig = (document: KubeconfigDocument): boolean =>

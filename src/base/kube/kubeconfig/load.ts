@@ -61,7 +61,7 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
   const soleContext =
     document.currentContext === null && origin !== HOME_KUBECONFIG ? findSoleContextName(document) : null;
   const contextResult = selectKubeconfigContext(document, options.context ?? soleContext);
-  if (!contextResult.ok && document.hasMore === true)
+  if (!contextResult.ok && document.hasMoreDocuments === true)
     return problem({
       ...contextResult.problem,
       advice: [MULTIPLE_DOCUMENTS_ADVICE, contextResult.problem.advice ?? []].flat().join('. '),

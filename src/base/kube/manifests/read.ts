@@ -14,8 +14,8 @@ import { type AliasBudget, convertDocumentToJson, type DuplicateKey } from './va
 export const MAX_MANIFEST_MIB = 64;
 export const MAX_MANIFEST_BYTES = MAX_MANIFEST_MIB * 1024 * 1024;
 /**
- * The most bytes that YAML aliases may add to a document in `readSingleManifestDocument`. It equals the size of the largest
- * request that the API server accepts.
+ * The most bytes that YAML aliases may add to a document in `readSingleManifestDocument`. It equals the size of the
+ * largest request that the API server accepts.
  */
 const MAX_ALIAS_BYTES_PER_DOCUMENT = 3 * 1024 * 1024;
 
@@ -56,7 +56,7 @@ export interface ReadOptions {
    * If true, integers beyond 2^53 are rounded instead of rejected. That is safe for manifests that Helm applies itself,
    * because the cluster gets the exact value from Helm.
    */
-  readonly mayRound?: boolean;
+  readonly mayRoundIntegers?: boolean;
 }
 
 export type Conversions = ReadonlyMap<string, string>;
@@ -99,7 +99,7 @@ const findOffsetAtPath = (root: ParsedNode | null, path: DocumentPath, part: 'ke
 const readManifestDocument = (
   source: DocumentText,
   budget: AliasBudget,
-  { conversions, mayRound = false }: ReadOptions = {},
+  { conversions, mayRoundIntegers = false }: ReadOptions = {},
 ): Result<ManifestDocument, ManifestParseError> => {
   const json = conversions?.get(source.text);
   const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
@@ -109,7 +109,7 @@ const readManifestDocument = (
     json === undefined ? createOffsetToLineConverter(source) : () => ({ line: source.line, column: 1 });
   try {
     const parsed = parseDocumentToNodes(parsedText);
-    const { value, duplicateKeys } = convertDocumentToJson(parsed, parsedText.format, budget, mayRound);
+    const { value, duplicateKeys } = convertDocumentToJson(parsed, parsedText.format, budget, mayRoundIntegers);
     return ok({
       source,
       value,

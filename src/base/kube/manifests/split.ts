@@ -1,4 +1,5 @@
-// Splits a manifest into documents as kubectl does, before any YAML is parsed. Helm installs its rendered manifest through the
+// Splits a manifest into documents as kubectl does, before any YAML is parsed. Helm installs its rendered manifest
+// through the
 // same decoder: https://github.com/kubernetes/apimachinery/blob/v0.34.3/pkg/util/yaml/decoder.go
 import { parseJson } from '../../util/shape.ts';
 

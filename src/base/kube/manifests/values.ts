@@ -32,11 +32,11 @@ export interface DuplicateKey {
 interface ConversionState {
   readonly blockScalars: ParsedDocument['blockScalars'];
   readonly format: DocumentText['format'];
-  readonly budget: AliasBudget;
-  readonly mayRound: boolean;
+  readonly aliasBudget: AliasBudget;
+  readonly mayRoundIntegers: boolean;
   readonly anchors: Map<string, ParsedNode>;
   /** The node that each alias resolved to. It is remembered because an anchor name can be redefined later. */
-  readonly targets: Map<Alias, ParsedNode>;
+  readonly aliasTargets: Map<Alias, ParsedNode>;
   readonly duplicateKeys: DuplicateKey[];
 }
 
@@ -76,11 +76,11 @@ const isPlainYamlScalar = ({ blockScalars }: ConversionState, node: Scalar.Parse
   node.type === 'PLAIN' && !(node.source === '~' && blockScalars.has(node.range[0]));
 
 const resolveAliasTarget = (conversion: ConversionState, alias: Alias.Parsed): ParsedNode => {
-  const target = conversion.targets.get(alias) ?? conversion.anchors.get(alias.source);
+  const target = conversion.aliasTargets.get(alias) ?? conversion.anchors.get(alias.source);
   if (target === undefined) return throwYamlNodeError('invalid', alias, UNKNOWN_ALIAS);
   if (alias.range[0] < target.range[1])
     throwYamlNodeError('invalid', alias, 'an alias refers to the value that contains it');
-  conversion.targets.set(alias, target);
+  conversion.aliasTargets.set(alias, target);
   return target;
 };
 
@@ -100,11 +100,11 @@ const resolveYamlNodeWithinLimits = (
     if (node.anchor !== undefined) conversion.anchors.set(node.anchor, node);
     return [node, context];
   }
-  conversion.budget.remainingBytes -= Math.max(
+  conversion.aliasBudget.remainingBytes -= Math.max(
     MIN_BYTES_PER_NODE,
     isScalar(node) ? readScalarText(conversion, node).length : 0,
   );
-  if (conversion.budget.remainingBytes < 0)
+  if (conversion.aliasBudget.remainingBytes < 0)
     throw new RefusalError('unsupported', context.aliasOffset, 'its aliases expand it beyond the size limit');
   return [node, context];
 };
@@ -126,7 +126,7 @@ const convertScalarToJson = (conversion: ConversionState, node: Scalar.Parsed, {
   if (
     typeof value === 'bigint' &&
     wouldIntegerLosePrecision(value) &&
-    !conversion.mayRound &&
+    !conversion.mayRoundIntegers &&
     !FLOAT_FIELDS.includes(key)
   )
     throwYamlNodeError(
@@ -249,16 +249,16 @@ const convertNodeToJson = (
 export const convertDocumentToJson = (
   { root, blockScalars }: ParsedDocument,
   format: DocumentText['format'],
-  budget: AliasBudget,
-  mayRound: boolean,
+  aliasBudget: AliasBudget,
+  mayRoundIntegers: boolean,
 ): { readonly value: Json; readonly duplicateKeys: readonly DuplicateKey[] } => {
   const conversion: ConversionState = {
     blockScalars,
     format,
-    budget,
-    mayRound,
+    aliasBudget,
+    mayRoundIntegers,
     anchors: new Map(),
-    targets: new Map(),
+    aliasTargets: new Map(),
     duplicateKeys: [],
   };
   const value = convertNodeToJson(conversion, root, { depth: 0, within: 'root', key: null, aliasOffset: null });

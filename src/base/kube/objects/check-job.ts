@@ -109,7 +109,7 @@ export interface CheckJobOptions {
 }
 
 export const buildCheckJobCreateRequest = (
-  { file, manifest, withinMs }: JobCheck,
+  { file, manifest, timeoutMs }: JobCheck,
   { target, step, values, stateUid }: CheckJobOptions,
 ): WriteRequest => {
   const ref = buildCheckJobRef(target, file, step);
@@ -131,7 +131,7 @@ export const buildCheckJobCreateRequest = (
       annotations: { ...annotations, ...target.annotations },
       ownerReferences: stateUid === null ? [] : [owner],
     },
-    spec: buildJobSpec(asRecord(filledManifest['spec']), Math.ceil(withinMs / 1000) + DEADLINE_MARGIN_SECONDS),
+    spec: buildJobSpec(asRecord(filledManifest['spec']), Math.ceil(timeoutMs / 1000) + DEADLINE_MARGIN_SECONDS),
   };
   return { verb: 'create', ref, contentType: 'application/json', body: JSON.parse(JSON.stringify(job)) };
 };

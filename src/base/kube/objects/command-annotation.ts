@@ -42,8 +42,8 @@ export const formatCommandAnnotation = ({ name, rolloutId }: Pick<RolloutCommand
  * Replacing the text lets a user send the same command twice. `kubectl annotate --overwrite` changes nothing if the
  * annotation already has that value (kubectl, pkg/cmd/annotate/annotate.go, RunAnnotate).
  */
-export const formatCommandAcknowledgement = (command: Omit<RolloutCommand, 'raw'>): string =>
-  `${formatCommandAnnotation(command)} heard as ${command.id}${command.by === null ? '' : ` by ${command.by}`}`;
+export const formatCommandAcknowledgement = (command: Omit<RolloutCommand, 'annotationValue'>): string =>
+  `${formatCommandAnnotation(command)} heard as ${command.id}${command.sender === null ? '' : ` by ${command.sender}`}`;
 
 const ACKNOWLEDGEMENT_PATTERN = /^(\S+) heard as (\S+)(?: by (.+))?$/;
 
@@ -66,15 +66,15 @@ export const readCommandAnnotation = (object: KubeObject): RolloutCommand | null
   if (acknowledgement !== null)
     return {
       ...command,
-      by: sanitizeAnnotationText(acknowledgement[3]),
+      sender: sanitizeAnnotationText(acknowledgement[3]),
       id: sanitizeAnnotationText(acknowledgement[2]),
-      raw: text,
+      annotationValue: text,
     };
   return {
     ...command,
-    by: sanitizeAnnotationText(by),
+    sender: sanitizeAnnotationText(by),
     id: sanitizeAnnotationText(id),
-    raw: joinCommandTextAndId(text, id),
+    annotationValue: joinCommandTextAndId(text, id),
   };
 };
 

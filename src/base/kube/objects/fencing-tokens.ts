@@ -19,7 +19,7 @@ export interface FencingGuard {
    * The marker that a rollback patch tests. Its value is the rollout's id, which stays the same when another run takes
    * over.
    */
-  readonly wayBack: FencingToken;
+  readonly rollbackPatch: FencingToken;
 }
 
 export interface FencingToken {
@@ -42,7 +42,7 @@ export const createRolloutFencingTokens = (
   const hash = computeShortHash(`${namespace}/${deployment}`);
   return {
     holder: { key: `${HOLDER_KEY_PREFIX}${hash}`, value: holderToken },
-    wayBack: { key: `${ANNOTATION_PREFIX}way-back-${hash}`, value: rolloutId },
+    rollbackPatch: { key: `${ANNOTATION_PREFIX}way-back-${hash}`, value: rolloutId },
   };
 };
 

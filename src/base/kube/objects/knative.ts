@@ -103,7 +103,7 @@ export interface TrafficEntryIndexes {
   readonly canary: number;
 }
 
-type RevisionNames = Pick<Target, 'canaryDeployment' | 'succeeds'>;
+type RevisionNames = Pick<Target, 'canaryDeployment' | 'revisions'>;
 
 /**
  * Finds stable's and the canary's entries in a Knative Service's `spec.traffic`. A revision can have several entries,
@@ -112,12 +112,12 @@ type RevisionNames = Pick<Target, 'canaryDeployment' | 'succeeds'>;
  */
 export const findTrafficEntryIndexes = (
   entries: readonly KnativeTrafficEntry[],
-  { succeeds, canaryDeployment }: RevisionNames,
+  { revisions, canaryDeployment }: RevisionNames,
   tag: string,
 ): TrafficEntryIndexes => {
   const stableEntries = entries
     .map((entry, index) => ({ ...entry, index }))
-    .filter(({ revision }) => revision === succeeds?.stable);
+    .filter(({ revision }) => revision === revisions?.stable);
   const latestIndex = entries.findIndex(({ revision, percent }) => revision === '' && percent > 0);
   const servingEntry =
     stableEntries.find((entry) => entry.tag === tag) ?? stableEntries.find(({ percent }) => percent > 0);

@@ -27,7 +27,10 @@ export const buildTemporaryObjectCreateRequest = (
   target: Target,
   guard: FencingGuard,
 ): WriteRequest => {
-  const fencingTokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+  const fencingTokens = {
+    [guard.holder.key]: guard.holder.value,
+    [guard.rollbackPatch.key]: guard.rollbackPatch.value,
+  };
   const areTokensLabels = getFencingTokenField(ref.kind) === 'labels';
   return {
     verb: 'create',
@@ -62,7 +65,8 @@ export const isOwnedByThisRun = (object: KubeObject, guard: FencingGuard): boole
  */
 export const isCreatedByRollout = (object: KubeObject, guard: FencingGuard): boolean =>
   object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-  (readFencingToken(object, guard.wayBack) === guard.wayBack.value || readFencingToken(object, guard.holder) !== null);
+  (readFencingToken(object, guard.rollbackPatch) === guard.rollbackPatch.value ||
+    readFencingToken(object, guard.holder) !== null);
 
 /**
  * Builds a delete request with the object's UID and resourceVersion as preconditions. The delete therefore fails with a
@@ -98,5 +102,5 @@ export const buildTemporaryObjectDeleteRequest = (
  * Lists the Services that are copied for the canary if `selectsServices` is true. Otherwise lists the other copied
  * objects, such as NetworkPolicies.
  */
-export const listCopiedResources = ({ companions }: Target, selectsServices: boolean): readonly CopiedResource[] =>
-  companions.filter(({ ref }) => (ref.kind === 'Service') === selectsServices);
+export const listCopiedResources = ({ copiedResources }: Target, selectsServices: boolean): readonly CopiedResource[] =>
+  copiedResources.filter(({ ref }) => (ref.kind === 'Service') === selectsServices);

@@ -8,7 +8,7 @@ export interface OtherWorkload extends ResourceKind {
    * The lower-case names that users can write in `KIND/NAME`, such as `sts`. Names qualified by the API group are
    * accepted too.
    */
-  readonly words: readonly string[];
+  readonly aliases: readonly string[];
   /** A clause for the error message that explains why a Deployment is required. */
   readonly why: string;
   /** The advice for the error message, as a sentence without its full stop. */
@@ -27,7 +27,7 @@ export const KNATIVE_SERVICE: OtherWorkload = {
   kind: 'Service',
   plural: 'services',
   title: 'Knative Service',
-  words: ['ksvc', 'kservice'],
+  aliases: ['ksvc', 'kservice'],
   why: 'Knative creates, scales and deletes its Deployments',
   advice: 'Release the Knative Service itself with `image` and `deployment: ksvc/NAME`',
   workload: 'knative',
@@ -39,7 +39,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     kind: 'StatefulSet',
     plural: 'statefulsets',
     title: 'StatefulSet',
-    words: ['statefulset', 'statefulsets', 'sts'],
+    aliases: ['statefulset', 'statefulsets', 'sts'],
     why: 'its pods have their own identities and volumes, which a copy would not share',
     advice: USE_OWN_TOOLING,
   },
@@ -48,7 +48,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     kind: 'DaemonSet',
     plural: 'daemonsets',
     title: 'DaemonSet',
-    words: ['daemonset', 'daemonsets', 'ds'],
+    aliases: ['daemonset', 'daemonsets', 'ds'],
     why: 'it runs one pod per node, so a canary cannot be sized',
     advice: `${USE_OWN_TOOLING}: \`kubectl set image daemonset/NAME\` updates it node by node`,
   },
@@ -57,7 +57,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     kind: 'Rollout',
     plural: 'rollouts',
     title: 'Rollout',
-    words: ['rollout', 'rollouts', 'ro'],
+    aliases: ['rollout', 'rollouts', 'ro'],
     why: 'Argo Rollouts already manages its releases',
     advice: USE_OWN_TOOLING,
   },
@@ -66,7 +66,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     kind: 'DeploymentConfig',
     plural: 'deploymentconfigs',
     title: 'DeploymentConfig',
-    words: ['deploymentconfig', 'deploymentconfigs', 'dc'],
+    aliases: ['deploymentconfig', 'deploymentconfigs', 'dc'],
     why: 'OpenShift updates it with deployer pods',
     advice: 'Convert it to a Deployment, and set `deployment` to that Deployment',
   },
@@ -78,7 +78,7 @@ export const findNonDeploymentWorkloadKind = (kindName: string): OtherWorkload |
   const lowerCaseName = kindName.toLowerCase();
   const matchesKindName = (workloadKind: OtherWorkload): boolean =>
     [
-      ...workloadKind.words,
+      ...workloadKind.aliases,
       ...[workloadKind.kind.toLowerCase(), workloadKind.plural].map((name) => `${name}.${getApiGroup(workloadKind)}`),
     ].includes(lowerCaseName);
   return OTHER_WORKLOADS.find(matchesKindName) ?? null;

@@ -13,7 +13,7 @@ export interface ManagingTool {
   readonly name: string | null;
   readonly namespace: string | null;
   /** The Argo CD ApplicationSet that generated the Application. */
-  readonly set: string | null;
+  readonly applicationSet: string | null;
 }
 
 type MetadataMap = Readonly<Record<string, string>>;
@@ -61,7 +61,7 @@ export const findManagingTool = (object: KubeObject, paths: readonly FieldPath[]
     ),
   ].find((owner) => owner !== null);
   const [tool] = fieldOwningTools.filter((candidate) => !isReconcileDisabled(candidate, labels, annotations));
-  return trackingOwner ?? (tool === undefined ? null : { tool, name: null, namespace: null, set: null });
+  return trackingOwner ?? (tool === undefined ? null : { tool, name: null, namespace: null, applicationSet: null });
 };
 
 /**
@@ -95,12 +95,13 @@ const findArgoCdOwner = (
   annotations: MetadataMap,
   isFieldManager: boolean,
 ): ManagingTool | null => {
-  const set = asValidKubernetesName(labels['argocd.argoproj.io/application-set-name']);
+  const applicationSet = asValidKubernetesName(labels['argocd.argoproj.io/application-set-name']);
   const trackedApplication = parseArgoTrackingId(object, annotations['argocd.argoproj.io/tracking-id']);
-  if (trackedApplication !== null) return { tool: 'argo-cd', ...parseArgoApplicationName(trackedApplication), set };
+  if (trackedApplication !== null)
+    return { tool: 'argo-cd', ...parseArgoApplicationName(trackedApplication), applicationSet };
   const label =
     labels['argocd.argoproj.io/instance'] ?? (isFieldManager ? labels['app.kubernetes.io/instance'] : undefined);
-  return label === undefined ? null : { tool: 'argo-cd', ...parseArgoApplicationName(label), set };
+  return label === undefined ? null : { tool: 'argo-cd', ...parseArgoApplicationName(label), applicationSet };
 };
 
 const parseArgoTrackingId = ({ apiVersion, kind, metadata }: KubeObject, id: string | undefined): string | null => {
@@ -123,7 +124,7 @@ const findKustomizationOwner = (labels: MetadataMap, annotations: MetadataMap): 
   const name = labels['kustomize.toolkit.fluxcd.io/name'];
   if (name === undefined || isReconcileDisabled('kustomization', labels, annotations)) return null;
   const namespace = asValidKubernetesName(labels['kustomize.toolkit.fluxcd.io/namespace']);
-  return { tool: 'kustomization', name: asValidKubernetesName(name), namespace, set: null };
+  return { tool: 'kustomization', name: asValidKubernetesName(name), namespace, applicationSet: null };
 };
 
 /**
@@ -135,7 +136,7 @@ const findFluxHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap)
   if (name === undefined) return null;
   const tool = isReconcileDisabled('helm-release', labels, annotations) ? 'helm' : 'helm-release';
   const namespace = asValidKubernetesName(labels['helm.toolkit.fluxcd.io/namespace']);
-  return { tool, name: asValidKubernetesName(name), namespace, set: null };
+  return { tool, name: asValidKubernetesName(name), namespace, applicationSet: null };
 };
 
 /**
@@ -145,14 +146,14 @@ const findFluxHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap)
 const findConfigSyncOwner = (labels: MetadataMap, annotations: MetadataMap): ManagingTool | null =>
   annotations['configmanagement.gke.io/managed'] === 'enabled' &&
   !isReconcileDisabled('config-sync', labels, annotations)
-    ? { tool: 'config-sync', name: null, namespace: null, set: null }
+    ? { tool: 'config-sync', name: null, namespace: null, applicationSet: null }
     : null;
 
 const findHelmOwner = (labels: MetadataMap, annotations: MetadataMap, isFieldManager: boolean): ManagingTool | null => {
   const release = annotations['meta.helm.sh/release-name'];
   if (release === undefined && !(isFieldManager && labels['app.kubernetes.io/managed-by'] === 'Helm')) return null;
   const namespace = asValidKubernetesName(annotations['meta.helm.sh/release-namespace']);
-  return { tool: 'helm', name: asValidKubernetesName(release), namespace, set: null };
+  return { tool: 'helm', name: asValidKubernetesName(release), namespace, applicationSet: null };
 };
 
 /**
@@ -183,12 +184,12 @@ export const getSelfHealWaitMs = (owners: readonly ManagingTool[]): Ms =>
   owners.some(({ tool }) => tool === 'argo-cd' || tool === 'config-sync') ? 15_000 : 0;
 
 /** Names the tool that manages an object for use in a sentence, such as `the Argo CD Application checkout`. */
-export const describeManagingTool = ({ tool, name, namespace, set }: ManagingTool): string => {
+export const describeManagingTool = ({ tool, name, namespace, applicationSet }: ManagingTool): string => {
   const qualifiedName = namespace === null ? name : `${namespace}/${name}`;
   switch (tool) {
     case 'argo-cd':
       if (name === null) return 'Argo CD';
-      return `the Argo CD Application ${qualifiedName}${set === null ? '' : ` (ApplicationSet ${set})`}`;
+      return `the Argo CD Application ${qualifiedName}${applicationSet === null ? '' : ` (ApplicationSet ${applicationSet})`}`;
     case 'kustomization':
       return name === null ? "Flux's kustomize-controller" : `the Flux Kustomization ${qualifiedName}`;
     case 'helm-release':

@@ -23,7 +23,9 @@ export const containersRunImages = (
  * Its pods then do not count as canary pods, even if they get traffic. Always false without that input.
  */
 export const isExistingCanaryOnOriginalImages = (
-  { pair, images }: Pick<Target, 'pair' | 'images'>,
+  { existingCanary, images }: Pick<Target, 'existingCanary' | 'images'>,
   deployment: KubeObject,
 ): boolean =>
-  pair !== null && deploymentRunsImages(deployment, pair.images) && !deploymentRunsImages(deployment, images);
+  existingCanary !== null &&
+  deploymentRunsImages(deployment, existingCanary.images) &&
+  !deploymentRunsImages(deployment, images);

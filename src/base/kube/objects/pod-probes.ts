@@ -11,7 +11,7 @@ export interface PodProbe {
    * does not show a request.
    */
   readonly path: string | null;
-  readonly everyMs: Ms;
+  readonly intervalMs: Ms;
   readonly isStartup: boolean;
 }
 
@@ -42,7 +42,7 @@ export const listPodProbes = (pod: KubeObject): readonly PodProbe[] => {
       probes.push({
         container: container.name,
         path: path?.replace(/\?.*/s, '') ?? null,
-        everyMs: (probe.periodSeconds || DEFAULT_PERIOD_SECONDS) * 1000,
+        intervalMs: (probe.periodSeconds || DEFAULT_PERIOD_SECONDS) * 1000,
         isStartup: kind === 'startupProbe',
       });
     }

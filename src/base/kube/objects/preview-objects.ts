@@ -9,9 +9,9 @@ export const listPreviewObjectRefs = ({
   namespace,
   preview,
 }: Pick<Target, 'namespace' | 'preview'>): readonly ObjectRef[] => {
-  if (preview?.own == null) return [];
+  if (preview?.pod == null) return [];
   return [
-    createObjectRef(SERVICE, namespace, preview.own.service),
-    createObjectRef(DEPLOYMENT, namespace, preview.own.deployment),
+    createObjectRef(SERVICE, namespace, preview.pod.service),
+    createObjectRef(DEPLOYMENT, namespace, preview.pod.deployment),
   ];
 };

@@ -6,7 +6,8 @@ export const CONFIG_VERSION_ANNOTATION = `${ANNOTATION_PREFIX}config-version`;
 
 /**
  * Pod template annotations that only trigger a restart: `kubectl rollout restart`, and Reloader with
- * `--reload-strategy=annotations` (stakater/Reloader at 655a2b3, internal/pkg/handler/upgrade.go, `getReloaderAnnotationKey`).
+ * `--reload-strategy=annotations` (stakater/Reloader at 655a2b3, internal/pkg/handler/upgrade.go,
+ * `getReloaderAnnotationKey`).
  */
 const RESTART_ANNOTATIONS = new Set(['kubectl.kubernetes.io/restartedAt', 'reloader.stakater.com/last-reloaded-from']);
 

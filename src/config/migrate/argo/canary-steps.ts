@@ -1,6 +1,6 @@
 // Converts the steps of a Rollout's canary strategy.
 
-import { convertHeaderMatcherToMatchInput, readHeaderMatcher, SINGLE_COHORT_NOTE } from '../header-match.ts';
+import { convertHeaderMatcherToMatchInput, readHeaderMatcher, SINGLE_MATCH_NOTE } from '../header-match.ts';
 import type { SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import { Row } from '../row.ts';
@@ -17,7 +17,7 @@ import { computeAnalysisDuration } from './analysis-timing.ts';
 interface WeightStage extends ConvertedStep {
   /** The `setWeight` step that sets this weight. Null for the steps before the first `setWeight`. */
   readonly field: SourceField | null;
-  readonly holds: readonly SourceField[];
+  readonly pauses: readonly SourceField[];
 }
 
 const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
@@ -30,18 +30,18 @@ const groupStepsByWeight = (
   context: MigrationContext,
 ): readonly WeightStage[] => {
   const stages: WeightStage[] = [];
-  let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
+  let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, pauses: [] };
   for (const part of parts) {
     const setWeight = part.key === 'setWeight' ? part.number() : null;
     const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
     if (weight !== stage.weight) {
       stages.push(stage);
-      stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
+      stage = { field: part, weight, intervalMs: 0, approval: false, pauses: [] };
     } else if (HOLDING_STEP_TYPES.includes(part.key) && part.isSet()) {
       const durationMs =
         part.key === 'analysis' ? computeAnalysisDuration(part, context) : (part.duration('duration') ?? 0);
       const approval = stage.approval || isIndefinitePause(part);
-      stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, holds: [...stage.holds, part] };
+      stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, pauses: [...stage.pauses, part] };
     }
   }
   return [...stages, stage];
@@ -68,7 +68,7 @@ const convertHeaderRouteStep = (part: SourceField, router: string): Row => {
     otherMatches.length > 0
       ? null
       : convertHeaderMatcherToMatchInput(match.text('headerName'), readHeaderMatcher(match.get('headerValue')), router);
-  if (preview === null) return Row.manual(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
+  if (preview === null) return Row.manual(part, `Not converted. ${SINGLE_MATCH_NOTE}`);
   const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
   return Row.changed(part, text, { preview });
 };
@@ -114,12 +114,12 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
   const router = ['apisix', 'alb'].find((name) => canary.isSet('trafficRouting', name)) ?? '';
   const rows = parts.flatMap((part) => convertStepOtherThanWeightOrPause(part, router));
   const stages = groupStepsByWeight(parts, canary.number('trafficRouting', 'maxTrafficWeight') || 100, context);
-  const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
+  const isAnyHeld = stages.some(({ field, pauses }) => field !== null && pauses.length > 0);
   const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
   const splitsByReplicas = !canary.isSet('trafficRouting');
   const steps: ConvertedStep[] = [];
   for (const stage of stages) {
-    const { field, weight, holds } = stage;
+    const { field, weight, pauses: holds } = stage;
     const weightProblem =
       weight === steps.at(-1)?.weight
         ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'

@@ -36,7 +36,7 @@ export interface MetricCondition {
   /** The path of the field under `result` that the condition compares, such as `.data.rate`. */
   readonly path: string;
   /** True if the condition handles missing data explicitly. */
-  readonly isGuarded: boolean;
+  readonly handlesNoData: boolean;
   /**
    * Whether all series or any one series must be within the limits. Unset if the Argo condition reads a single series.
    */
@@ -102,12 +102,12 @@ export const parseArgoCondition = (condition: string, isFailureCondition: boolea
     (!text.includes(isFailureCondition ? '&&' : '||') && new Set(limitKeys).size === limitKeys.length);
   if (value === undefined || others.length > 0 || limits.includes(null) || !isRange)
     return problem('its condition is not a numeric range that `min` and `max` can express');
-  const isGuarded = terms.length > comparisons.length || condition.includes('default(');
+  const handlesNoData = terms.length > comparisons.length || condition.includes('default(');
   const path = value.replace(/^result(?:\[0\])?/, '');
   return ok({
     limits: Object.assign({}, ...limits),
     path,
-    isGuarded,
+    handlesNoData,
     ...parseSeriesQuantifier(condition, isFailureCondition),
   });
 };

@@ -77,10 +77,10 @@ const mergeMetricConditions = ({ metric, substituteArguments }: ArgoMetric): Res
   return ok({ ...first.value, limits });
 };
 
-const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCondition): readonly Row[] => {
+const buildMetricConditionRows = (metric: SourceField, { handlesNoData }: MetricCondition): readonly Row[] => {
   const field = getSuccessOrFailureConditionField(metric);
   const rows: Row[] = [];
-  if (isGuarded) {
+  if (handlesNoData) {
     rows.push(Row.changed(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'));
   } else {
     rows.push(Row.converted(field, 'The threshold.'));

@@ -3,7 +3,7 @@ import {
   convertHeaderMatcherToMatchInput,
   isExactMatchInput,
   readHeaderMatcher,
-  SINGLE_COHORT_NOTE,
+  SINGLE_MATCH_NOTE,
 } from '../header-match.ts';
 import type { SourceField } from '../read/field.ts';
 import { applyFieldMappings, Row } from '../row.ts';
@@ -65,21 +65,21 @@ const convertStepWeights = (analysis: SourceField): StepConversion => {
  * because a pattern usually exposes more users.
  */
 const convertMatchConditions = (match: SourceField, provider: string): readonly Row[] => {
-  const cohorts = match.items().map((condition) => {
+  const routings = match.items().map((condition) => {
     const [header, ...otherHeaders] = condition.children('headers');
     if (header === undefined || otherHeaders.length > 0 || condition.children().length > 1) return null;
     return convertHeaderMatcherToMatchInput(header.key, readHeaderMatcher(header), provider);
   });
-  const exactIndex = cohorts.findIndex((cohort) => cohort !== null && isExactMatchInput(cohort));
-  const chosenIndex = exactIndex >= 0 ? exactIndex : cohorts.findIndex((cohort) => cohort !== null);
+  const exactIndex = routings.findIndex((headerRouting) => headerRouting !== null && isExactMatchInput(headerRouting));
+  const chosenIndex = exactIndex >= 0 ? exactIndex : routings.findIndex((headerRouting) => headerRouting !== null);
   const text =
     'Converted to `match`. Matched users are not a random sample, so their metrics are reported but only a total failure triggers a rollback.';
   return match.items().map((condition, index) => {
-    if (index === chosenIndex) return Row.changed(condition, text, { match: cohorts[index] ?? '' });
+    if (index === chosenIndex) return Row.changed(condition, text, { match: routings[index] ?? '' });
     const advice =
-      cohorts[index] === null
-        ? SINGLE_COHORT_NOTE
-        : `\`match\` takes one condition. To use this one instead, set it to \`${cohorts[index]}\`.`;
+      routings[index] === null
+        ? SINGLE_MATCH_NOTE
+        : `\`match\` takes one condition. To use this one instead, set it to \`${routings[index]}\`.`;
     return Row.manual(condition, `Not converted. ${advice}`);
   });
 };
@@ -90,17 +90,17 @@ const convertFlaggerIterationsToSteps = (
   provider: string,
 ): StepConversion => {
   const intervalMs = iterations * readFlaggerIntervalMs(analysis);
-  const cohortRows = convertMatchConditions(analysis.get('match'), provider);
-  const hasCohort = cohortRows.some(({ status }) => status === 'changed');
-  const text = hasCohort
+  const matchRows = convertMatchConditions(analysis.get('match'), provider);
+  const hasHeaderRouting = matchRows.some(({ status }) => status === 'changed');
+  const text = hasHeaderRouting
     ? `Matched users get the canary for this many intervals. Then ${FALLBACK_WEIGHT_PERCENT}% of all traffic gets it for the same time, with analysis.`
     : `Flagger sent no general traffic to the canary. Now it gets ${FALLBACK_WEIGHT_PERCENT}% for this many intervals, and is compared with stable.`;
-  const weights = hasCohort ? [0, FALLBACK_WEIGHT_PERCENT] : [FALLBACK_WEIGHT_PERCENT];
+  const weights = hasHeaderRouting ? [0, FALLBACK_WEIGHT_PERCENT] : [FALLBACK_WEIGHT_PERCENT];
   return {
     steps: weights.map((weight) => ({ weight, intervalMs })),
     rows: [
       Row.changed(analysis.get('iterations'), text),
-      ...cohortRows,
+      ...matchRows,
       ...applyFieldMappings(analysis, [
         [WEIGHT_FIELDS, Row.converted, 'Flagger also ignores this when `iterations` is set.'],
       ]),

@@ -23,14 +23,14 @@ interface Counter {
 }
 
 /**
- * An expression of the form `offset + scale × part / all`, where `part` and `all` are counters. A constant has neither
- * counter.
+ * An expression of the form `offset + scale × part / all`, where `numerator` and `denominator` are counters. A constant
+ * has neither counter.
  */
 interface RatioTerm {
   readonly offset: number;
   readonly scale: number;
-  readonly part?: Counter;
-  readonly all?: Counter;
+  readonly numerator?: Counter;
+  readonly denominator?: Counter;
 }
 
 const parseCounterRate = (node: QuerySyntaxNode, query: string): RatioTerm | null => {
@@ -45,7 +45,7 @@ const parseCounterRate = (node: QuerySyntaxNode, query: string): RatioTerm | nul
   const isPlainSelector = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
   if (!isPlainSelector || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(wrapperText)) return null;
   const matchers = listLabelMatcherNodes(selector).map((matcherNode) => parseLabelMatcherNode(matcherNode, query));
-  return { offset: 0, scale: 1, part: { metric, matchers, wrapperText } };
+  return { offset: 0, scale: 1, numerator: { metric, matchers, wrapperText } };
 };
 
 const multiplyRatioExpressionByConstant = (term: RatioTerm, factor: number): RatioTerm => ({
@@ -55,15 +55,18 @@ const multiplyRatioExpressionByConstant = (term: RatioTerm, factor: number): Rat
 });
 
 const applyOperatorToRatioExpressions = (left: RatioTerm, operator: string, right: RatioTerm): RatioTerm | null => {
-  if (left.part !== undefined && right.part !== undefined) {
-    const isRatio = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
-    return isRatio ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
+  if (left.numerator !== undefined && right.numerator !== undefined) {
+    const isRatio =
+      operator === '/' && [left, right].every(({ offset, denominator }) => offset === 0 && denominator === undefined);
+    return isRatio
+      ? { offset: 0, scale: left.scale / right.scale, numerator: left.numerator, denominator: right.numerator }
+      : null;
   }
   if (operator === '*')
-    return left.part === undefined
+    return left.numerator === undefined
       ? multiplyRatioExpressionByConstant(right, left.offset)
       : multiplyRatioExpressionByConstant(left, right.offset);
-  if (operator === '-' && left.part === undefined)
+  if (operator === '-' && left.numerator === undefined)
     return { ...multiplyRatioExpressionByConstant(right, -1), offset: left.offset - right.offset };
   return null;
 };
@@ -108,15 +111,18 @@ const isRequestCounter = ({ metric, matchers }: Counter): boolean => {
  */
 export const convertRatioToErrorCounters = (query: string, { min, max }: ThresholdRange): ConfigValues | null => {
   const term = parsePromqlRatioExpression(parseRootExpression(query), query);
-  if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all)) return null;
-  const { part, all, offset, scale } = term;
+  if (term?.numerator === undefined || term.denominator === undefined || !isRequestCounter(term.denominator))
+    return null;
+  const { numerator, denominator, offset, scale } = term;
   const hasMatcher = ({ matchers }: Counter, matcher: SourceLabelMatcher): boolean =>
     matchers.map(formatSourceLabelMatcher).includes(formatSourceLabelMatcher(matcher));
-  const [distinguishingMatcher, ...otherMatchers] = part.matchers.filter((matcher) => !hasMatcher(all, matcher));
+  const [distinguishingMatcher, ...otherMatchers] = numerator.matchers.filter(
+    (matcher) => !hasMatcher(denominator, matcher),
+  );
   const isSubset =
-    part.metric === all.metric &&
-    part.wrapperText === all.wrapperText &&
-    all.matchers.every((matcher) => hasMatcher(part, matcher));
+    numerator.metric === denominator.metric &&
+    numerator.wrapperText === denominator.wrapperText &&
+    denominator.matchers.every((matcher) => hasMatcher(numerator, matcher));
   if (
     !isSubset ||
     distinguishingMatcher === undefined ||
@@ -128,15 +134,18 @@ export const convertRatioToErrorCounters = (query: string, { min, max }: Thresho
   const minRatio = Math.min(...ratioBounds);
   const maxRatio = Math.max(...ratioBounds);
   const buildCounterConfig = (failures: readonly SourceLabelMatcher[], ceiling: number): ConfigValues => ({
-    requests: formatSeriesSelector(all.metric, all.matchers),
-    failures: formatSeriesSelector(all.metric, failures),
+    requests: formatSeriesSelector(denominator.metric, denominator.matchers),
+    failures: formatSeriesSelector(denominator.metric, failures),
     ceiling: formatPercentSetting(100 * ceiling),
   });
   // An upper limit on the ratio means that its numerator counts failures. A lower limit means that it counts successes.
-  if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1) return buildCounterConfig(part.matchers, maxRatio);
+  if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1) return buildCounterConfig(numerator.matchers, maxRatio);
   if (!(maxRatio >= 1 && minRatio > 0 && minRatio < 1) || otherMatchers.length > 0) return null;
   return buildCounterConfig(
-    [...all.matchers, { ...distinguishingMatcher, operator: NEGATED_OPERATORS[distinguishingMatcher.operator] ?? '' }],
+    [
+      ...denominator.matchers,
+      { ...distinguishingMatcher, operator: NEGATED_OPERATORS[distinguishingMatcher.operator] ?? '' },
+    ],
     1 - minRatio,
   );
 };

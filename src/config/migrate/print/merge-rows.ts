@@ -110,7 +110,7 @@ export const mergeConversionRowsIntoConfig = (rows: readonly Row[]): MergedSetti
   return { config: rest, inputs: mergeSettings([inputs, { prometheus }]) as StepInputValues };
 };
 
-const getFindingSettingName = ({ at: { file, path } }: ConfigFinding): string =>
+const getFindingSettingName = ({ position: { file, path } }: ConfigFinding): string =>
   file === GENERATED_CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 
 /**

@@ -150,7 +150,7 @@ export const renderMigrationSummary = (result: MigrationResult): string => {
   const blocks: string[] = [];
   let remainingSize = SUMMARY_SIZE_LIMIT.maximum;
   for (const block of renderMigrationReportBlocks(result, false)) {
-    remainingSize -= SUMMARY_SIZE_LIMIT.size(block);
+    remainingSize -= SUMMARY_SIZE_LIMIT.measure(block);
     if (remainingSize < 0) {
       blocks.push(
         '⚠️ The rest exceeds the job summary limit and is in the log. Set `deployment` to convert one release.',

@@ -124,7 +124,7 @@ interface ParseError {
 const parseWorkflowDocument = (file: string, text: string): Result<ParsedDocument, ParseError> => {
   const { tree, issues } = parseYaml(file, text, '');
   const [issue] = issues;
-  if (issue !== undefined) return problem({ line: issue.at.line ?? 1, why: issue.message });
+  if (issue !== undefined) return problem({ line: issue.position.line ?? 1, why: issue.message });
   if (tree === null) return ok({ content: null, findLine: () => 1 });
   return ok({ content: toPlainData(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
 };

@@ -1,5 +1,5 @@
-// With `route: selector` the versions never have users at the same time. Stable is counted before the switch, and the canary is
-// compared with that baseline afterwards.
+// With `route: selector` the versions never have users at the same time. Stable is counted before the switch, and the
+// canary is compared with that baseline afterwards.
 import type { Evidence } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { EvidenceStream, MetricState, Rollout } from '../../../base/model/rollout.ts';
@@ -23,7 +23,7 @@ export const usesStableBaseline = ({ plan }: Pick<Rollout, 'plan'>, spec: Metric
 
 /** True if the current step records stable's baseline, which happens before the selector switch. */
 export const isBaselineStep = ({ plan, phase, traffic }: Rollout): boolean =>
-  plan.target.selectors !== undefined && phase === 'progressing' && traffic.wanted.canary === 0;
+  plan.target.selectors !== undefined && phase === 'progressing' && traffic.desired.canary === 0;
 
 /**
  * True if a version has no users during a blue-green switch of the Service's selector, and so must not be counted.
@@ -49,14 +49,20 @@ export const compareWithStableBaseline = (
   settings: EvidenceSettings,
 ): Evidence => {
   const subject = addRequestCounts(evidence.subject, tick.subject);
-  return updateEvidence(NO_EVIDENCE, { step: tick.step, subject, reference: total.stable, frozen: null }, settings);
+  return updateEvidence(
+    NO_EVIDENCE,
+    { step: tick.step, subject, reference: total.stable, referenceUpperLimit: null },
+    settings,
+  );
 };
 
 /** Marks a metric as not analysed before the selector switch, because the canary has no users yet. */
 export const withBaselineVerdict = (metric: MetricState): MetricState => {
   const { requests = 0 } = metric.streams[0]?.total.stable ?? {};
   const explanation = `no users on the canary yet. Stable's baseline has ${formatCount(requests)} requests`;
-  return metric.streams.length === 0 ? metric : { ...metric, verdict: { kind: 'ignored', odds: null, explanation } };
+  return metric.streams.length === 0
+    ? metric
+    : { ...metric, verdict: { kind: 'ignored', evidenceScore: null, explanation } };
 };
 
 /**

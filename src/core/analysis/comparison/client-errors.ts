@@ -54,7 +54,7 @@ const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRou
 const compareShareOfRequests = (
   steps: readonly StepResponses[],
   count: (counts: RouteCounts) => number,
-  settings: { readonly phi: number; readonly tolerance: number },
+  settings: { readonly dispersion: number; readonly tolerance: number },
 ): ResponseComparison & { readonly excess: number } => {
   const selectCounts = (counts: RouteCounts) => ({ requests: countAllRequests(counts), failures: count(counts) });
   const excess = steps.reduce(
@@ -71,7 +71,7 @@ const compareShareOfRequests = (
  */
 const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: ClientErrorComparison): boolean => {
   const count = (counts: RouteCounts): number => countUnsuccessfulResponses(counts, symptom.route);
-  const unsuccessful = compareShareOfRequests(steps, count, { phi: 1, tolerance: 1 });
+  const unsuccessful = compareShareOfRequests(steps, count, { dispersion: 1, tolerance: 1 });
   return unsuccessful.odds >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
 };
 
@@ -87,7 +87,7 @@ const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string =
 /** Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. */
 export const findClientErrorEvidence = (
   { responses: steps = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
-  { phi, byRoute }: { readonly phi: number; readonly byRoute: boolean },
+  { dispersion, byRoute }: { readonly dispersion: number; readonly byRoute: boolean },
 ): SignalEvidence | null => {
   const canary = addRouteCounts(steps.map((step) => step.canary));
   const symptoms = listClientErrorSymptoms(canary, addRouteCounts(steps.map((step) => step.stable)), byRoute);
@@ -95,7 +95,10 @@ export const findClientErrorEvidence = (
   for (const symptom of symptoms) {
     if (countSymptom(canary, symptom) < MIN_CLIENT_ERRORS) continue;
     const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
-    const comparison = { ...compareShareOfRequests(steps, count, { phi, tolerance: CLIENT_ERROR_TOLERANCE }), symptom };
+    const comparison = {
+      ...compareShareOfRequests(steps, count, { dispersion, tolerance: CLIENT_ERROR_TOLERANCE }),
+      symptom,
+    };
     if (comparison.odds > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
   }
   // The narrowest test that accounts for most of the excess is reported. Routes come first in the list.

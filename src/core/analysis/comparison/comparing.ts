@@ -1,6 +1,6 @@
 // Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
-import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
 import type { ComparisonState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
@@ -23,7 +23,7 @@ import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from '
 
 const NO_RECENT_READINGS: RecentReadings = {
   readings: { stable: [], canary: [] },
-  open: [],
+  openReadings: [],
   uncovered: [],
   settled: null,
 };
@@ -32,11 +32,11 @@ const NO_RECENT_READINGS: RecentReadings = {
  * Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. A recheck
  * needs all of its scrapes.
  */
-const getScrapeRetentionMs = ({ plan, stage, rechecks }: Rollout): Ms =>
+const getScrapeRetentionMs = ({ plan, stage, analysis }: Rollout): Ms =>
   Math.max(
     45_000,
-    4 * plan.timings.counterMs,
-    hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan, rechecks?.at(-1)?.doubt) : 0,
+    4 * plan.timings.counterIntervalMs,
+    hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan, analysis.rechecks?.at(-1)?.doubt) : 0,
   );
 
 /**
@@ -56,7 +56,7 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
 export const withoutRecentScrapes = ({ recent, shareMeasurement: _unsaved, ...metric }: MetricState): MetricState => {
   const { uncovered = [] } = recent ?? {};
   const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
-    addPendingCounts(stream, metric.subject, sumScrapedRequestsAndFailures(uncovered, index));
+    addPendingCounts(stream, metric.versionUnderTest, sumScrapedRequestsAndFailures(uncovered, index));
   return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
 };
 
@@ -84,7 +84,7 @@ export const compareCanaryAndStableScrapes = (
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
   const { warmUp, labelled } = trackPodWarmUp(rollout, metric.warmUp, scraped[subject].readings, now);
   const step = getEvidenceStepIndex(rollout, subject);
-  const open = [...before.open, ...labelled.map((reading) => ({ ...reading, step }))];
+  const open = [...before.openReadings, ...labelled.map((reading) => ({ ...reading, step }))];
   const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchedUserTraffic(rollout) || isOneSided) {
@@ -97,8 +97,8 @@ export const compareCanaryAndStableScrapes = (
   const aligned = alignCanaryAndStableScrapes(open, {
     subject: readings[subject],
     reference: readings[getOtherVersion(subject)],
-    targets: scraped[getOtherVersion(subject)].targets,
-    scrapeMs: spec.store?.bucketMs ?? rollout.plan.timings.counterMs,
+    targetCount: scraped[getOtherVersion(subject)].targets,
+    scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
   });
   const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settled);
   const { streams, responses, latency } = settled;
@@ -147,14 +147,14 @@ const toUnalignedScrapeCounts = (
 const dropExpiredScrapes = (
   rollout: Rollout,
   readings: RecentReadings['readings'],
-  { open, uncovered }: Pick<RecentReadings, 'open' | 'uncovered'>,
+  { openReadings, uncovered }: Pick<RecentReadings, 'openReadings' | 'uncovered'>,
   settled: ComparisonState | null,
 ): RecentReadings => {
   const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
-  const oldest = open.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
+  const oldest = openReadings.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
   const keepRecent = (version: VersionRole): readonly ScrapeReading[] =>
     readings[version].filter(({ to }) => to >= oldest);
-  return { readings: { stable: keepRecent('stable'), canary: keepRecent('canary') }, open, uncovered, settled };
+  return { readings: { stable: keepRecent('stable'), canary: keepRecent('canary') }, openReadings, uncovered, settled };
 };
 
 const addScrapePairsToEvidence = (
@@ -229,21 +229,21 @@ const addPendingCountsToEvidence = (
 ): EvidenceStream => {
   const subject = getVersionUnderTest(rollout);
   const [subjectCounts, referenceCounts] = [stream.pending[subject], stream.pending[getOtherVersion(subject)]];
-  const plannedCalibration = getMetricCalibration(rollout.plan.judgement, spec.name);
+  const plannedCalibration = getMetricCalibration(rollout.plan.analysis, spec.name);
   const isWithoutReference = isOtherVersionWithoutTraffic(rollout, subject);
   const isReady =
     subjectCounts !== null && (isWithoutReference || (referenceCounts !== null && referenceCounts.requests > 0));
   if (!isReady) return stream;
   const rescaledStream = applyLatestDispersionEstimate(stream, plannedCalibration);
   const calibration = withLearnedDispersion(plannedCalibration, rescaledStream);
-  const frozen = isWithoutReference
-    ? estimateIdleVersionFailureRatio(stream.total[getOtherVersion(subject)], recentReference, calibration.phi)
+  const referenceUpperLimit = isWithoutReference
+    ? estimateIdleVersionFailureRatio(stream.total[getOtherVersion(subject)], recentReference, calibration.dispersion)
     : null;
   const tick = {
     step,
     subject: subjectCounts,
     reference: referenceCounts ?? NO_REQUEST_COUNTS,
-    frozen,
+    referenceUpperLimit,
   };
   const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.bound);
   const evidence = isVersionWithoutUsers(rollout, spec, getOtherVersion(subject))
@@ -263,11 +263,15 @@ const addPendingCountsToEvidence = (
  * Returns the highest failure ratio that a version without traffic may have. It follows from the whole rollout, unless
  * the version's last requests failed clearly more often. An incident has then begun, which hits both versions.
  */
-const estimateIdleVersionFailureRatio = (total: RequestCounts, recent: RequestCounts, phi: number): number | null => {
-  const limit = computeFailureRatioUpperLimit(total, phi);
+const estimateIdleVersionFailureRatio = (
+  total: RequestCounts,
+  recent: RequestCounts,
+  dispersion: number,
+): number | null => {
+  const limit = computeFailureRatioUpperLimit(total, dispersion);
   const isInIncident =
     limit !== null && scorePoissonExcess(recent.failures, limit * recent.requests) >= MIN_LOG_ODDS_OF_INCIDENT;
-  return isInIncident ? computeFailureRatioUpperLimit(recent, phi) : limit;
+  return isInIncident ? computeFailureRatioUpperLimit(recent, dispersion) : limit;
 };
 
 /**
@@ -284,7 +288,7 @@ const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts |
  * from request counts, because they arrive late.
  */
 const isOtherVersionWithoutTraffic = ({ traffic, plan }: Rollout, subject: VersionRole): boolean =>
-  plan.abilities.unit === 'requests' && traffic.wanted.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
+  plan.capabilities.splitUnit === 'requests' && traffic.desired.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
 
 export const countAnalysedSteps = ({ plan }: Rollout, subject: VersionRole): number =>
   subject === 'canary' ? plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) : RETURN_STEPS;
@@ -297,5 +301,5 @@ export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): nu
   const hasAllTraffic = isOtherVersionWithoutTraffic(rollout, subject);
   if (subject === 'stable') return Number(hasAllTraffic);
   if (hasAllTraffic && isCanaryAnalysedAtFullLoad(rollout.plan)) return rollout.plan.steps.length;
-  return Math.max(0, Math.min(rollout.step, rollout.steps.length - 1));
+  return Math.max(0, Math.min(rollout.step, rollout.record.steps.length - 1));
 };

@@ -50,9 +50,9 @@ export const selectShownCounts = (
   start: EvidenceStart | null,
   context: AnalysisContext,
 ): ShownCounts => {
-  const { subject, step = 0, fullLoadStep, judgement } = context;
+  const { versionUnderTest, step = 0, fullLoadStep, analysis } = context;
   const warmUpNote =
-    judgement.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(judgement.ignoreFirstMs)}` : '';
+    analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';
   const [firstStart] = stream.evidence.starts;
   const firstStep = Math.min(firstStart?.step ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
   const sinceStep = start === null || start === firstStart ? firstStep : start.step;
@@ -61,10 +61,10 @@ export const selectShownCounts = (
 
   let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
   if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
-  if (subject === 'stable') period = '';
-  if (sinceStep > firstStep && (subject === 'stable' || sinceStep === fullLoadStep))
-    period = ` since ${formatVersionName(subject)} took all traffic`;
-  const other = getOtherVersion(subject);
+  if (versionUnderTest === 'stable') period = '';
+  if (sinceStep > firstStep && (versionUnderTest === 'stable' || sinceStep === fullLoadStep))
+    period = ` since ${formatVersionName(versionUnderTest)} took all traffic`;
+  const other = getOtherVersion(versionUnderTest);
   if (sinceStep === firstStep || counts[other].requests > 0) return { counts, period: `${period}${warmUpNote}` };
   const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? stream.total;
   return {

@@ -12,7 +12,7 @@ export interface EvidenceObservation {
    * The upper limit of the other version's failure ratio, derived from its earlier counts. Null unless the plan sends
    * all traffic to the version under test.
    */
-  readonly frozen: number | null;
+  readonly referenceUpperLimit: number | null;
 }
 
 export interface EvidenceSettings {
@@ -23,7 +23,7 @@ export interface EvidenceSettings {
   /**
    * The dispersion factor, which is roughly the size of a burst of failures. Log-likelihood ratios are divided by it.
    */
-  readonly phi: number;
+  readonly dispersion: number;
   readonly ceiling: number | null;
   readonly floor: number | null;
 }
@@ -53,7 +53,7 @@ export const NO_EVIDENCE: Evidence = {
   starts: [],
   ceiling: { subject: [], reference: [] },
   floor: [],
-  safe: createZeroArray(UPPER_BOUND_MULTIPLES),
+  upperBoundLogRatios: createZeroArray(UPPER_BOUND_MULTIPLES),
   subject: ZERO_COUNTS,
   reference: ZERO_COUNTS,
 };
@@ -86,26 +86,26 @@ export const updateEvidence = (
 ): Evidence => {
   const subject = sanitiseCounts(observation.subject);
   const reference = sanitiseCounts(observation.reference);
-  const { phi, ceiling, floor } = settings;
+  const { dispersion, ceiling, floor } = settings;
   const logRatios =
-    observation.frozen === null
+    observation.referenceUpperLimit === null
       ? computeTwoSampleLogRatios(subject, reference, settings)
-      : computeLogRatiosAgainstPastRate(subject, observation.frozen, settings);
-  // `observation.frozen` allows for bursts of failures, but the check for obvious failures (backstop.ts) must not. The
-  // limit on the failure ratio is therefore recomputed with a burst size (phi) of 1.
+      : computeLogRatiosAgainstPastRate(subject, observation.referenceUpperLimit, settings);
+  // `observation.referenceUpperLimit` allows for bursts of failures, but the check for obvious failures (backstop.ts)
+  // must not. The limit on the failure ratio is therefore recomputed with a burst size (phi) of 1.
   const difference =
-    observation.frozen === null
+    observation.referenceUpperLimit === null
       ? compareErrorRates(subject, reference)
       : compareErrorRateWithLimit(subject, computeFailureRatioUpperLimit(evidence.reference, 1));
   const starts = startSequentialTestForNewStep(evidence, observation.step, settings);
   const updateLimitTest = (logs: readonly number[], tally: RequestCounts, limit: number | null): readonly number[] =>
     limit === null
       ? []
-      : addLogRatios(logs, repeatLogRatios(computeOneSampleLogRatios(tally, limit, phi), starts.length));
+      : addLogRatios(logs, repeatLogRatios(computeOneSampleLogRatios(tally, limit, dispersion), starts.length));
   return {
     starts: starts.map((start) => ({
       step: start.step,
-      logs: addLogRatios(start.logs, logRatios),
+      logRatios: addLogRatios(start.logRatios, logRatios),
       subject: addRequestCounts(start.subject, subject),
       reference: addRequestCounts(start.reference, reference),
       difference: addRiskDifference(start.difference, difference),
@@ -115,10 +115,10 @@ export const updateEvidence = (
       reference: updateLimitTest(evidence.ceiling.reference, reference, ceiling),
     },
     floor: updateLimitTest(evidence.floor, subject, floor),
-    safe:
-      observation.frozen === null
-        ? addLogRatios(evidence.safe, computeUpperBoundLogRatios(subject, reference, phi))
-        : evidence.safe,
+    upperBoundLogRatios:
+      observation.referenceUpperLimit === null
+        ? addLogRatios(evidence.upperBoundLogRatios, computeUpperBoundLogRatios(subject, reference, dispersion))
+        : evidence.upperBoundLogRatios,
     subject: addRequestCounts(evidence.subject, subject),
     reference: addRequestCounts(evidence.reference, reference),
   };
@@ -135,7 +135,10 @@ const startSequentialTestForNewStep = (
 ): Evidence['starts'] =>
   starts.some((start) => start.step === step) || starts.length >= Math.max(1, steps)
     ? starts
-    : [...starts, { step, logs: createZeroArray(ALTERNATIVE_RATIOS), subject: ZERO_COUNTS, reference: ZERO_COUNTS }];
+    : [
+        ...starts,
+        { step, logRatios: createZeroArray(ALTERNATIVE_RATIOS), subject: ZERO_COUNTS, reference: ZERO_COUNTS },
+      ];
 
 const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
   logRatios.map((logRatio, index) => (logs[index] ?? 0) + logRatio);
@@ -159,7 +162,7 @@ const computeTestedVersionTrafficShare = (subject: RequestCounts, reference: Req
 const computeTwoSampleLogRatios = (
   subject: RequestCounts,
   reference: RequestCounts,
-  { tolerance, phi }: EvidenceSettings,
+  { tolerance, dispersion }: EvidenceSettings,
 ): readonly number[] => {
   if (subject.requests === 0 || reference.requests === 0) return createZeroArray(ALTERNATIVE_RATIOS);
   const w = computeTestedVersionTrafficShare(subject, reference);
@@ -168,15 +171,15 @@ const computeTwoSampleLogRatios = (
   return ALTERNATIVE_RATIOS.map(
     (ratio) =>
       (subject.failures * Math.log(ratio) + totalFailures * (nullLogTerm - Math.log1p((tolerance * ratio - 1) * w))) /
-      phi,
+      dispersion,
   );
 };
 
 const computeLogRatiosAgainstPastRate = (
   subject: RequestCounts,
   referenceLimit: number,
-  { tolerance, phi }: EvidenceSettings,
-): readonly number[] => computeOneSampleLogRatios(subject, tolerance * referenceLimit, phi);
+  { tolerance, dispersion }: EvidenceSettings,
+): readonly number[] => computeOneSampleLogRatios(subject, tolerance * referenceLimit, dispersion);
 
 /**
  * A smaller limit on the failure ratio is raised to this value, because with a limit of 0 a single failure would be
@@ -191,7 +194,7 @@ const MIN_FAILURE_RATIO_LIMIT = 1e-9;
 const computeOneSampleLogRatios = (
   { requests, failures }: RequestCounts,
   requestedLimit: number,
-  phi: number,
+  dispersion: number,
 ): readonly number[] => {
   if (requestedLimit >= 1) return createZeroArray(ALTERNATIVE_RATIOS);
   const limit = Math.max(MIN_FAILURE_RATIO_LIMIT, requestedLimit);
@@ -201,20 +204,20 @@ const computeOneSampleLogRatios = (
       Math.log(alternativeRatio / limit),
       Math.log1p(-alternativeRatio) - Math.log1p(-limit),
     ];
-    return (failures * logPerFailure + (requests - failures) * logPerSuccess) / phi;
+    return (failures * logPerFailure + (requests - failures) * logPerSuccess) / dispersion;
   });
 };
 
 const computeUpperBoundLogRatios = (
   subject: RequestCounts,
   reference: RequestCounts,
-  phi: number,
+  dispersion: number,
 ): readonly number[] => {
   if (subject.requests === 0 || reference.requests === 0) return createZeroArray(UPPER_BOUND_MULTIPLES);
   const w = computeTestedVersionTrafficShare(subject, reference);
   const totalFailures = subject.failures + reference.failures;
   return UPPER_BOUND_MULTIPLES.map(
-    (multiple) => (totalFailures * Math.log1p((multiple - 1) * w) - subject.failures * Math.log(multiple)) / phi,
+    (multiple) => (totalFailures * Math.log1p((multiple - 1) * w) - subject.failures * Math.log(multiple)) / dispersion,
   );
 };
 
@@ -253,7 +256,7 @@ const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly numbe
  */
 export const computeEvidenceScore = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSettings): number => {
   const relativeScore = combinePerStepScores(
-    evidence.starts.map(({ logs }) => logs),
+    evidence.starts.map(({ logRatios }) => logRatios),
     steps,
   );
   // A version is acceptable if it is below the floor or within the tolerance, so the smaller of the two scores applies.
@@ -294,7 +297,7 @@ export const findStepWithStrongestEvidence = (
   const { failures } = evidence.subject;
   const startWithAllFailures = starts.findLast(({ subject }) => failures > 0 && subject.failures === failures);
   if (startWithAllFailures !== undefined && startWithAllFailures !== starts[0]) return startWithAllFailures;
-  const logs = against === 'ceiling' ? splitLogRatiosByStep(ceiling.subject) : starts.map((start) => start.logs);
+  const logs = against === 'ceiling' ? splitLogRatiosByStep(ceiling.subject) : starts.map((start) => start.logRatios);
   const contributions = logs.map(
     (startLogs, index) => getStepWeightInEvidenceScore(index, steps) * mixLikelihoodRatios(startLogs),
   );
@@ -305,9 +308,9 @@ export const findStepWithStrongestEvidence = (
  * Returns an upper bound, at 95% confidence, on how many times as often the version under test fails as the other
  * version. Returns null if even the largest tested multiple cannot be ruled out.
  */
-export const findRiskRatioUpperBound = ({ safe }: Evidence): number | null => {
+export const findRiskRatioUpperBound = ({ upperBoundLogRatios }: Evidence): number | null => {
   const lastPlausibleIndex = UPPER_BOUND_MULTIPLES.findLastIndex(
-    (_, index) => (safe[index] ?? 0) < Math.log(CONFIDENCE_95_ODDS),
+    (_, index) => (upperBoundLogRatios[index] ?? 0) < Math.log(CONFIDENCE_95_ODDS),
   );
   return UPPER_BOUND_MULTIPLES[lastPlausibleIndex + 1] ?? null;
 };
@@ -316,8 +319,8 @@ export const findRiskRatioUpperBound = ({ safe }: Evidence): number | null => {
  * Returns the 95% upper confidence bound of the failure ratio for a version without any failures. A larger burst size
  * (phi) widens the bound.
  */
-export const computeZeroFailureUpperBound = ({ subject }: Evidence, phi = 1): number =>
-  Math.min(1, (phi * Math.log(CONFIDENCE_95_ODDS)) / subject.requests);
+export const computeZeroFailureUpperBound = ({ subject }: Evidence, dispersion = 1): number =>
+  Math.min(1, (dispersion * Math.log(CONFIDENCE_95_ODDS)) / subject.requests);
 
 /**
  * While one version has no traffic, the other is compared with an upper limit of its earlier failure ratio. This
@@ -330,14 +333,14 @@ const BISECTION_STEPS = 60;
  * Returns the largest failure ratio that is consistent with the counts, by the Chernoff bound: the largest p with N
  * KL(m/N, p) <= phi ln(1 / 0.003).
  */
-export const computeFailureRatioUpperLimit = (tally: RequestCounts, phi: number): number => {
+export const computeFailureRatioUpperLimit = (tally: RequestCounts, dispersion: number): number => {
   const { requests, failures } = sanitiseCounts(tally);
   if (requests === 0) return 1;
   const observedRatio = failures / requests;
   let [low, high] = [observedRatio, 1];
   for (let iteration = 0; iteration < BISECTION_STEPS; iteration += 1) {
     const middle = (low + high) / 2;
-    if ((requests * computeKlDivergence(observedRatio, middle)) / phi <= UPPER_LIMIT_LOG_ODDS) low = middle;
+    if ((requests * computeKlDivergence(observedRatio, middle)) / dispersion <= UPPER_LIMIT_LOG_ODDS) low = middle;
     else high = middle;
   }
   return low;

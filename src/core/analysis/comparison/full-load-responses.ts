@@ -53,34 +53,36 @@ export const assessFirstResponsesAtFullLoad = (
 /** Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. */
 const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic): EventRate => {
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
-  if (recheck?.baseline != null && recheck.since >= (rollout.steps.at(-1)?.endedAt ?? 0))
+  if (recheck?.baseline != null && recheck.since >= (rollout.record.steps.at(-1)?.endedAt ?? 0))
     return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
   return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
 };
 
-/** Asks for a recheck if whole scrapes at full load show far fewer responses than the last step. Otherwise returns null. */
+/**
+ * Asks for a recheck if whole scrapes at full load show far fewer responses than the last step. Otherwise returns null.
+ */
 export const checkResponsesAtFullLoad = (rollout: Rollout, metric: MetricState): MetricVerdict | null => {
   const { plan, stage } = rollout;
   const lastStep = findLastStepTraffic(rollout, metric);
   if (lastStep === undefined || stage.verifiedAt === null || !canRecheck(rollout)) return null;
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return null;
 
-  const observedMs = computeObservedMs(metric, stage.verifiedAt, plan.timings.counterMs);
+  const observedMs = computeObservedMs(metric, stage.verifiedAt, plan.timings.counterIntervalMs);
   const rate = computeServiceRequestRate(metric, stage.verifiedAt);
   const before = findExpectedResponses(rollout, metric, lastStep);
   if (before.events === 0) return null;
   const logOdds = scoreHigherRate(before, { events: rate * observedMs, exposure: observedMs }, MAX_DRIFT_FACTOR);
-  const dispersion = getMetricCalibration(plan.judgement, metric.name).traffic?.dispersion ?? 1;
+  const dispersion = getMetricCalibration(plan.analysis, metric.name).traffic?.dispersion ?? 1;
   if (logOdds / dispersion < MIN_LOG_ODDS_TO_RECHECK) return null;
 
-  const healthy = before.events / before.exposure;
+  const healthyLevel = before.events / before.exposure;
   // With a level of 0, any response at weight 0 would count as a recovery.
-  const degraded = Math.max(rate, healthy / 20);
+  const degradedLevel = Math.max(rate, healthyLevel / 20);
   return {
     kind: 'failed',
-    odds: null,
+    evidenceScore: null,
     cause: 'unanswered',
-    explanation: `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthy, 'requests/s')}`,
-    doubt: { signal: 'unanswered', countName: REQUESTS_KEY, route: null, degraded, healthy },
+    explanation: `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthyLevel, 'requests/s')}`,
+    doubt: { signal: 'unanswered', countName: REQUESTS_KEY, route: null, degradedLevel, healthyLevel },
   };
 };

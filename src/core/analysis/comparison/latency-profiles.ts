@@ -41,9 +41,12 @@ const HALF_LIFE_MS: Ms = 15_000;
  */
 const MIN_ROUTE_REQUESTS = 5;
 
-/** The `warm` profile forgets slowly, so that a long healthy step cannot hide a slowdown at a later weight. */
+/** The `afterLongWarmUp` profile forgets slowly, so that a long healthy step cannot hide a slowdown at a later weight. */
 const WARM_HALF_LIFE_MS: Ms = 120_000;
-/** The `warm` profile keeps at least this many requests, because rare slow requests only show in a large sample. */
+/**
+ * The `afterLongWarmUp` profile keeps at least this many requests, because rare slow requests only show in a large
+ * sample.
+ */
 const MIN_WARM_REQUESTS_KEPT = 2_000;
 
 const decayWarmProfile = (warm: RouteCounts, elapsedMs: Ms): RouteCounts => {
@@ -51,12 +54,12 @@ const decayWarmProfile = (warm: RouteCounts, elapsedMs: Ms): RouteCounts => {
   return minFactor >= 1 ? warm : scaleRouteCounts(warm, Math.max(minFactor, 0.5 ** (elapsedMs / WARM_HALF_LIFE_MS)));
 };
 
-const NO_PROFILES: LatencyProfiles = { recent: {}, at: 0, started: {}, warm: {} };
+const NO_PROFILES: LatencyProfiles = { recent: {}, updatedAt: 0, afterShortWarmUp: {}, afterLongWarmUp: {} };
 
 interface LatencyMoments {
   readonly sum: number;
-  readonly middles: number;
-  readonly squares: number;
+  readonly sumOfMidpoints: number;
+  readonly sumOfSquares: number;
 }
 
 /**
@@ -67,39 +70,44 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMome
   const bounds = listHistogramBoundsInCounts(counts).filter(
     (bound) => toRouteCountKey(toSlowRequestCountKey(bound), route) in counts,
   );
-  if (bounds.length === 0) return { sum: getRouteCount(counts, LATENCY_SUM_KEY, route), middles: 0, squares: 0 };
+  if (bounds.length === 0)
+    return { sum: getRouteCount(counts, LATENCY_SUM_KEY, route), sumOfMidpoints: 0, sumOfSquares: 0 };
   const requestsAbove = [
     getRouteCount(counts, REQUESTS_KEY, route),
     ...bounds.map((bound) => getRouteCount(counts, toSlowRequestCountKey(bound), route)),
   ];
-  let [middles, squares] = [0, 0];
+  let [sumOfMidpoints, squares] = [0, 0];
   for (const [index, bound] of bounds.entries()) {
     const [requests, middle] = [
       Math.max(0, (requestsAbove[index] ?? 0) - (requestsAbove[index + 1] ?? 0)),
       ((bounds[index - 1] ?? 0) + bound) / 2,
     ];
-    [middles, squares] = [middles + requests * middle, squares + requests * middle ** 2];
+    [sumOfMidpoints, squares] = [sumOfMidpoints + requests * middle, squares + requests * middle ** 2];
   }
   const [overflowRequests, sum] = [requestsAbove.at(-1) ?? 0, counts[toRouteCountKey(LATENCY_SUM_KEY, route)]];
   // The last bucket has no upper bound, so its requests are assigned the remainder of the latency sum.
   const overflowLatency = Math.max(
     2 * (bounds.at(-1) ?? 0),
-    overflowRequests > 0 ? ((sum ?? 0) - middles) / overflowRequests : 0,
+    overflowRequests > 0 ? ((sum ?? 0) - sumOfMidpoints) / overflowRequests : 0,
   );
-  middles += overflowRequests * overflowLatency;
-  return { sum: sum ?? middles, middles, squares: squares + overflowRequests * overflowLatency ** 2 };
+  sumOfMidpoints += overflowRequests * overflowLatency;
+  return {
+    sum: sum ?? sumOfMidpoints,
+    sumOfMidpoints,
+    sumOfSquares: squares + overflowRequests * overflowLatency ** 2,
+  };
 };
 
 const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCounts => {
-  const { sum, middles, squares } = estimateLatencyMoments(counts, route);
+  const { sum, sumOfMidpoints, sumOfSquares } = estimateLatencyMoments(counts, route);
   const slowCounts = listHistogramBoundsInCounts(counts).map((bound) => [
     toRouteCountKey(toSlowRequestCountKey(bound), ''),
     getRouteCount(counts, toSlowRequestCountKey(bound), route),
   ]);
   return {
     [toRouteCountKey(LATENCY_SUM_KEY, route)]: sum,
-    [toRouteCountKey(VARIANCE_KEYS.sum, route)]: middles,
-    [toRouteCountKey(VARIANCE_KEYS.squares, route)]: squares,
+    [toRouteCountKey(VARIANCE_KEYS.sum, route)]: sumOfMidpoints,
+    [toRouteCountKey(VARIANCE_KEYS.squares, route)]: sumOfSquares,
     ...Object.fromEntries(slowCounts),
   };
 };
@@ -159,19 +167,27 @@ export const updateLatencyProfiles = (
   history: RouteCounts,
 ): LatencyProfiles =>
   pairs.reduce((profiles, { subject, reference, to, warmth }) => {
-    const { recent, at, started, warm, cold = {}, overdue = {}, meanLogOdds = {} } = profiles;
+    const {
+      recent,
+      updatedAt,
+      afterShortWarmUp,
+      afterLongWarmUp,
+      duringShortWarmUp = {},
+      afterDoubleWarmUp = {},
+      meanLogOdds = {},
+    } = profiles;
     const profile = buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history);
-    const elapsedMs = Math.max(0, to - at);
+    const elapsedMs = Math.max(0, to - updatedAt);
     const decayed = scaleRouteCounts(recent, 0.5 ** (elapsedMs / HALF_LIFE_MS));
     const addProfileIf = (counts: RouteCounts, ...warmths: readonly ReadingPair['warmth'][]): RouteCounts =>
       warmths.includes(warmth) ? addRouteCounts([counts, profile]) : counts;
     return {
       recent: addRouteCounts([decayed, profile]),
-      at: Math.max(at, to),
-      cold: addProfileIf(cold, 'cold'),
-      started: addProfileIf(started, 'started', 'overdue', 'warm'),
-      overdue: addProfileIf(overdue, 'overdue'),
-      warm: addProfileIf(decayWarmProfile(warm, elapsedMs), 'warm'),
+      updatedAt: Math.max(updatedAt, to),
+      duringShortWarmUp: addProfileIf(duringShortWarmUp, 'cold'),
+      afterShortWarmUp: addProfileIf(afterShortWarmUp, 'started', 'overdue', 'warm'),
+      afterDoubleWarmUp: addProfileIf(afterDoubleWarmUp, 'overdue'),
+      afterLongWarmUp: addProfileIf(decayWarmProfile(afterLongWarmUp, elapsedMs), 'warm'),
       meanLogOdds: addRouteCounts([meanLogOdds, scoreMeanLatencyByRoute(profile, history)]),
     };
   }, before ?? NO_PROFILES);
@@ -207,7 +223,10 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
 /** Keeps the evidence score finite. */
 const MAX_LOG_ODDS = 27;
 
-/** Returns the evidence score for a higher mean latency. All routes together and single routes each have half the weight. */
+/**
+ * Returns the evidence score for a higher mean latency. All routes together and single routes each have half the
+ * weight.
+ */
 export const computeMeanLatencyScore = ({ meanLogOdds = {} }: LatencyProfiles): number => {
   const logs = Object.values(meanLogOdds);
   if (logs.length === 0) return 1;

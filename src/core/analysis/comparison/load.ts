@@ -56,10 +56,10 @@ const MAX_STEP_TESTS = 4;
  */
 const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
 
-const buildLoadTestSettings = (signal: LoadSignal, phi = 1): EvidenceSettings => ({
+const buildLoadTestSettings = (signal: LoadSignal, dispersion = 1): EvidenceSettings => ({
   steps: MAX_STEP_TESTS,
   tolerance: SIGNAL_TESTS[signal].tolerance,
-  phi,
+  dispersion,
   ceiling: null,
   floor: null,
 });
@@ -68,8 +68,8 @@ const INITIAL_REQUEST_STATE: RequestState = {
   errors: NO_EVIDENCE,
   latency: NO_EVIDENCE,
   size: NO_EVIDENCE,
-  times: [],
-  sizes: [],
+  stableLatencies: [],
+  stableSizes: [],
   lastError: null,
 };
 
@@ -77,18 +77,18 @@ export const INITIAL_LOAD_STATE: LoadState = {
   requests: [],
   rounds: 0,
   answeredAt: null,
-  suspectUntil: 0,
-  trouble: null,
+  suspectUntilRound: 0,
+  problem: null,
   failure: null,
 };
 
 /** Describes why a response counts as failed, or returns null if it succeeded. The response body is never quoted. */
 export const describeLoadResponseError = (
-  { status, withinMs }: PlannedRequest,
+  { status, timeoutMs }: PlannedRequest,
   response: LoadResult['response'],
 ): string | null => {
   if (response.kind !== 'response')
-    return response.kind === 'timeout' ? `no response within ${formatDuration(withinMs)}` : 'connection error';
+    return response.kind === 'timeout' ? `no response within ${formatDuration(timeoutMs)}` : 'connection error';
   const isExpected = status === null ? response.status >= 200 && response.status < 400 : response.status === status;
   return isExpected ? null : `status ${response.status}`;
 };
@@ -97,16 +97,16 @@ const computeMedian = (values: readonly number[]): number | null =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? null;
 
 /** Returns the highest latency that does not count as slow, or null if latency is not compared. */
-const computeSlowResponseLimit = (request: PlannedRequest, { times }: RequestState): Ms | null => {
-  const stableMedian = request.comparesLatency ? computeMedian(times) : null;
+const computeSlowResponseLimit = (request: PlannedRequest, { stableLatencies }: RequestState): Ms | null => {
+  const stableMedian = request.comparesLatency ? computeMedian(stableLatencies) : null;
   return stableMedian === null ? null : Math.max(SLOW_RESPONSE.factor * stableMedian, stableMedian + SLOW_RESPONSE.ms);
 };
 
 /**
  * Returns the smallest acceptable body size. Returns null if no minimum is configured and stable has not responded yet.
  */
-const computeMinBodySize = ({ minSize }: PlannedRequest, { sizes }: RequestState): number | null => {
-  const stableMedian = computeMedian(sizes);
+const computeMinBodySize = ({ minSize }: PlannedRequest, { stableSizes }: RequestState): number | null => {
+  const stableMedian = computeMedian(stableSizes);
   if (minSize !== null || stableMedian === null) return minSize;
   return stableMedian === 0
     ? 0
@@ -117,7 +117,7 @@ const getResponseBytes = ({ response }: LoadResult): number => (response.kind ==
 
 export interface LoadAnalysisOptions {
   readonly load: PlannedLoad;
-  readonly judgement: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures' | 'ignoreFirstMs'>;
+  readonly analysis: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures' | 'ignoreFirstMs'>;
   /** The index of the current step, or -1 before the first step. */
   readonly step: number;
 }
@@ -130,15 +130,15 @@ const addLoadResultsToEvidence = (
   isFailure: (result: LoadResult) => boolean,
 ): Evidence => {
   const countResults = (version: VersionRole): RequestCounts => {
-    const versionResults = results.filter((result) => result.arm === version);
+    const versionResults = results.filter((result) => result.version === version);
     return { requests: versionResults.length, failures: versionResults.filter(isFailure).length };
   };
   const [subject, reference] = [countResults('canary'), countResults('stable')];
-  const phi = Math.max(1, (subject.failures + reference.failures) / SIGNAL_TESTS[signal].perRound);
+  const dispersion = Math.max(1, (subject.failures + reference.failures) / SIGNAL_TESTS[signal].perRound);
   return updateEvidence(
     evidence,
-    { step: step + 1, subject, reference, frozen: null },
-    buildLoadTestSettings(signal, phi),
+    { step: step + 1, subject, reference, referenceUpperLimit: null },
+    buildLoadTestSettings(signal, dispersion),
   );
 };
 
@@ -155,11 +155,13 @@ const updateLoadRequestState = (
   const describeFailure = ({ response }: LoadResult): string | null => describeLoadResponseError(request, response);
   const isFailure = (result: LoadResult): boolean => describeFailure(result) !== null;
   const successes = results.filter((result) => !isFailure(result));
-  const stableSuccesses = successes.filter(({ arm }) => arm === 'stable');
+  const stableSuccesses = successes.filter(({ version }) => version === 'stable');
   const state = {
     ...before,
-    times: [...before.times, ...stableSuccesses.map(({ ms }) => ms)].slice(-MEDIAN_SAMPLE_SIZE),
-    sizes: [...before.sizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE),
+    stableLatencies: [...before.stableLatencies, ...stableSuccesses.map(({ latencyMs }) => latencyMs)].slice(
+      -MEDIAN_SAMPLE_SIZE,
+    ),
+    stableSizes: [...before.stableSizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE),
   };
   state.errors = addLoadResultsToEvidence(state.errors, 'errors', options, results, isFailure);
 
@@ -167,7 +169,7 @@ const updateLoadRequestState = (
   if (maxLatencyMs !== null) {
     // A new pod is slow until its caches and its JIT compiler are warm.
     const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * LOAD_ROUND_MS) / 2);
-    const isTooSlow = ({ ms }: LoadResult): boolean => ms > maxLatencyMs;
+    const isTooSlow = ({ latencyMs }: LoadResult): boolean => latencyMs > maxLatencyMs;
     state.latency = addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, isTooSlow);
   }
 
@@ -177,7 +179,7 @@ const updateLoadRequestState = (
     state.size = addLoadResultsToEvidence(state.size, 'size', options, successes, isTooSmall);
   }
 
-  const lastCanaryFailure = results.findLast((result) => result.arm === 'canary' && isFailure(result));
+  const lastCanaryFailure = results.findLast((result) => result.version === 'canary' && isFailure(result));
   if (lastCanaryFailure !== undefined) state.lastError = describeFailure(lastCanaryFailure);
   return state;
 };
@@ -204,7 +206,7 @@ const describeLoadFault = (signal: LoadSignal, request: PlannedRequest, state: R
   if (signal === 'latency')
     return `took longer than ${formatNumber((computeSlowResponseLimit(request, state) ?? 0) / 1000, 's')}`;
   const limit = computeMinBodySize(request, state) ?? 0;
-  const stableSizeText = `stable returns ${formatCount(computeMedian(state.sizes) ?? 0)} bytes`;
+  const stableSizeText = `stable returns ${formatCount(computeMedian(state.stableSizes) ?? 0)} bytes`;
   return `returned ${limit <= 1 ? 'an empty body' : `fewer than ${formatCount(limit)} bytes`} (${stableSizeText})`;
 };
 
@@ -215,36 +217,36 @@ const describeLoadFault = (signal: LoadSignal, request: PlannedRequest, state: R
  */
 const findLoadTestFailure = (
   requests: readonly RequestState[],
-  { load, judgement }: LoadAnalysisOptions,
+  { load, analysis }: LoadAnalysisOptions,
 ): LoadState['failure'] => {
   const scores = computeLoadTestEvidenceScores(requests).map((score) =>
-    score.evidence.subject.failures < judgement.minFailures ? { ...score, odds: Math.min(1, score.odds) } : score,
+    score.evidence.subject.failures < analysis.minFailures ? { ...score, odds: Math.min(1, score.odds) } : score,
   );
   const odds = scores.reduce((sum, score) => sum + score.odds, 0) / scores.length;
   const [worst] = scores.toSorted((a, b) => b.odds - a.odds);
   const [request, state] = [load.requests[worst?.index ?? 0], requests[worst?.index ?? 0]];
-  if (odds < judgement.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
+  if (odds < analysis.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
   const counts = formatFailureRates({ canary: worst.evidence.subject, stable: worst.evidence.reference });
   return {
     signal: worst.signal,
-    explanation: `${formatLoadRequest(request)} ${describeLoadFault(worst.signal, request, state)}: ${counts}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${judgement.rollbackOdds}`,
+    explanation: `${formatLoadRequest(request)} ${describeLoadFault(worst.signal, request, state)}: ${counts}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${analysis.rollbackOdds}`,
   };
 };
 
 export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
-  const { load, judgement } = options;
+  const { load, analysis } = options;
   const describeFailure = ({ request, response }: LoadResult): string | null => {
     const plannedRequest = load.requests[request];
     return plannedRequest === undefined ? 'an unknown request' : describeLoadResponseError(plannedRequest, response);
   };
   const [first] = round.results;
-  if (first === undefined) return { ...state, trouble: round.trouble ?? state.trouble };
+  if (first === undefined) return { ...state, problem: round.problem ?? state.problem };
   // A round in which every generated request fails is discarded. The cause could be a hanging API server, and stable's
   // failures would then count in the canary's favour.
   if (round.results.every((result) => describeFailure(result) !== null))
-    return { ...state, trouble: `all requests fail: ${describeFailure(first)}` };
-  const results = round.results.filter(({ podAgeMs }) => podAgeMs >= judgement.ignoreFirstMs);
-  if (!results.some(({ arm }) => arm === 'canary')) return { ...state, trouble: null };
+    return { ...state, problem: `all requests fail: ${describeFailure(first)}` };
+  const results = round.results.filter(({ podAgeMs }) => podAgeMs >= analysis.ignoreFirstMs);
+  if (!results.some(({ version }) => version === 'canary')) return { ...state, problem: null };
   const requests = load.requests.map((request, index) => {
     const requestResults = results.filter((result) => result.request === index);
     return updateLoadRequestState(state.requests[index] ?? INITIAL_REQUEST_STATE, request, requestResults, options);
@@ -253,13 +255,13 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
     ({ index, signal, evidence, odds }) =>
       odds >= HOLD_LIMITS.odds && evidence.subject.failures > (state.requests[index]?.[signal].subject.failures ?? 0),
   );
-  const hasAnswered = results.some((result) => result.arm === 'canary' && describeFailure(result) === null);
+  const hasAnswered = results.some((result) => result.version === 'canary' && describeFailure(result) === null);
   return {
     requests,
     rounds: state.rounds + 1,
     answeredAt: hasAnswered ? Math.max(round.at, state.answeredAt ?? 0) : state.answeredAt,
-    suspectUntil: isSuspect ? state.rounds + 1 + HOLD_LIMITS.rounds : state.suspectUntil,
-    trouble: null,
+    suspectUntilRound: isSuspect ? state.rounds + 1 + HOLD_LIMITS.rounds : state.suspectUntilRound,
+    problem: null,
     failure: state.failure ?? findLoadTestFailure(requests, options),
   };
 };

@@ -21,20 +21,20 @@ import { type EvidenceSpec, getMetricCalibration, type MetricInput } from './ver
 
 /** Returns the burst size of a metric's failures, as it is known at this point of the rollout. */
 export const getCurrentDispersion = ({ plan }: Rollout, { name, streams: [stream] }: MetricState): number => {
-  const calibration = getMetricCalibration(plan.judgement, name);
-  return stream === undefined ? calibration.phi : withLearnedDispersion(calibration, stream).phi;
+  const calibration = getMetricCalibration(plan.analysis, name);
+  return stream === undefined ? calibration.dispersion : withLearnedDispersion(calibration, stream).dispersion;
 };
 
 const listSignalEvidence = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): readonly SignalEvidence[] => {
-  if (spec.kind !== 'counted' || metric.subject !== 'canary') return [];
+  if (spec.kind !== 'counted' || metric.versionUnderTest !== 'canary') return [];
   const { total } = metric;
-  const phi = getCurrentDispersion(rollout, metric);
+  const dispersion = getCurrentDispersion(rollout, metric);
   const byRoute = isPresetCheckEnabled(spec.signals, 'per-route');
   const isBelowFloor = spec.floor !== null && total.canary.failures <= spec.floor * total.canary.requests;
   const evidence: (SignalEvidence | null)[] = [];
-  if (byRoute && !isBelowFloor) evidence.push(findRouteErrorEvidence(metric, phi));
+  if (byRoute && !isBelowFloor) evidence.push(findRouteErrorEvidence(metric, dispersion));
   if (isPresetCheckEnabled(spec.signals, 'client-errors'))
-    evidence.push(findClientErrorEvidence(metric, { phi, byRoute }));
+    evidence.push(findClientErrorEvidence(metric, { dispersion, byRoute }));
   if (isPresetCheckEnabled(spec.signals, 'unanswered')) evidence.push(findUnansweredEvidence(rollout, metric));
   return evidence.filter((signal) => signal !== null);
 };
@@ -46,8 +46,8 @@ const MIN_LOG_ODDS_OF_REPAIR = Math.log(20);
  * Returns, for each route that the canary repairs, the share of its requests that only stable fails. A failure is often
  * faster than the real work, so the latency comparison must allow for those requests.
  */
-const measureRepairedShares = ({ metrics }: Rollout): ReadonlyMap<string, number> => {
-  const responses = metrics.find((metric) => metric.responses !== undefined)?.responses ?? [];
+const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, number> => {
+  const responses = analysis.metrics.find((metric) => metric.responses !== undefined)?.responses ?? [];
   const canary = addRouteCounts(responses.map((step) => step.canary));
   const stable = addRouteCounts(responses.map((step) => step.stable));
   const shares = new Map<string, number>();
@@ -66,7 +66,7 @@ const measureRepairedShares = ({ metrics }: Rollout): ReadonlyMap<string, number
 export const buildMetricInput = (rollout: Rollout, spec: EvidenceSpec, state: MetricState): MetricInput => ({
   spec,
   state,
-  isQuiet: isLowTrafficStep(rollout, state),
+  hasLowTraffic: isLowTrafficStep(rollout, state),
   signalEvidence: listSignalEvidence(rollout, spec, state),
   repairedShares: spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map(),
   assessSymptom: (symptom) => assessSymptom(rollout, state, symptom),

@@ -30,7 +30,7 @@ type SignalCheck = (input: SignalInput) => MetricVerdict | null;
 
 const buildFailedPresetCheckVerdict = (cause: PresetFailureCause, explanation: string): MetricVerdict => ({
   kind: 'failed',
-  odds: null,
+  evidenceScore: null,
   explanation,
   cause,
 });
@@ -57,9 +57,9 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
   const explanation = `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${formatFailureRates({ canary, stable })}`;
   // With `route: selector`, the test for client errors can never decide, because it needs traffic on both versions at
   // once. All users are on the canary, so the metric fails now instead of waiting for that test.
-  return usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
+  return usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.analysis.minRequests
     ? buildFailedPresetCheckVerdict('client-errors', explanation)
-    : { kind: 'pending', odds: null, explanation };
+    : { kind: 'pending', evidenceScore: null, explanation };
 };
 
 /**
@@ -68,22 +68,29 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
  */
 const MIN_STICKY_HOLD_WEIGHT = ALL_TRAFFIC / 2;
 
-const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals, metric: { traffic, isPartial } }) => {
+const checkCanaryServesUsers: SignalCheck = ({
+  rollout: {
+    plan,
+    record: { steps },
+  },
+  signals,
+  metric: { traffic, isPartial },
+}) => {
   const isApplicable = traffic !== undefined && isPartial !== true && isPresetCheckEnabled(signals, 'unanswered');
   const silence = isApplicable ? findCanaryIdlePeriod(traffic, plan, signals) : null;
   if (silence === null) return null;
-  const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
+  const state = `the canary served no user requests for ${formatDuration(silence.durationMs)}, although about ${formatCount(silence.expectedRequests)} were expected`;
   // With sticky sessions, only new clients reach the canary. At a low weight it can be idle for long without hanging.
   if (hasStickySessions(plan.target)) {
     const step = steps.length - 1;
     // A route's own cookie is never replaced, so there is no new split of the clients to wait for.
-    const awaitsSplit = plan.target.sticky !== undefined && !wereClientsSplitForStep({ steps });
+    const awaitsSplit = plan.target.sticky !== undefined && !wereClientsSplitForStep(steps);
     const shouldHaveClients = (steps[step]?.weight ?? 0) >= MIN_STICKY_HOLD_WEIGHT && !awaitsSplit;
     if (step < plan.steps.length - 1 && !shouldHaveClients) return null;
-    const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
+    const idleText = `the canary served no user requests for ${formatDuration(silence.durationMs)}. Either it hangs, or all clients are pinned to stable`;
     const stepMs = traffic?.steps.find((entry) => entry.step === step)?.ms ?? 0;
-    return Math.min(silence.ms, stepMs) < plan.timings.noDataMs
-      ? { kind: 'held', odds: null, explanation: idleText }
+    return Math.min(silence.durationMs, stepMs) < plan.timings.noDataTimeoutMs
+      ? { kind: 'held', evidenceScore: null, explanation: idleText }
       : buildFailedPresetCheckVerdict('no-users', idleText);
   }
   if (silence.hasAnswered)
@@ -92,7 +99,7 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals
       `${state}. It served requests earlier, so it has started to hang`,
     );
   const otherCause =
-    plan.abilities.unit === 'pods'
+    plan.capabilities.splitUnit === 'pods'
       ? 'keep-alive connections stay on stable'
       : 'users bypass the route or stay on stable';
   return buildFailedPresetCheckVerdict('no-users', `${state}. Either it hangs, or ${otherCause}`);
@@ -102,7 +109,7 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan, steps }, signals
 const MAX_UNDECIDED_HANGS_MS: Ms = 2 * 60_000;
 
 const areHangsRechecked = ({ spec, signals }: SignalInput): boolean =>
-  isPresetCheckEnabled(signals, 'unanswered') && !spec.dryRun && spec.store === undefined;
+  isPresetCheckEnabled(signals, 'unanswered') && !spec.dryRun && spec.provider === undefined;
 
 const checkHangsAtFullLoad: SignalCheck = (input) =>
   areHangsRechecked(input) ? checkResponsesAtFullLoad(input.rollout, input.metric) : null;
@@ -112,7 +119,7 @@ const checkUndecidedHangs: SignalCheck = (input) => {
   if (!areHangsRechecked(input)) return null;
   const { rollout, metric } = input;
   if (!canRecheck(rollout) || findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined) return null;
-  const stepMs = metric.traffic?.steps.find(({ step }) => step === rollout.steps.length - 1)?.ms ?? 0;
+  const stepMs = metric.traffic?.steps.find(({ step }) => step === rollout.record.steps.length - 1)?.ms ?? 0;
   const evidence = stepMs < MAX_UNDECIDED_HANGS_MS ? null : findUnansweredEvidence(rollout, metric);
   if (evidence?.needsMoreTime !== true) return null;
   return { ...buildFailedPresetCheckVerdict('unanswered', evidence.text), doubt: evidence.symptom };
@@ -131,7 +138,8 @@ const ERROR_METRIC_CHECKS = [
 const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
 
 /**
- * Combines the verdict on error rate or latency with the preset's additional checks. Those checks can only make the verdict worse.
+ * Combines the verdict on error rate or latency with the preset's additional checks. Those checks can only make the
+ * verdict worse.
  */
 export const applyPresetChecksToVerdict = (
   rollout: Rollout,
@@ -140,7 +148,7 @@ export const applyPresetChecksToVerdict = (
   verdict: MetricVerdict,
 ): MetricVerdict => {
   const { signals } = spec;
-  if (signals === undefined || metric.streams.length === 0 || metric.subject !== 'canary') return verdict;
+  if (signals === undefined || metric.streams.length === 0 || metric.versionUnderTest !== 'canary') return verdict;
   const input = { rollout, spec, signals, metric };
   if (verdict.kind === 'failed')
     return spec.kind === 'counted' && verdict.cause === undefined ? appendWorstRouteToVerdict(input, verdict) : verdict;

@@ -24,7 +24,7 @@ export const addStepResponses = (
       step,
       canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
       stable: addRouteCounts([existing?.stable ?? {}, reference.counts]),
-      due: (existing?.due ?? 0) + (referenceRequests * weight) / (1 - weight),
+      expectedRequests: (existing?.expectedRequests ?? 0) + (referenceRequests * weight) / (1 - weight),
     };
     const otherSteps = steps.filter((entry) => entry !== existing);
     steps = [...otherSteps, updated].sort((a, b) => a.step - b.step).slice(-MAX_STORED_STEPS);
@@ -45,14 +45,14 @@ export interface ResponseComparison {
 export const compareResponseCounts = (
   steps: readonly StepResponses[],
   selectCounts: (counts: RouteCounts) => RequestCounts,
-  { phi, tolerance }: Pick<EvidenceSettings, 'phi' | 'tolerance'>,
+  { dispersion, tolerance }: Pick<EvidenceSettings, 'dispersion' | 'tolerance'>,
 ): ResponseComparison => {
-  const settings: EvidenceSettings = { steps: 1, tolerance, phi, ceiling: null, floor: null };
+  const settings: EvidenceSettings = { steps: 1, tolerance, dispersion, ceiling: null, floor: null };
   const evidence = steps.reduce<Evidence>(
     (accumulated, { canary, stable }) =>
       updateEvidence(
         accumulated,
-        { step: 0, subject: selectCounts(canary), reference: selectCounts(stable), frozen: null },
+        { step: 0, subject: selectCounts(canary), reference: selectCounts(stable), referenceUpperLimit: null },
         settings,
       ),
     NO_EVIDENCE,

@@ -58,13 +58,13 @@ export interface RouteComparison extends ResponseComparison {
  * Finds the route with the most evidence of a regression. Its score is divided by the number of routes, to correct for
  * multiple tests. Returns null if the canary served fewer than two routes.
  */
-export const findWorstRoute = (steps: readonly StepResponses[], phi: number): RouteComparison | null => {
+export const findWorstRoute = (steps: readonly StepResponses[], dispersion: number): RouteComparison | null => {
   const routes = listHttpRoutesInRequestCounts(addRouteCounts(steps.map(({ canary }) => canary)));
   const comparisons = routes.map((route) => {
     const selectCounts = (counts: RouteCounts): RequestCounts => countRouteRequests(counts, route);
-    const comparison = compareResponseCounts(steps, selectCounts, { phi, tolerance: ROUTE_TOLERANCE });
+    const comparison = compareResponseCounts(steps, selectCounts, { dispersion, tolerance: ROUTE_TOLERANCE });
     const brokenLogOdds = steps.reduce(
-      (sum, { canary, stable }) => sum + scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / phi,
+      (sum, { canary, stable }) => sum + scoreBrokenRoute(selectCounts(canary), selectCounts(stable)) / dispersion,
       0,
     );
     const brokenOdds = Math.min(MAX_EVIDENCE_SCORE, Math.exp(brokenLogOdds));
@@ -76,9 +76,9 @@ export const findWorstRoute = (steps: readonly StepResponses[], phi: number): Ro
 
 export const findRouteErrorEvidence = (
   { responses = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
-  phi: number,
+  dispersion: number,
 ): SignalEvidence | null => {
-  const worst = findWorstRoute(responses, phi);
+  const worst = findWorstRoute(responses, dispersion);
   if (worst === null) return null;
   return {
     cause: 'per-route',

@@ -18,7 +18,7 @@ export interface MetricInput {
   readonly spec: EvidenceSpec;
   readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency' | 'hasOtherBuckets'>;
   /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
-  readonly isQuiet?: boolean;
+  readonly hasLowTraffic?: boolean;
   /** The evidence of a preset's further signals. The remaining fields are unset in a forecast or a backtest. */
   readonly signalEvidence?: readonly SignalEvidence[];
   /** For each route that the canary repairs, the share of its requests that only stable fails. */
@@ -36,8 +36,8 @@ export interface ScoredSignal extends Pick<SignalEvidence, 'cause' | 'odds' | 't
 
 /** The settings and rollout position that all metrics of one poll share. */
 export interface AnalysisContext {
-  readonly judgement: PlannedAnalysis;
-  readonly subject: VersionRole;
+  readonly analysis: PlannedAnalysis;
+  readonly versionUnderTest: VersionRole;
   /** The number of steps in the plan, or in the return of traffic to stable. */
   readonly steps: number;
   /** The index of the current step. If unset, the step that was counted last is used. */
@@ -47,7 +47,7 @@ export interface AnalysisContext {
   /** True if the weight has already been held for the maximum time while waiting for evidence. */
   readonly isHeldLongEnough: boolean;
   /** True if the current step is the last one, in which `require-evidence` must be satisfied. */
-  readonly isLast: boolean;
+  readonly isLastStep: boolean;
   /** The number of canary pods, used to distinguish one bad pod from a bad version. */
   readonly canaryPods: number;
 }

@@ -268,7 +268,7 @@ const findMeanOrTailSlowdown = (
   profile: RouteCounts,
   threshold: SlowdownThreshold,
 ): Slowdown | null => {
-  const byRoute = spec.signals?.off.includes('per-route') === false;
+  const byRoute = spec.signals?.disabledChecks.includes('per-route') === false;
   return findMeanLatencySlowdown(profile, threshold, byRoute) ?? findTailLatencySlowdown(profile, threshold);
 };
 
@@ -286,8 +286,8 @@ export const isSlowNow = (spec: LatencySpec, { recent }: LatencyProfiles): boole
  * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds. The report shows it regardless
  * of the evidence score.
  */
-export const findReportableSlowdown = (spec: LatencySpec, { started }: LatencyProfiles): Slowdown | null =>
-  findMeanLatencySlowdown(started, buildSlowdownThreshold(spec, NO_REPAIRS), false);
+export const findReportableSlowdown = (spec: LatencySpec, { afterShortWarmUp }: LatencyProfiles): Slowdown | null =>
+  findMeanLatencySlowdown(afterShortWarmUp, buildSlowdownThreshold(spec, NO_REPAIRS), false);
 
 export interface SlowdownContext {
   /** The latency bounds that are analysed. */
@@ -317,7 +317,7 @@ const hasStayedAsSlow = (cold: RouteCounts, overdue: RouteCounts): boolean => {
 
 export const classifySlowdown = (
   spec: LatencySpec,
-  { recent, started, warm, cold = {}, overdue = {} }: LatencyProfiles,
+  { recent, afterShortWarmUp, afterLongWarmUp, duringShortWarmUp = {}, afterDoubleWarmUp = {} }: LatencyProfiles,
   { bounds, isSameImage, isHeldLongEnough, repairedShares = NO_REPAIRS }: SlowdownContext,
 ): SlowdownState => {
   const { bound } = spec;
@@ -328,11 +328,13 @@ export const classifySlowdown = (
     return slowdownAboveBound ?? (isOnlyUserBound ? null : findMeanOrTailSlowdown(spec, profile, threshold));
   };
   const severeSlowdown =
-    isSameImage || findRelevantSlowdown(started) === null
+    isSameImage || findRelevantSlowdown(afterShortWarmUp) === null
       ? null
-      : findMeanOrTailSlowdown(spec, started, { ...relevant, factor: RELEVANT_SLOWDOWN.gross });
-  const overdueSlowdown = hasStayedAsSlow(cold, overdue) ? findRelevantSlowdown(overdue) : null;
-  const lastingSlowdown = findRelevantSlowdown(warm) ?? severeSlowdown;
+      : findMeanOrTailSlowdown(spec, afterShortWarmUp, { ...relevant, factor: RELEVANT_SLOWDOWN.gross });
+  const overdueSlowdown = hasStayedAsSlow(duringShortWarmUp, afterDoubleWarmUp)
+    ? findRelevantSlowdown(afterDoubleWarmUp)
+    : null;
+  const lastingSlowdown = findRelevantSlowdown(afterLongWarmUp) ?? severeSlowdown;
   if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
   if (overdueSlowdown !== null) return { kind: 'lasting', slowdown: overdueSlowdown, isWarmUpCutShort: true };
   // The weight is also held while it is unclear whether repaired requests explain a slowdown.
@@ -340,8 +342,9 @@ export const classifySlowdown = (
   const looksSlow = (profile: RouteCounts): boolean =>
     findRelevantSlowdown(profile, { ...suspected, needsSignificance: false }) !== null;
   const slowdown =
-    findRelevantSlowdown(recent, suspected) ?? (looksSlow(recent) ? findRelevantSlowdown(started, suspected) : null);
+    findRelevantSlowdown(recent, suspected) ??
+    (looksSlow(recent) ? findRelevantSlowdown(afterShortWarmUp, suspected) : null);
   if (slowdown === null) return { kind: 'none' };
-  const wasFastWhenWarm = sumCountsOverHttpRoutes(warm, REQUESTS_KEY) >= 100 && !looksSlow(warm);
+  const wasFastWhenWarm = sumCountsOverHttpRoutes(afterLongWarmUp, REQUESTS_KEY) >= 100 && !looksSlow(afterLongWarmUp);
   return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
 };

@@ -20,8 +20,8 @@ import { getMetricCalibration } from './verdict.ts';
 /** An idle canary is only suspicious once it should have served at least this many requests. */
 const MIN_EXPECTED_REQUESTS = 20;
 /**
- * A canary without user requests is reported after this share of the step's interval, or after `noDataMs` if that is
- * shorter. The wait gives a router time to apply a confirmed weight, and clients time to open new connections.
+ * A canary without user requests is reported after this share of the step's interval, or after `noDataTimeoutMs` if
+ * that is shorter. The wait gives a router time to apply a confirmed weight, and clients time to open new connections.
  */
 const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
 
@@ -53,8 +53,8 @@ export const countServedAndExpectedRequests = (
 };
 
 export interface CanaryIdlePeriod {
-  readonly ms: Ms;
-  readonly due: number;
+  readonly durationMs: Ms;
+  readonly expectedRequests: number;
   /** True if the canary served user requests before this idle period. */
   readonly hasAnswered: boolean;
 }
@@ -71,26 +71,30 @@ export const findCanaryIdlePeriod = (
   const { silence, steps } = traffic;
   const { answered, due: totalExpected } = countServedAndExpectedRequests(traffic, plan);
   const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
-  const due = silence.due * (hasAnswered ? Math.min(1, answered / Math.max(1, totalExpected - silence.due)) : 1);
+  const expectedRequests =
+    silence.expectedRequests *
+    (hasAnswered ? Math.min(1, answered / Math.max(1, totalExpected - silence.expectedRequests)) : 1);
   // The expected number of health probes was subtracted from the canary's requests. If the app does not count its
   // probes, that removed this many user requests instead, which can make the canary look idle.
   const subtractedProbes = probes.reduce(
-    (sum, { everyMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / everyMs),
+    (sum, { intervalMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / intervalMs),
     0,
   );
   const interval = plan.steps[steps.at(-1)?.step ?? 0]?.intervalMs ?? 0;
-  const isLong = silence.ms >= Math.min(MIN_IDLE_SHARE_OF_INTERVAL * interval, plan.timings.noDataMs);
-  return isLong && due >= MIN_EXPECTED_REQUESTS + 2 * subtractedProbes ? { ms: silence.ms, due, hasAnswered } : null;
+  const isLong = silence.ms >= Math.min(MIN_IDLE_SHARE_OF_INTERVAL * interval, plan.timings.noDataTimeoutMs);
+  return isLong && expectedRequests >= MIN_EXPECTED_REQUESTS + 2 * subtractedProbes
+    ? { durationMs: silence.ms, expectedRequests, hasAnswered }
+    : null;
 };
 
 /**
  * True if the canary's requests are counted completely, and follow its weight. Counter drops, unmonitored periods and
  * `ignore-first` leave served requests uncounted. With `sticky`, the canary's share lags behind its weight.
  */
-const areRequestCountsReliable = ({ plan, unwatched }: Rollout, { isPartial }: MetricState): boolean =>
+const areRequestCountsReliable = ({ plan, analysis }: Rollout, { isPartial }: MetricState): boolean =>
   isPartial !== true &&
-  unwatched.length === 0 &&
-  plan.judgement.ignoreFirstMs === 0 &&
+  analysis.unanalysedPeriods.length === 0 &&
+  plan.analysis.ignoreFirstMs === 0 &&
   plan.target.sticky === undefined;
 
 /** With this many expected canary requests, the routed share has a standard error of about 5%. */
@@ -119,7 +123,7 @@ const MIN_LOG_ODDS_PER_MINUTE = 3;
 
 /** The responses of both versions in a period, and the requests that they would be if the canary's shortfall hangs. */
 interface ServiceTotal {
-  readonly ms: Ms;
+  readonly durationMs: Ms;
   readonly responses: number;
   readonly requests: number;
 }
@@ -131,8 +135,9 @@ interface ServiceTotal {
 const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number => {
   const getResponseRate = ({ responses, requests }: ServiceTotal): number => responses / requests;
   const activePeriods = periods.filter(({ responses }) => responses > 0);
-  const totalMs = activePeriods.reduce((sum, { ms }) => sum + ms, 0);
-  const meanRate = activePeriods.reduce((sum, period) => sum + period.ms * getResponseRate(period), 0) / totalMs;
+  const totalMs = activePeriods.reduce((sum, { durationMs }) => sum + durationMs, 0);
+  const meanRate =
+    activePeriods.reduce((sum, period) => sum + period.durationMs * getResponseRate(period), 0) / totalMs;
   return activePeriods.reduce(
     (sum, period) => sum + period.responses * Math.log(getResponseRate(period) / meanRate),
     0,
@@ -146,7 +151,7 @@ const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number
 const countUsersMistakenForProbes = ({ plan, step }: Rollout, { name }: MetricState): number => {
   const spec = plan.metrics.find((metric) => metric.name === name);
   const signals = spec?.kind === 'counted' ? spec.signals : undefined;
-  if (signals === undefined || (signals.direct === undefined && signals.scrapes !== 'maybe')) return 0;
+  if (signals === undefined || (signals.directScrape === undefined && signals.scrapes !== 'maybe')) return 0;
   return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
 };
 
@@ -157,26 +162,26 @@ export const findUnansweredEvidence = (
 ): (SignalEvidence & { readonly symptom: Doubt }) | null => {
   const { plan } = rollout;
   if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
-  const routedShare = plan.profile?.routedShare ?? 1;
+  const routedShare = plan.serviceProfile?.routedShare ?? 1;
   // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
   const steps = attachStepWeights(metric.traffic.steps, plan)
-    .filter(({ step }) => (rollout.steps[step]?.startedAt ?? 0) >= (recheck?.since ?? 0))
+    .filter(({ step }) => (rollout.record.steps[step]?.startedAt ?? 0) >= (recheck?.since ?? 0))
     .map((step) => ({ ...step, weight: step.weight * routedShare }));
   const answered = sumOverSteps(steps, ({ canary }) => canary);
   const due = sumOverSteps(steps, estimateExpectedCanaryRequests);
   const maxAnswered = answered + countUsersMistakenForProbes(rollout, metric);
   if (scorePoissonShortfall(maxAnswered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
 
-  const { traffic: history } = getMetricCalibration(plan.judgement, metric.name);
+  const { traffic: history } = getMetricCalibration(plan.analysis, metric.name);
   const withoutCanary =
     recheck?.baseline == null
       ? history
-      : { requests: countAllRequests(recheck.baseline.counts), ms: recheck.baseline.ms };
+      : { requests: countAllRequests(recheck.baseline.counts), durationMs: recheck.baseline.ms };
   const totals = steps.map((step): ServiceTotal => {
     const { ms, canary, stable } = step;
     return {
-      ms,
+      durationMs: ms,
       responses: canary + stable,
       requests: Math.max(canary, estimateExpectedCanaryRequests(step)) + stable,
     };
@@ -191,16 +196,18 @@ export const findUnansweredEvidence = (
   // total counts then.
   const isShortfallExpected = hasStickySessions(plan.target);
   // If the last release measured how many requests bypass the route, a further shortfall is evidence in itself.
-  const isRoutedShareKnown = plan.profile?.routedShare !== undefined && recheck === undefined && !isShortfallExpected;
+  const isRoutedShareKnown =
+    plan.serviceProfile?.routedShare !== undefined && recheck === undefined && !isShortfallExpected;
   const logOdds = totalLogOdds + (isRoutedShareKnown ? MIN_LOG_ODDS_OF_SHORTFALL : 0);
-  const requestsPerMinute = (60_000 * latest.requests) / latest.ms;
-  const missingShare = (rollout.traffic.wanted.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
+  const requestsPerMinute = (60_000 * latest.requests) / latest.durationMs;
+  const missingShare = (rollout.traffic.desired.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
   const logOddsPerMinute =
     scorePoissonShortfall((1 - missingShare) * requestsPerMinute, requestsPerMinute) / dispersion;
   if (missingShare < MIN_MISSING_SHARE || logOddsPerMinute < MIN_LOG_ODDS_PER_MINUTE) return null;
   // A scrape that spans two weights is split as if no request bypassed the route, which understates the total at the
   // higher weight. A recheck needs that total, so the finding only holds the weight until a whole scrape has shown it.
-  const isTotalMeasured = steps.at(-1)?.step === rollout.steps.length - 1 && latest.ms >= plan.timings.counterMs;
+  const isTotalMeasured =
+    steps.at(-1)?.step === rollout.record.steps.length - 1 && latest.durationMs >= plan.timings.counterIntervalMs;
   const cause =
     totalLogOdds < MIN_LOG_ODDS_OF_BYPASS
       ? 'The others may get no response'
@@ -215,8 +222,8 @@ export const findUnansweredEvidence = (
       signal: 'unanswered',
       countName: REQUESTS_KEY,
       route: null,
-      degraded: latest.responses / latest.ms,
-      healthy: latest.requests / latest.ms,
+      degradedLevel: latest.responses / latest.durationMs,
+      healthyLevel: latest.requests / latest.durationMs,
     },
   };
 };

@@ -46,23 +46,23 @@ export const trackUncountedServerErrors = (
   spec: MetricSpec,
   getSample: SampleLookup,
 ): MetricState => {
-  const { firstAt } = rollout.traffic;
-  if (spec.kind !== 'counted' || spec.signals !== undefined || spec.store !== undefined) return metric;
-  if (firstAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
-  const since = firstAt + rollout.plan.judgement.ignoreFirstMs;
+  const { firstTrafficAt } = rollout.traffic;
+  if (spec.kind !== 'counted' || spec.signals !== undefined || spec.provider !== undefined) return metric;
+  if (firstTrafficAt === null || getVersionUnderTest(rollout) !== 'canary') return metric;
+  const since = firstTrafficAt + rollout.plan.analysis.ignoreFirstMs;
   const isExcluded = buildExcludedFailureSeriesFilter(spec, getSample);
   const updateVersion = (version: VersionRole): UncountedErrors =>
     addUncountedErrors(
-      metric.uncounted?.[version] ?? { errors: 0, counted: 0, until: since },
+      metric.uncountedErrors?.[version] ?? { errors: 0, countedFailures: 0, until: since },
       getSample(version),
       isExcluded,
     );
-  const uncounted = { canary: updateVersion('canary'), stable: updateVersion('stable') };
-  const hasNoErrors = uncounted.canary.errors + uncounted.stable.errors === 0;
+  const uncountedErrors = { canary: updateVersion('canary'), stable: updateVersion('stable') };
+  const hasNoErrors = uncountedErrors.canary.errors + uncountedErrors.stable.errors === 0;
   return hasNoErrors ||
     rollout.plan.metrics.some((otherMetric) => otherMetric.name !== spec.name && checksServerErrorStatuses(otherMetric))
     ? metric
-    : { ...metric, uncounted };
+    : { ...metric, uncountedErrors };
 };
 
 const isServerErrorSeries = ({ id }: Series): boolean =>
@@ -87,7 +87,7 @@ const addUncountedErrors = (
     seriesList.reduce((sum, series) => sum + computeIncreaseSince(series, before.until, podStarts), 0);
   return {
     errors: before.errors + sumIncreases(uncountedSeries),
-    counted: before.counted + (isExcluded === null ? sumIncreases(sample.failures) : 0),
+    countedFailures: before.countedFailures + (isExcluded === null ? sumIncreases(sample.failures) : 0),
     until: sample.requests.reduce((newest, { points }) => Math.max(newest, points.at(-1)?.[0] ?? 0), before.until),
   };
 };
@@ -145,35 +145,45 @@ const computeIncreaseSince = (
 
 /** Combines the metric's own verdict with the uncounted 5xx responses, which can only make it worse. */
 export const applyUncountedErrorsToVerdict = (
-  { plan, suspectedMs }: Rollout,
+  { plan, analysis }: Rollout,
   spec: MetricSpec,
-  { uncounted, total, subject }: MetricState,
+  { uncountedErrors, total, versionUnderTest }: MetricState,
   verdict: MetricVerdict,
 ): MetricVerdict => {
-  if (spec.kind !== 'counted' || uncounted === undefined || subject !== 'canary' || verdict.kind === 'failed')
+  if (
+    spec.kind !== 'counted' ||
+    uncountedErrors === undefined ||
+    versionUnderTest !== 'canary' ||
+    verdict.kind === 'failed'
+  )
     return verdict;
   const getUncountedErrors = (version: VersionRole): RequestCounts => {
     const { requests } = total[version];
     return {
       requests,
-      failures: Math.min(requests, Math.max(0, uncounted[version].errors - uncounted[version].counted)),
+      failures: Math.min(
+        requests,
+        Math.max(0, uncountedErrors[version].errors - uncountedErrors[version].countedFailures),
+      ),
     };
   };
   const [canary, stable] = [getUncountedErrors('canary'), getUncountedErrors('stable')];
-  const { rollbackOdds, holdOdds, minFailures } = plan.judgement;
+  const { rollbackOdds, holdOdds, minFailures } = plan.analysis;
   if (canary.failures < minFailures || canary.failures <= (spec.floor ?? 0) * canary.requests) return verdict;
-  const { phi } = getMetricCalibration(plan.judgement, spec.name);
+  const { dispersion } = getMetricCalibration(plan.analysis, spec.name);
   const settings: EvidenceSettings = {
     steps: 1,
     tolerance: UNCOUNTED_ERROR_TOLERANCE,
-    phi,
+    dispersion,
     ceiling: null,
     floor: null,
   };
-  const observation = { step: 0, subject: canary, reference: stable, frozen: null };
-  const odds = computeEvidenceScore(updateEvidence(NO_EVIDENCE, observation, settings), settings);
+  const observation = { step: 0, subject: canary, reference: stable, referenceUpperLimit: null };
+  const evidenceScore = computeEvidenceScore(updateEvidence(NO_EVIDENCE, observation, settings), settings);
   const threshold = THRESHOLD_FACTOR * rollbackOdds;
-  const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
-  if (odds >= threshold) return { kind: 'failed', odds, explanation };
-  return odds >= holdOdds && suspectedMs < plan.timings.noDataMs ? { kind: 'held', odds, explanation } : verdict;
+  const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
+  if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
+  return evidenceScore >= holdOdds && analysis.suspectedMs < plan.timings.noDataTimeoutMs
+    ? { kind: 'held', evidenceScore, explanation }
+    : verdict;
 };

@@ -56,7 +56,8 @@ const formatRateComparison = (
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
   const boundText = stream.bound === null ? '' : ` slower than ${formatNumber(stream.bound, unit)}`;
   const bucketsNote = state.hasOtherBuckets ? ` (${OTHER_BUCKETS_NOTE})` : '';
-  const stepPeriod = context.subject === 'canary' ? describePartOfStep(counts, state.step, context.step ?? 0) : '';
+  const stepPeriod =
+    context.versionUnderTest === 'canary' ? describePartOfStep(counts, state.step, context.step ?? 0) : '';
   return `${formatFailureRates(counts)}${boundText}${period || stepPeriod}${bucketsNote}`;
 };
 
@@ -76,8 +77,8 @@ const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext)
   return formatRateComparison(metric, strongestStream, start, context);
 };
 
-const describeVersionUnderTest = ({ subject }: AnalysisContext): string =>
-  subject === 'canary' ? 'the new version' : 'the updated stable';
+const describeVersionUnderTest = ({ versionUnderTest }: AnalysisContext): string =>
+  versionUnderTest === 'canary' ? 'the new version' : 'the updated stable';
 
 /**
  * Returns a text such as `Evidence score 385; rollback threshold 30`. The score is a likelihood ratio, as
@@ -93,11 +94,11 @@ const describeEvidenceScore = (
   const toleranceNote =
     tolerance < 1.15
       ? ''
-      : ` for more than ${Number(tolerance.toPrecision(2))}x ${formatVersionName(getOtherVersion(context.subject))}'s rate`;
+      : ` for more than ${Number(tolerance.toPrecision(2))}x ${formatVersionName(getOtherVersion(context.versionUnderTest))}'s rate`;
   const qualifier = isEvidenceMainlyFromCeiling(metric)
     ? ` for exceeding the ceiling of ${formatCeiling(metric)}`
     : toleranceNote;
-  return `Evidence score ${formatEvidenceScore(odds)}${qualifier}${otherMetricCount === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${context.judgement.rollbackOdds}`;
+  return `Evidence score ${formatEvidenceScore(odds)}${qualifier}${otherMetricCount === 0 ? '' : ' (all metrics combined)'}; rollback threshold ${context.analysis.rollbackOdds}`;
 };
 
 /** True if the evidence score would be less than half as high without the ceiling test. */
@@ -115,17 +116,17 @@ const formatCeiling = ({ spec }: ScoredMetric): string => {
 
 const describeFailureBurstAllowance = (metric: ScoredMetric): string => {
   const { calibration, strongestStream } = metric;
-  const { phi } = withLearnedDispersion(calibration, strongestStream);
-  const size = Number(phi.toPrecision(2));
-  if (phi < 1.05) return '';
-  return strongestStream.clumps !== undefined &&
-    estimateReferenceDispersion(strongestStream.clumps, calibration).phi < phi
+  const { dispersion } = withLearnedDispersion(calibration, strongestStream);
+  const size = Number(dispersion.toPrecision(2));
+  if (dispersion < 1.05) return '';
+  return strongestStream.overdispersion !== undefined &&
+    estimateReferenceDispersion(strongestStream.overdispersion, calibration).dispersion < dispersion
     ? `. The score allows for possible bursts of ${size} ${getFailuresOrSlowRequestsLabel(metric)}`
     : `. The score allows for bursts of about ${size} ${getFailuresOrSlowRequestsLabel(metric)}`;
 };
 
-const isDryRunMetric = ({ spec }: ScoredMetric, { judgement }: AnalysisContext): boolean =>
-  spec.dryRun || judgement.mode === 'dry-run';
+const isDryRunMetric = ({ spec }: ScoredMetric, { analysis }: AnalysisContext): boolean =>
+  spec.dryRun || analysis.mode === 'dry-run';
 
 const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): string =>
   isDryRunMetric(metric, context) ? 'The weight would be held' : 'The weight is held';
@@ -136,8 +137,11 @@ export const quoteRouteLabel = (route: string): string => `\`${route.replace(/[^
 const findMeanSlowdown = ({ slowdown }: ScoredMetric) =>
   slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
 
-/** Formats the means of the slow route, or else the recent means of all routes: " on `/cart`: canary 80 ms, stable 40 ms". */
-const formatMeanLatencies = (metric: ScoredMetric, { subject }: AnalysisContext): string => {
+/**
+ * Formats the means of the slow route, or else the recent means of all routes: " on `/cart`: canary 80 ms, stable 40
+ * ms".
+ */
+const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
   const { spec, state } = metric;
   const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latency?.recent ?? {});
   if (spec.kind !== 'latency' || means === null) return ': not measured yet';
@@ -145,7 +149,8 @@ const formatMeanLatencies = (metric: ScoredMetric, { subject }: AnalysisContext)
   const formatLatency = (value: number): string =>
     ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
   const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
-  const [canary, stable] = subject === 'canary' ? [means.subject, means.reference] : [means.reference, means.subject];
+  const [canary, stable] =
+    versionUnderTest === 'canary' ? [means.subject, means.reference] : [means.reference, means.subject];
   return `${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
 };
 
@@ -164,16 +169,22 @@ const describeShortWarmUp = ({ slowdown }: ScoredMetric): string =>
 
 export const buildFailedVerdict = (
   metric: ScoredMetric,
-  odds: number,
+  evidenceScore: number,
   otherMetricCount: number,
   context: AnalysisContext,
 ): MetricVerdict => {
   const { strongestSignal: signal } = metric;
-  const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}`;
+  const finding = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}`;
   if (signal !== null)
-    return { kind: 'failed', odds, explanation: finding, cause: signal.cause, ...pickDoubt(signal.assessment) };
+    return {
+      kind: 'failed',
+      evidenceScore,
+      explanation: finding,
+      cause: signal.cause,
+      ...pickDoubt(signal.assessment),
+    };
   const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}${describeShortWarmUp(metric)}`;
-  return { kind: 'failed', odds, explanation, ...pickDoubt(metric.assessment) };
+  return { kind: 'failed', evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 
 const pickDoubt = (assessment: SymptomAssessment): Pick<MetricVerdict, 'doubt'> =>
@@ -185,7 +196,7 @@ export const buildObviousFailureVerdict = (
   context: AnalysisContext,
 ): MetricVerdict => ({
   kind: 'failed',
-  odds: metric.odds,
+  evidenceScore: metric.odds,
   explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
   ...pickDoubt(metric.assessment),
 });
@@ -197,8 +208,8 @@ export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
  * Returns a sentence to append if all failures were on one of several canary pods. The cause may then be that pod or
  * its node, and not the new version.
  */
-const describeSinglePodFailures = (metric: ScoredMetric, { subject, canaryPods }: AnalysisContext): string => {
-  if (subject !== 'canary' || canaryPods <= 1) return '';
+const describeSinglePodFailures = (metric: ScoredMetric, { versionUnderTest, canaryPods }: AnalysisContext): string => {
+  if (versionUnderTest !== 'canary' || canaryPods <= 1) return '';
   const [pod, ...otherPods] = Object.keys(metric.state.failuresByPod);
   if (pod === undefined || otherPods.length > 0 || !POD_NAME_PATTERN.test(pod)) return '';
   return `. All ${getFailuresOrSlowRequestsLabel(metric)} were on ${pod}, one of ${canaryPods} pods`;
@@ -206,7 +217,7 @@ const describeSinglePodFailures = (metric: ScoredMetric, { subject, canaryPods }
 
 export const buildHeldVerdict = (
   metric: ScoredMetric,
-  odds: number,
+  evidenceScore: number,
   otherMetricCount: number,
   context: AnalysisContext,
 ): MetricVerdict => {
@@ -214,20 +225,20 @@ export const buildHeldVerdict = (
     const waitText = `The pods may still be warming up. ${describeWeightHold(metric, context)} until they get faster or the warm-up ends`;
     return {
       kind: 'held',
-      odds,
+      evidenceScore,
       explanation: `${describeRegressionRates(metric, context)}${describeMeanLatency(metric, context)}. ${waitText}`,
     };
   }
-  const { rollbackOdds, minFailures } = context.judgement;
+  const { rollbackOdds, minFailures } = context.analysis;
   const holdReason =
-    odds < rollbackOdds || (metric.strongestSignal ?? metric).assessment.kind === 'unmeasured'
+    evidenceScore < rollbackOdds || (metric.strongestSignal ?? metric).assessment.kind === 'unmeasured'
       ? `${describeWeightHold(metric, context)} while the evidence is inconclusive`
       : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
   // Possible hangs hold the weight on their own evidence, while the combined score is still low.
-  if (metric.strongestSignal !== null && odds < context.judgement.holdOdds)
-    return { kind: 'held', odds, explanation: `${metric.strongestSignal.text}. ${holdReason}` };
-  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, odds, otherMetricCount, context)}${describeFailureBurstAllowance(metric)}. ${holdReason}`;
-  return { kind: 'held', odds, explanation };
+  if (metric.strongestSignal !== null && evidenceScore < context.analysis.holdOdds)
+    return { kind: 'held', evidenceScore, explanation: `${metric.strongestSignal.text}. ${holdReason}` };
+  const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}${describeFailureBurstAllowance(metric)}. ${holdReason}`;
+  return { kind: 'held', evidenceScore, explanation };
 };
 
 export const buildBothUnhealthyVerdict = (
@@ -236,7 +247,7 @@ export const buildBothUnhealthyVerdict = (
   context: AnalysisContext,
 ): MetricVerdict => {
   const explanation = `${describeCeilingBreach(metric, sharedStream, context)}. ${describeWeightHold(metric, context)}`;
-  return { kind: 'held', odds: metric.odds, explanation };
+  return { kind: 'held', evidenceScore: metric.odds, explanation };
 };
 
 const describeCeilingBreach = (
@@ -246,12 +257,12 @@ const describeCeilingBreach = (
 ): string => {
   const start = findStepWithStrongestEvidence(sharedStream.evidence, context.steps, 'ceiling');
   const { requests, failures } = selectShownCounts(sharedStream, start, context).counts[
-    getOtherVersion(context.subject)
+    getOtherVersion(context.versionUnderTest)
   ];
   const conclusion =
     failures > (metric.spec.ceiling ?? 1) * requests
       ? `Both exceed the ceiling of ${formatCeiling(metric)}, so ${describeVersionUnderTest(context)} is not the likely cause`
-      : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(getOtherVersion(context.subject))}`;
+      : `The rate exceeds the ceiling of ${formatCeiling(metric)}, but is not significantly worse than ${formatVersionName(getOtherVersion(context.versionUnderTest))}`;
   return `${formatRateComparison(metric, sharedStream, start, context)}. ${conclusion}`;
 };
 
@@ -266,24 +277,25 @@ export const buildPassOrPendingVerdict = (
 ): MetricVerdict => {
   const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.mostInformativeStream.evidence }, context);
   if (shortageVerdict !== null) return shortageVerdict;
-  const isSuspect = metric.odds >= context.judgement.holdOdds;
+  const isSuspect = metric.odds >= context.analysis.holdOdds;
   const isMeanOnly = hasOnlyMeanLatency(metric.spec, metric.state);
   const ratesText =
     isSuspect || isMeanOnly
       ? describeRegressionRates(metric, context)
       : formatRateComparison(metric, metric.mostInformativeStream, null, context);
-  const missingEvidence = context.isLast ? describeMissingRequiredEvidence(metric, context) : null;
-  if (missingEvidence !== null) return { kind: 'pending', odds: null, explanation: `${ratesText}. ${missingEvidence}` };
+  const missingEvidence = context.isLastStep ? describeMissingRequiredEvidence(metric, context) : null;
+  if (missingEvidence !== null)
+    return { kind: 'pending', evidenceScore: null, explanation: `${ratesText}. ${missingEvidence}` };
   if (metric.sharedCeilingStream !== null && !isSuspect)
     return {
       kind: 'pass',
-      odds: metric.odds,
+      evidenceScore: metric.odds,
       explanation: describeCeilingBreach(metric, metric.sharedCeilingStream, context),
     };
   const conclusion = isSuspect
     ? `. ${describeEvidenceScore(metric, metric.odds, 0, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
     : `. ${describePassConfidence(metric, context)}`;
-  return { kind: 'pass', odds: metric.odds, explanation: `${ratesText}${conclusion}` };
+  return { kind: 'pass', evidenceScore: metric.odds, explanation: `${ratesText}${conclusion}` };
 };
 
 /** Explains why a suspect metric does not delay the next step. */
@@ -295,10 +307,10 @@ const explainWhyWeightIsNotHeld = (otherMetricCount: number, { isHeldLongEnough 
 /** Describes the evidence that `require-evidence` still needs, or returns null if it is satisfied. */
 const describeMissingRequiredEvidence = (
   metric: ScoredMetric,
-  { judgement, subject }: AnalysisContext,
+  { analysis, versionUnderTest }: AnalysisContext,
 ): string | null => {
-  const { requireEvidence } = judgement;
-  if (requireEvidence === null || metric.spec.dryRun || subject === 'stable') return null;
+  const { requireEvidence } = analysis;
+  if (requireEvidence === null || metric.spec.dryRun || versionUnderTest === 'stable') return null;
   // `require-evidence` limits a rate of slow requests, which a metric without buckets does not have.
   if (hasOnlyMeanLatency(metric.spec, metric.state)) return null;
   const { evidence } = metric.mostInformativeStream;
@@ -313,11 +325,11 @@ const describeMissingRequiredEvidence = (
     floor !== null &&
     computeZeroFailureUpperBound(
       evidence,
-      withLearnedDispersion(metric.calibration, metric.mostInformativeStream).phi,
+      withLearnedDispersion(metric.calibration, metric.mostInformativeStream).dispersion,
     ) <= floor
   )
     return null;
-  const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
+  const boundText = bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, versionUnderTest);
   const hint = bound === null && hasNoFailures && floor === null ? '. Set `floor` to the rate that you can ignore' : '';
   return `${boundText}, but \`require-evidence\` needs less than ${requireEvidence}x${hint}`;
 };
@@ -331,10 +343,10 @@ const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
 /** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
 const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext): string => {
   const { mostInformativeStream, calibration, spec, settings, strongestStream } = metric;
-  const { subject, judgement } = context;
+  const { versionUnderTest, analysis } = context;
   const { evidence } = mostInformativeStream;
   if (metric.assessment.kind === 'explained') return 'The service had as many without the canary';
-  const hasEvidence = computeEvidenceScore(strongestStream.evidence, settings) >= judgement.holdOdds;
+  const hasEvidence = computeEvidenceScore(strongestStream.evidence, settings) >= analysis.holdOdds;
   if (hasEvidence && metric.assessment.kind === 'too-small' && metric.slowdown?.kind !== 'none')
     return "The service's total has not risen enough to blame the new version";
   const repairNote = metric.repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
@@ -344,29 +356,33 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
       : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms${repairNote}`;
   const isBelowFloor =
     settings.floor !== null &&
-    computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= judgement.holdOdds;
+    computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= analysis.holdOdds;
   if (isBelowFloor)
-    return `Worse than ${formatVersionName(getOtherVersion(subject))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
+    return `Worse than ${formatVersionName(getOtherVersion(versionUnderTest))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
   if (metric.state.hasOtherBuckets) return 'No slowdown was found';
   const { counts } = selectShownCounts(mostInformativeStream, null, context);
-  const shown = { subject: counts[subject], reference: counts[getOtherVersion(subject)] };
+  const shown = { subject: counts[versionUnderTest], reference: counts[getOtherVersion(versionUnderTest)] };
   if (shown.subject.failures === 0) {
     const maxRate = computeZeroFailureUpperBound(
       evidence,
-      withLearnedDispersion(calibration, mostInformativeStream).phi,
+      withLearnedDispersion(calibration, mostInformativeStream).dispersion,
     );
     if (!isInformativeUpperBound(maxRate, shown.reference)) return NO_USEFUL_BOUND_TEXT;
-    return `${CAPITALISED_VERSION_NAMES[subject]} is below ${formatRatio(maxRate)} (95% confidence)`;
+    return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} is below ${formatRatio(maxRate)} (95% confidence)`;
   }
   if (isClearlyBetterThanOtherVersion(shown))
-    return `${CAPITALISED_VERSION_NAMES[subject]} does better than ${formatVersionName(getOtherVersion(subject))}`;
+    return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} does better than ${formatVersionName(getOtherVersion(versionUnderTest))}`;
   // The evidence may overstate the other version's failures, so the bound must also hold for the counted requests.
-  const { phi } = withLearnedDispersion(calibration, mostInformativeStream);
-  const countedEvidence = updateEvidence(NO_EVIDENCE, { ...shown, step: 0, frozen: null }, { ...settings, phi });
+  const { dispersion } = withLearnedDispersion(calibration, mostInformativeStream);
+  const countedEvidence = updateEvidence(
+    NO_EVIDENCE,
+    { ...shown, step: 0, referenceUpperLimit: null },
+    { ...settings, dispersion },
+  );
   const bound = Math.max(...[evidence, countedEvidence].map((each) => findRiskRatioUpperBound(each) ?? Infinity));
   if (bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
   return isInformativeUpperBound(bound * computeFailureRatio(shown.reference), shown.reference)
-    ? formatConfidenceBound(bound, subject)
+    ? formatConfidenceBound(bound, versionUnderTest)
     : NO_USEFUL_BOUND_TEXT;
 };
 
@@ -392,17 +408,21 @@ interface RequestCountInput {
   readonly spec: Pick<MetricSpec, 'kind'>;
   readonly state: Pick<MetricState, 'step' | 'streams'>;
   readonly evidence: Evidence;
-  readonly isQuiet?: boolean;
+  readonly hasLowTraffic?: boolean;
 }
 
 interface StepContext {
-  readonly judgement: PlannedAnalysis;
-  readonly subject: VersionRole;
+  readonly analysis: PlannedAnalysis;
+  readonly versionUnderTest: VersionRole;
   readonly step?: number;
-  readonly isLast: boolean;
+  readonly isLastStep: boolean;
 }
 
-const buildPendingVerdict = (explanation: string): MetricVerdict => ({ kind: 'pending', odds: null, explanation });
+const buildPendingVerdict = (explanation: string): MetricVerdict => ({
+  kind: 'pending',
+  evidenceScore: null,
+  explanation,
+});
 
 /**
  * Describes the shortage if a step has fewer than `min-requests` requests that could be compared with the other
@@ -410,13 +430,13 @@ const buildPendingVerdict = (explanation: string): MetricVerdict => ({ kind: 'pe
  */
 const describeMissingStepRequests = (
   { state, evidence }: RequestCountInput,
-  { subject, judgement, step }: StepContext,
+  { versionUnderTest, analysis, step }: StepContext,
 ): string | null => {
-  const { minRequests, ignoreFirstMs } = judgement;
-  const reference = formatVersionName(subject === 'canary' ? 'stable' : 'canary');
-  const stepRequests = state.step[subject].requests;
+  const { minRequests, ignoreFirstMs } = analysis;
+  const reference = formatVersionName(versionUnderTest === 'canary' ? 'stable' : 'canary');
+  const stepRequests = state.step[versionUnderTest].requests;
   const describeShortage = (count: number): string =>
-    `${formatVersionName(subject)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
+    `${formatVersionName(versionUnderTest)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
   if (stepRequests < minRequests) return describeShortage(stepRequests);
   if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
   const current = step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.step === step);
@@ -425,7 +445,7 @@ const describeMissingStepRequests = (
   if (ignoreFirstMs > 0)
     return `${describeShortage(analysedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;
   const countText = analysedRequests === 0 ? 'none' : `only ${formatCount(analysedRequests)}`;
-  return `${countText} of the ${formatCount(stepRequests)} requests that ${formatVersionName(subject)} had in this step could be compared with ${reference} yet`;
+  return `${countText} of the ${formatCount(stepRequests)} requests that ${formatVersionName(versionUnderTest)} had in this step could be compared with ${reference} yet`;
 };
 
 /**
@@ -435,7 +455,7 @@ const TOTAL_FAILURE_RATIO = 0.9;
 
 const describeMissingRolloutRequests = (
   { spec, state, evidence }: RequestCountInput,
-  { judgement: { minRequests } }: StepContext,
+  { analysis: { minRequests } }: StepContext,
 ): string | null => {
   const { subject, reference } = evidence;
   if (subject.requests === 0 && reference.requests === 0 && state.step.canary.requests === 0)
@@ -453,12 +473,12 @@ const describeMissingRolloutRequests = (
 const checkMinRequests = (input: RequestCountInput, step: StepContext): MetricVerdict | null => {
   const stepShortage = describeMissingStepRequests(input, step);
   if (stepShortage === null) return null;
-  if (input.isQuiet !== true) return buildPendingVerdict(stepShortage);
-  if (step.isLast) {
+  if (input.hasLowTraffic !== true) return buildPendingVerdict(stepShortage);
+  if (step.isLastStep) {
     const rolloutShortage = describeMissingRolloutRequests(input, step);
     return rolloutShortage === null ? null : buildPendingVerdict(rolloutShortage);
   }
   const stepRequests = formatCount(input.state.step.canary.requests);
-  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(step.judgement.minRequests)}`;
-  return { kind: 'ignored', odds: null, explanation };
+  const explanation = `too little traffic to analyse this step (${stepRequests} canary requests). The whole rollout needs ${formatCount(step.analysis.minRequests)}`;
+  return { kind: 'ignored', evidenceScore: null, explanation };
 };

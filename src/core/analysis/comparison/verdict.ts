@@ -49,7 +49,7 @@ export const ODDS_THRESHOLDS = {
  */
 export const buildEvidenceSettings = (
   spec: EvidenceSpec,
-  { phi, tolerance }: Calibration,
+  { dispersion, tolerance }: Calibration,
   steps: number,
   bound: number | null,
 ): EvidenceSettings => {
@@ -57,13 +57,19 @@ export const buildEvidenceSettings = (
   return {
     steps,
     tolerance,
-    phi,
+    dispersion,
     ceiling: hasUserLimits ? spec.ceiling : null,
     floor: hasUserLimits ? spec.floor : null,
   };
 };
 
-const DEFAULT_CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
+const DEFAULT_CALIBRATION: Calibration = {
+  dispersion: 1,
+  tolerance: 1.1,
+  latencyBounds: [],
+  evidenceShare: 1,
+  history: null,
+};
 
 export const getMetricCalibration = ({ metrics }: PlannedAnalysis, name: string): Calibration =>
   (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? DEFAULT_CALIBRATION;
@@ -77,20 +83,22 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
   const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
   const decidingMetrics = scoredMetrics.filter(({ spec }) => !spec.dryRun);
   const combineScores = (getScore: (metric: ScoredMetric) => number): number =>
-    decidingMetrics.reduce((sum, metric) => sum + metric.calibration.part * getScore(metric), 0);
+    decidingMetrics.reduce((sum, metric) => sum + metric.calibration.evidenceShare * getScore(metric), 0);
   const combinedScores = {
     rollbackScore: combineScores(({ rollbackScore }) => rollbackScore),
     odds: combineScores(({ odds }) => odds),
   };
   const findStrongestMetric = (getScore: (metric: ScoredMetric) => number): ScoredMetric | undefined =>
-    decidingMetrics.toSorted((a, b) => b.calibration.part * getScore(b) - a.calibration.part * getScore(a))[0];
-  const { rollbackOdds, holdOdds } = context.judgement;
+    decidingMetrics.toSorted(
+      (a, b) => b.calibration.evidenceShare * getScore(b) - a.calibration.evidenceShare * getScore(a),
+    )[0];
+  const { rollbackOdds, holdOdds } = context.analysis;
   const failingMetric =
     combinedScores.rollbackScore >= rollbackOdds
       ? findStrongestMetric(({ rollbackScore }) => rollbackScore)
       : undefined;
   const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
-    calibration.part * unadjustedScore >= holdOdds;
+    calibration.evidenceShare * unadjustedScore >= holdOdds;
   const hasUndecidedSignal = ({ strongestSignal }: ScoredMetric): boolean => strongestSignal?.needsMoreTime === true;
   const suspectMetric =
     combinedScores.odds >= holdOdds
@@ -115,14 +123,14 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
 
 const NOT_ANALYSED_VERDICT: MetricVerdict = {
   kind: 'ignored',
-  odds: null,
+  evidenceScore: null,
   explanation:
     "not analysed, because no histogram bucket separates fast from slow requests in stable's history. Set `bound`",
 };
 
 const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): ScoredMetric => {
-  const { judgement, steps } = context;
-  const calibration = getMetricCalibration(judgement, input.spec.name);
+  const { analysis, steps } = context;
+  const calibration = getMetricCalibration(analysis, input.spec.name);
   const { streams } = input.state;
   const getFullSettings = ({ bound }: EvidenceStream): EvidenceSettings =>
     buildEvidenceSettings(input.spec, calibration, steps, bound);
@@ -136,7 +144,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   const computeStreamScore = (stream: EvidenceStream): number =>
     computeEvidenceScore(stream.evidence, getStreamSettings(stream));
   const computeRollbackScore = (stream: EvidenceStream): number =>
-    stream.evidence.subject.failures >= judgement.minFailures
+    stream.evidence.subject.failures >= analysis.minFailures
       ? computeStreamScore(stream)
       : Math.min(1, computeStreamScore(stream));
   const computeUnadjustedScore = (stream: EvidenceStream): number => {
@@ -163,14 +171,14 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     input.spec.kind === 'counted' ? findObviousFailure(strongestStream.evidence, input.spec.floor) : null;
   const isMeanStrongest = meanWeight * meanScore > (1 - meanWeight) * streamsScore;
   const suspectIndexes = streams.flatMap((stream, index) => {
-    const isSuspect = obviousFailure !== null || computeStreamScore(stream) >= judgement.holdOdds;
+    const isSuspect = obviousFailure !== null || computeStreamScore(stream) >= analysis.holdOdds;
     return isSuspect ? [index] : [];
   });
-  const symptoms = listMainSymptoms(input, suspectIndexes, meanWeight > 0 && meanScore >= judgement.holdOdds, slowdown);
+  const symptoms = listMainSymptoms(input, suspectIndexes, meanWeight > 0 && meanScore >= analysis.holdOdds, slowdown);
   // The user's `ceiling` is an absolute limit, which applies whatever the cause.
   const isAboveCeiling =
     getStreamSettings(strongestStream).ceiling !== null &&
-    computeEvidenceOfExceedingCeiling(strongestStream.evidence, 'subject', steps) >= judgement.rollbackOdds;
+    computeEvidenceOfExceedingCeiling(strongestStream.evidence, 'subject', steps) >= analysis.rollbackOdds;
   const assessment = isAboveCeiling ? CERTAIN : assessSymptoms(input, symptoms);
   const isExcused = isExcusedAssessment(assessment);
 
@@ -178,15 +186,15 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   const capHoldScore = (odds: number): number => (isExcused || slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
   const capRollbackScore = (odds: number): number =>
     canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting') ? odds : Math.min(1, odds);
-  const signals = scoreSignals(input, judgement);
+  const signals = scoreSignals(input, analysis);
   const mainWeight = signals.reduce((rest, { weight }) => rest - weight, 1);
   const mainScore = mainWeight * capHoldScore(addMeanScore(streamsScore));
   const strongestSignal = signals.toSorted((a, b) => b.weight * b.odds - a.weight * a.odds)[0];
   const isSignalStrongest =
     strongestSignal !== undefined &&
-    strongestSignal.odds >= judgement.holdOdds &&
+    strongestSignal.odds >= analysis.holdOdds &&
     (mainScore <= 1 || strongestSignal.weight * strongestSignal.odds > mainScore);
-  const isErrorRateSuspect = mainScore >= judgement.holdOdds || obviousFailure !== null;
+  const isErrorRateSuspect = mainScore >= analysis.holdOdds || obviousFailure !== null;
   const undecidedSignal = isErrorRateSuspect ? undefined : signals.find(({ needsMoreTime }) => needsMoreTime);
   return {
     ...input,
@@ -213,7 +221,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
 const CERTAIN: SymptomAssessment = { kind: 'certain' };
 
 const assessFinding = ({ assessSymptom }: MetricInput, symptom: Symptom | Doubt): SymptomAssessment => {
-  if ('healthy' in symptom) return { kind: 'doubtful', doubt: symptom };
+  if ('healthyLevel' in symptom) return { kind: 'doubtful', doubt: symptom };
   return assessSymptom?.(symptom) ?? CERTAIN;
 };
 
@@ -271,12 +279,12 @@ const listMainSymptoms = (
 
 const classifyMetricSlowdown = (
   { spec, state, repairedShares }: MetricInput,
-  { subject, isHeldLongEnough }: AnalysisContext,
+  { versionUnderTest, isHeldLongEnough }: AnalysisContext,
 ): SlowdownState | null => {
   if (spec.kind !== 'latency' || state.latency === undefined) return null;
   return classifySlowdown(spec, state.latency, {
     bounds: state.streams.map(({ bound }) => bound),
-    isSameImage: subject === 'stable',
+    isSameImage: versionUnderTest === 'stable',
     isHeldLongEnough,
     repairedShares,
   });
@@ -296,8 +304,8 @@ const areBothVersionsAboveCeiling = (
   context: AnalysisContext,
 ): boolean => {
   const { ceiling } = settings;
-  const { judgement, steps, isHeldLongEnough } = context;
-  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', steps) < judgement.rollbackOdds)
+  const { analysis, steps, isHeldLongEnough } = context;
+  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', steps) < analysis.rollbackOdds)
     return false;
   const start = findStepWithStrongestEvidence(evidence, steps, 'ceiling');
   if (start === null || start.reference.requests === 0) return false;
@@ -306,7 +314,7 @@ const areBothVersionsAboveCeiling = (
     { ...evidence, starts: [start] },
     { ...settings, steps: 1, ceiling: null, floor: null },
   );
-  return !isHeldLongEnough && relativeScore < judgement.holdOdds;
+  return !isHeldLongEnough && relativeScore < analysis.holdOdds;
 };
 
 /**
@@ -325,7 +333,7 @@ const isCanaryStillFailingEverything = (
   context: AnalysisContext,
 ): boolean =>
   context.isHeldLongEnough &&
-  context.subject === 'canary' &&
+  context.versionUnderTest === 'canary' &&
   bound === null &&
   subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
 

@@ -25,8 +25,8 @@ export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'>
   /** The counts of the version that serves as the reference. Null if it has no scrape for this time range. */
   readonly reference: ReadingCounts | null;
   /**
-   * The same counts for the evidence score, with as many failures as may have fallen into this time range. A failure can
-   * then appear in two ranges, so these counts must never be shown.
+   * The same counts for the evidence score, with as many failures as may have fallen into this time range. A failure
+   * can then appear in two ranges, so these counts must never be shown.
    */
   readonly cautiousReference: ReadingCounts | null;
   /** The request count of the version that serves as the reference, extrapolated to all of its scrape targets. */
@@ -43,7 +43,7 @@ export interface AlignedReadings {
    * version without waiting for those targets.
    */
   readonly provisional: readonly ReadingPair[];
-  readonly open: readonly OpenReading[];
+  readonly openReadings: readonly OpenReading[];
   /** The scrape intervals of the version under test for which the other version has no counts yet. */
   readonly uncovered: readonly OpenReading[];
 }
@@ -53,7 +53,7 @@ interface AlignmentOptions {
   readonly subject: readonly ScrapeReading[];
   readonly reference: readonly ScrapeReading[];
   /** The number of scrape targets of the reference version, which is usually stable. */
-  readonly targets: number;
+  readonly targetCount: number;
   readonly scrapeMs: Ms;
 }
 
@@ -199,7 +199,7 @@ const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly R
 
 export const alignCanaryAndStableScrapes = (
   open: readonly OpenReading[],
-  { subject, reference, targets, scrapeMs }: AlignmentOptions,
+  { subject, reference, targetCount, scrapeMs }: AlignmentOptions,
 ): AlignedReadings => {
   const [subjectTargets, referenceTargets] = [groupByScrapeTarget(subject), groupByScrapeTarget(reference)];
   const pairings = open.map((reading) => {
@@ -228,10 +228,10 @@ export const alignCanaryAndStableScrapes = (
     const referenceCounts = hasLeadIn ? sumReferenceSince(from - scrapeMs) : sameRangeCounts;
     const cautiousReference = sumReferenceSince(hasLeadIn ? from - scrapeMs : from, true);
     const isSettled =
-      coveringTargets.length >= Math.max(1, targets) ||
+      coveringTargets.length >= Math.max(1, targetCount) ||
       getLastScrapeTime(reference) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
     const referenceRequests =
-      (sameRangeCounts?.requests ?? 0) * Math.max(1, targets / Math.max(1, coveringTargets.length));
+      (sameRangeCounts?.requests ?? 0) * Math.max(1, targetCount / Math.max(1, coveringTargets.length));
     const pair = {
       step,
       warmth,
@@ -249,7 +249,7 @@ export const alignCanaryAndStableScrapes = (
     provisional: mergeSimultaneousScrapePairs(
       unsettled.map(({ pair }) => pair).filter((pair) => pair.reference !== null),
     ),
-    open: unsettled.map(({ reading }) => reading),
+    openReadings: unsettled.map(({ reading }) => reading),
     uncovered: unsettled.filter(({ pair }) => pair.reference === null).map(({ reading }) => reading),
   };
 };

@@ -17,7 +17,7 @@ const toPodKey = (version: VersionRole, pod: string | null): string => `${versio
 /** Returns a pod's counters at an earlier job's last direct scrape, until this job has read the pod. */
 const findEarlierJobCounters = (metric: MetricState, version: VersionRole, pod: string | null): RequestCounts | null =>
   getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) === null
-    ? (metric.countedAhead?.[toPodKey(version, pod)] ?? null)
+    ? (metric.directScrapeSums?.[toPodKey(version, pod)] ?? null)
     : null;
 
 /** Starts a series at zero if the earlier job scraped its pod before Prometheus had a point of it. */
@@ -26,10 +26,10 @@ export const withZeroStartOfSeriesCountedAhead = (
   sample: CounterSample,
   since: Ms,
 ): CounterSample =>
-  metric.countedAhead === undefined
+  metric.directScrapeSums === undefined
     ? sample
     : mapSampleSeries(sample, (series) =>
-        findEarlierJobCounters(metric, sample.arm, series.pod) !== null && (series.points[0]?.[0] ?? 0) > since
+        findEarlierJobCounters(metric, sample.version, series.pod) !== null && (series.points[0]?.[0] ?? 0) > since
           ? { ...series, points: [[since, 0], ...series.points] }
           : series,
       );
@@ -63,19 +63,19 @@ export const withoutRequestsCountedAhead = (
   metric: MetricState,
   sample: CounterSample,
   poll: PollIncrements,
-): PollIncrements & Pick<MetricState, 'countedAhead'> => {
-  if (metric.countedAhead === undefined && sample.isAhead !== true) return poll;
+): PollIncrements & Pick<MetricState, 'directScrapeSums'> => {
+  if (metric.directScrapeSums === undefined && sample.hasDirectScrape !== true) return poll;
   const groups = groupSeriesByCounterType(sample);
   const seriesByPod = groups.map(({ series }) => Map.groupBy(series, ({ pod }) => pod));
   const incrementsByPod = poll.increments.map((increments) => Map.groupBy(increments, ({ pod }) => pod));
   const cursors = { ...poll.cursors };
-  const countedAhead = new Map(Object.entries(metric.countedAhead ?? {}));
+  const countedAhead = new Map(Object.entries(metric.directScrapeSums ?? {}));
   const fractionsByRoleAndPod = new Map<string, ReadonlyMap<Ms, number>>();
   for (const pod of seriesByPod[0]?.keys() ?? []) {
-    const podKey = toPodKey(sample.arm, pod);
-    const earlierCounters = findEarlierJobCounters(metric, sample.arm, pod);
+    const podKey = toPodKey(sample.version, pod);
+    const earlierCounters = findEarlierJobCounters(metric, sample.version, pod);
     const counters = { requests: 0, failures: 0 };
-    let isAhead = sample.isAhead === true;
+    let isAhead = sample.hasDirectScrape === true;
     for (const [index, { role }] of groups.entries()) {
       if (role !== 'requests' && role !== 'failures') continue;
       const increments = incrementsByPod[index]?.get(pod) ?? [];
@@ -99,5 +99,5 @@ export const withoutRequestsCountedAhead = (
       return fraction === undefined ? increment : { ...increment, amount: fraction * increment.amount };
     });
   });
-  return { increments, cursors, countedAhead: Object.fromEntries([...countedAhead].slice(-MAX_SAVED_PODS)) };
+  return { increments, cursors, directScrapeSums: Object.fromEntries([...countedAhead].slice(-MAX_SAVED_PODS)) };
 };

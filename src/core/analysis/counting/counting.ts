@@ -32,10 +32,10 @@ import {
 import type { StableUpdateWindow } from './stable-update.ts';
 
 /** One version's counts from a single poll. */
-export interface PollCounts extends Pick<MetricState, 'countedAhead'> {
+export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
   readonly cursors: Cursors;
-  readonly doubts: readonly SuspectedCounterReset[];
-  readonly lives: MetricState['lives'];
+  readonly suspectedResets: readonly SuspectedCounterReset[];
+  readonly restartFingerprints: MetricState['restartFingerprints'];
   /** The counts of each new scrape interval, oldest first. `analysed` is the subset that qualifies for analysis. */
   readonly readings: readonly ScrapeReading[];
   readonly analysed: readonly ScrapeReading[];
@@ -43,10 +43,10 @@ export interface PollCounts extends Pick<MetricState, 'countedAhead'> {
   readonly routes: readonly string[];
   /**
    * This poll's requests and failures. For a latency metric, failures are the requests slower than its first bound.
-   * `step` counts only the scrapes since the step began, and `all` counts every scrape.
+   * `step` counts only the scrapes since the step began, and `totals` counts every scrape.
    */
   readonly step: RequestCounts;
-  readonly all: RequestCounts;
+  readonly totals: RequestCounts;
   /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
   readonly assumedScrapes: number;
   /** The number of pods that are currently being scraped. */
@@ -57,11 +57,11 @@ export interface PollCounts extends Pick<MetricState, 'countedAhead'> {
   readonly gap: CountingGap;
   readonly failuresByPod: Readonly<Record<string, number>>;
   /** The pods whose counters decreased although they did not restart. */
-  readonly dropped: readonly string[];
+  readonly podsWithDrop: readonly string[];
 }
 
 export interface CountingOptions extends NewSeriesOptions {
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
   readonly bounds: readonly (number | null)[];
   /**
@@ -77,7 +77,7 @@ export interface CountingOptions extends NewSeriesOptions {
   readonly scrapeMs: Ms;
   readonly ignoreFirstMs: Ms;
   /** A pod that first appears after this time is assumed to have started counting at zero. */
-  readonly bornAfter?: Ms | undefined;
+  readonly newPodsSince?: Ms | undefined;
   /** Only scrapes after this time are analysed. Defaults to `since`. */
   readonly analysedSince?: Ms;
   /**
@@ -86,8 +86,8 @@ export interface CountingOptions extends NewSeriesOptions {
    */
   readonly signals?: Signals | undefined;
   /** The requests that the action's own smoke tests sent. */
-  readonly checks?: SmokeTestRequests | undefined;
-  readonly update?: StableUpdateWindow | null;
+  readonly smokeRequests?: SmokeTestRequests | undefined;
+  readonly stableUpdate?: StableUpdateWindow | null;
   /**
    * True if a router counts the version's requests, and the version may have had weight 0 since it had traffic. Envoy
    * Gateway then deletes its counters, and starts them again at 0.
@@ -108,15 +108,15 @@ export const countVersionRequests = (
   providerSample: CounterSample,
   options: CountingOptions,
 ): PollCounts => {
-  const { arm, since, stepSince = since, analysedSince = since, bounds, signals } = options;
+  const { version, since, stepSince = since, analysedSince = since, bounds, signals } = options;
   const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, since);
   const groups = groupSeriesByCounterType(sample);
   const decreases = classifyCounterDecreases(metric, groups, options);
   const extracted = extractIncrementsOfAllSeries(
     metric.cursors,
     groups,
-    { ...options, podScope: `pod|${arm}`, falls: decreases },
-    arm,
+    { ...options, podKeyPrefix: `pod|${version}`, decreasesByPod: decreases },
+    version,
   );
   const { increments, ...progress } = withoutRequestsCountedAhead(metric, sample, {
     increments: extracted.sides.map((side) => side.increments),
@@ -124,8 +124,8 @@ export const countVersionRequests = (
   });
   const routes = metric.routes ?? signals?.routes ?? [];
   const converted = mergeIncrementsByScrape(sample, increments, { bounds, signals, routes });
-  const { generated, kind } = sample;
-  const load = { arm, signals, generated: generated ?? [], series: groups[0]?.series ?? [] };
+  const { generatedRequests, kind } = sample;
+  const load = { version, signals, generated: generatedRequests ?? [], series: groups[0]?.series ?? [] };
   const userTraffic = withoutGeneratedLoad(converted.readings, progress.cursors, {
     ...load,
     isHistogram: kind === 'buckets',
@@ -139,30 +139,32 @@ export const countVersionRequests = (
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
   // left out if they may come from the `load` input's generated requests.
-  const [started = 0, failed = 0] = extracted.sides.map((group) => group.started);
+  const [started = 0, failed = 0] = extracted.sides.map((group) => group.sumOfFirstValues);
   const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
   return {
     ...progress,
     cursors,
-    doubts: trackUnexplainedCounterDrops(metric, decreases, options),
-    lives: recordContainerInstanceAfterReset(metric, decreases, options),
+    suspectedResets: trackUnexplainedCounterDrops(metric, decreases, options),
+    restartFingerprints: recordContainerInstanceAfterReset(metric, decreases, options),
     readings,
     analysed: readings.filter(
       (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
     ),
     routes: converted.routes,
     step: sumScrapedRequestsAndFailures(readings.filter(({ to }) => to > stepSince)),
-    all:
-      signals === undefined && generated === undefined ? addRequestCounts(totalCounts, firstScrapeCounts) : totalCounts,
+    totals:
+      signals === undefined && generatedRequests === undefined
+        ? addRequestCounts(totalCounts, firstScrapeCounts)
+        : totalCounts,
     assumedScrapes,
     pods: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
     gap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
-      scope: `requests|${arm}`,
-      falls: decreases,
+      keyPrefix: `requests|${version}`,
+      decreasesByPod: decreases,
     }),
     failuresByPod: bounds[0] === null ? sumFailuresByPod(readings) : {},
-    dropped: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
+    podsWithDrop: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
   };
 };
 
@@ -175,7 +177,7 @@ export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: Read
   const remaining = { ...cursors };
   for (const { role, series } of groupSeriesByCounterType(sample)) {
     for (const { id } of series) {
-      const key = `${role}|${sample.arm}|${id}`;
+      const key = `${role}|${sample.version}|${id}`;
       const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
       if (end !== undefined && (remaining[key]?.[0] ?? end) <= end) delete remaining[key];
     }
@@ -200,10 +202,10 @@ const classifyCounterDecreases = (
   groups: readonly SeriesGroup[],
   options: CountingOptions,
 ): CounterDecreasesByPod => {
-  const { arm, since } = options;
+  const { version, since } = options;
   const counterGroups = groups.filter(({ role }) => role !== 'sums');
   const drops = counterGroups.flatMap(({ role, series }) =>
-    findCounterDrops(metric.cursors, series, { scope: `${role}|${arm}`, since }),
+    findCounterDrops(metric.cursors, series, { keyPrefix: `${role}|${version}`, since }),
   );
   const classify = (pod: string): CounterDecrease => {
     const deep = hasCounterDroppedByHalf(drops, pod);
@@ -253,13 +255,13 @@ const listLatestScrapeTimes = (
 const extractIncrementsOfAllSeries = (
   initialCursors: Cursors,
   groups: readonly SeriesGroup[],
-  options: Omit<IncrementOptions, 'scope'>,
+  options: Omit<IncrementOptions, 'keyPrefix'>,
   version: VersionRole,
 ): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } => {
   let cursors = initialCursors;
   const sides: ExtractedIncrements[] = [];
   for (const { role, series } of groups) {
-    const groupOptions = { ...options, scope: `${role}|${version}` };
+    const groupOptions = { ...options, keyPrefix: `${role}|${version}` };
     const resumedCursors = resumeRestartedCounters(cursors, series, groupOptions);
     const increments = extractCounterIncrements(resumedCursors, series, groupOptions);
     cursors = increments.cursors;
@@ -271,17 +273,17 @@ const extractIncrementsOfAllSeries = (
 const isInIgnoreFirstPeriod = (
   { pod, to }: ScrapeReading,
   cursors: Cursors,
-  { arm, ignoreFirstMs }: CountingOptions,
-): boolean => ignoreFirstMs > 0 && to <= (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) + ignoreFirstMs;
+  { version, ignoreFirstMs }: CountingOptions,
+): boolean => ignoreFirstMs > 0 && to <= (getPodFirstSeenTime(cursors, `pod|${version}`, pod) ?? 0) + ignoreFirstMs;
 
 const mayScrapeIncludeOldVersion = (
   { pod, from }: ScrapeReading,
   cursors: Cursors,
-  { arm, update }: CountingOptions,
+  { version, stableUpdate }: CountingOptions,
 ): boolean =>
-  update != null &&
-  from < update.to &&
-  (pod === null || (getPodFirstSeenTime(cursors, `pod|${arm}`, pod) ?? 0) <= update.from);
+  stableUpdate != null &&
+  from < stableUpdate.to &&
+  (pod === null || (getPodFirstSeenTime(cursors, `pod|${version}`, pod) ?? 0) <= stableUpdate.from);
 
 const shouldAnalyseScrape = (reading: ScrapeReading, cursors: Cursors, options: CountingOptions): boolean =>
   !isInIgnoreFirstPeriod(reading, cursors, options) && !mayScrapeIncludeOldVersion(reading, cursors, options);
@@ -326,31 +328,35 @@ const classifyPodCounterDecrease = (
   metric: MetricState,
   pod: string,
   { deep, isTold }: { readonly deep: boolean; readonly isTold: boolean },
-  { arm, podStatus, podStatusAt }: CountingOptions,
+  { version, podStatus, podStatusAt }: CountingOptions,
 ): CounterDecrease => {
-  const doubt = metric.doubts.find((candidate) => candidate.pod === pod && candidate.arm === arm);
-  const lives = podStatus?.lives ?? null;
-  if (doubt === undefined || lives === null || podStatusAt <= doubt.since) return 'wait';
-  const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
-  const countedLife = metric.lives[buildVersionPodKey(arm, pod)];
+  const doubt = metric.suspectedResets.find((candidate) => candidate.pod === pod && candidate.version === version);
+  const restartFingerprints = podStatus?.restartFingerprints ?? null;
+  if (doubt === undefined || restartFingerprints === null || podStatusAt <= doubt.since) return 'wait';
+  const life = Object.hasOwn(restartFingerprints, pod) ? restartFingerprints[pod] : undefined;
+  const countedLife = metric.restartFingerprints[buildVersionPodKey(version, pod)];
   if (deep && life !== undefined && countedLife !== undefined && life !== countedLife) return 'reset';
   return isTold ? 'restart' : 'drop';
 };
 
-const buildVersionPodKey = (arm: VersionRole, pod: string): string => `${arm}|${pod}`;
+const buildVersionPodKey = (version: VersionRole, pod: string): string => `${version}|${pod}`;
 
 const trackUnexplainedCounterDrops = (
   metric: MetricState,
   decreases: CounterDecreasesByPod,
-  { arm, now }: CountingOptions,
+  { version, now }: CountingOptions,
 ): readonly SuspectedCounterReset[] => {
-  const otherVersionDoubts = metric.doubts.filter((candidate) => candidate.arm !== arm);
+  const otherVersionDoubts = metric.suspectedResets.filter((candidate) => candidate.version !== version);
   const undecidedPods = [...decreases].flatMap(([pod, decrease]) => (decrease === 'wait' ? [pod] : []));
   return [
     ...otherVersionDoubts,
     ...undecidedPods.map(
       (pod) =>
-        metric.doubts.find((candidate) => candidate.arm === arm && candidate.pod === pod) ?? { arm, pod, since: now },
+        metric.suspectedResets.find((candidate) => candidate.version === version && candidate.pod === pod) ?? {
+          version,
+          pod,
+          since: now,
+        },
     ),
   ];
 };
@@ -362,16 +368,18 @@ const trackUnexplainedCounterDrops = (
 const recordContainerInstanceAfterReset = (
   metric: MetricState,
   decreases: CounterDecreasesByPod,
-  { arm, podStatus }: CountingOptions,
-): MetricState['lives'] => {
-  const lives = podStatus?.lives ?? {};
+  { version, podStatus }: CountingOptions,
+): MetricState['restartFingerprints'] => {
+  const restartFingerprints = podStatus?.restartFingerprints ?? {};
   const newLives = [...decreases].flatMap(([pod, decrease]) => {
-    const key = buildVersionPodKey(arm, pod);
-    const life = Object.hasOwn(lives, pod) ? lives[pod] : undefined;
-    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && metric.lives[key] === undefined);
+    const key = buildVersionPodKey(version, pod);
+    const life = Object.hasOwn(restartFingerprints, pod) ? restartFingerprints[pod] : undefined;
+    const shouldRecord = decrease === 'reset' || (decrease === 'drop' && metric.restartFingerprints[key] === undefined);
     return shouldRecord && life !== undefined ? [[key, life] as const] : [];
   });
-  return newLives.length === 0 ? metric.lives : { ...metric.lives, ...Object.fromEntries(newLives) };
+  return newLives.length === 0
+    ? metric.restartFingerprints
+    : { ...metric.restartFingerprints, ...Object.fromEntries(newLives) };
 };
 
 /**
@@ -381,15 +389,16 @@ const recordContainerInstanceAfterReset = (
  */
 export const recordObservedContainerInstances = (
   metric: MetricState,
-  arm: VersionRole,
-  lives: VersionStatus['lives'],
+  version: VersionRole,
+  restartFingerprints: VersionStatus['restartFingerprints'],
 ): MetricState => {
-  if (lives === null || metric.streams.length === 0) return metric;
-  const newLives = Object.entries(lives).flatMap(([pod, life]) => {
-    const key = buildVersionPodKey(arm, pod);
+  if (restartFingerprints === null || metric.streams.length === 0) return metric;
+  const newLives = Object.entries(restartFingerprints).flatMap(([pod, life]) => {
+    const key = buildVersionPodKey(version, pod);
     const isAlreadyCounted =
-      metric.lives[key] !== undefined && getPodFirstSeenTime(metric.cursors, `pod|${arm}`, pod) !== null;
+      metric.restartFingerprints[key] !== undefined &&
+      getPodFirstSeenTime(metric.cursors, `pod|${version}`, pod) !== null;
     return isAlreadyCounted ? [] : [[key, life] as const];
   });
-  return { ...metric, lives: { ...metric.lives, ...Object.fromEntries(newLives) } };
+  return { ...metric, restartFingerprints: { ...metric.restartFingerprints, ...Object.fromEntries(newLives) } };
 };

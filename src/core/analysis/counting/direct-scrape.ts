@@ -14,8 +14,8 @@ const isCanaryLikelyFailing = ({ step: { canary, stable } }: MetricState): boole
   canary.failures > canary.requests * Math.max(0.05, (5 * stable.failures) / Math.max(1, stable.requests));
 
 /** Returns one direct scrape interval for all metrics, so that they can share each scrape. */
-export const getDirectScrapeInterval = ({ phase, metrics }: Rollout, isWeightNew: boolean): Ms =>
-  phase === 'progressing' && isWeightNew && metrics.some(isCanaryLikelyFailing)
+export const getDirectScrapeInterval = ({ phase, analysis }: Rollout, isWeightNew: boolean): Ms =>
+  phase === 'progressing' && isWeightNew && analysis.metrics.some(isCanaryLikelyFailing)
     ? FAST_SCRAPE_INTERVAL_MS
     : DIRECT_SCRAPE_INTERVAL_MS;
 

@@ -1,5 +1,6 @@
-// A router names its series after the canary Service, so the canaries of consecutive releases share them. Between two releases
-// the router may keep counting, or delete the series and start them again at 0. Prometheus returns the old points either way.
+// A router names its series after the canary Service, so the canaries of consecutive releases share them. Between two
+// releases the router may keep counting, or delete the series and start them again at 0. Prometheus returns the old
+// points either way.
 
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
@@ -13,12 +14,12 @@ import { listRequestSeries, mapSampleSeries, wasPodScrapedBetween, withAppPodNam
 const MAX_SCRAPE_GAP_INTERVALS = 1.5;
 
 interface ScrapeContext {
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   /** The time at which the rollout's first step began. */
-  readonly start: Ms;
+  readonly firstStepAt: Ms;
   readonly scrapeMs: Ms;
   /** The request series of both versions. They show when each target was scraped. */
-  readonly scraped: readonly Series[];
+  readonly requestSeries: readonly Series[];
 }
 
 /**
@@ -27,32 +28,37 @@ interface ScrapeContext {
  * from its last point before this rollout.
  */
 export const excludeEarlierCanarySamples = (
-  { plan, steps, traffic }: Rollout,
+  { plan, record, traffic }: Rollout,
   metric: MetricState,
   spec: MetricSpec,
   answers: SampleLookup,
 ): { readonly metric: MetricState; readonly answers: SampleLookup } => {
-  const start = steps[0]?.startedAt ?? traffic.firstAt;
-  if (spec.kind === 'measured' || spec.store !== undefined || start === null) return { metric, answers };
+  const firstStepAt = record.steps[0]?.startedAt ?? traffic.firstTrafficAt;
+  if (spec.kind === 'measured' || spec.provider !== undefined || firstStepAt === null) return { metric, answers };
 
   const samples = [answers('canary'), answers('stable')].flatMap((sample) =>
     sample === undefined ? [] : [withAppPodNames(sample, spec.signals)],
   );
-  const scraped = samples.flatMap(listRequestSeries);
+  const requestSeries = samples.flatMap(listRequestSeries);
   const samplesByVersion = new Map<VersionRole, Sample>();
   let { cursors } = metric;
   for (const sample of samples) {
-    const { arm } = sample;
-    const ends = findDeletedSeriesEnds(sample, { arm, start, scrapeMs: plan.timings.counterMs, scraped });
+    const { version } = sample;
+    const ends = findDeletedSeriesEnds(sample, {
+      version,
+      firstStepAt,
+      scrapeMs: plan.timings.counterIntervalMs,
+      requestSeries,
+    });
     cursors = forgetDeletedSeries(cursors, sample, ends);
-    samplesByVersion.set(arm, ends.size === 0 ? sample : removeDeletedSeriesPoints(sample, ends));
+    samplesByVersion.set(version, ends.size === 0 ? sample : removeDeletedSeriesPoints(sample, ends));
   }
-  return { metric: { ...metric, cursors }, answers: (arm) => samplesByVersion.get(arm) };
+  return { metric: { ...metric, cursors }, answers: (role) => samplesByVersion.get(role) };
 };
 
 /** Returns the time of the last old point of each deleted series, by id. All buckets of a histogram share one id. */
 const findDeletedSeriesEnds = (sample: Sample, context: ScrapeContext): ReadonlyMap<string, Ms> => {
-  const newest = context.scraped.reduce((latest, { points }) => Math.max(latest, points.at(-1)?.[0] ?? 0), 0);
+  const newest = context.requestSeries.reduce((latest, { points }) => Math.max(latest, points.at(-1)?.[0] ?? 0), 0);
   const ends = new Map<string, Ms>();
   for (const series of listCounterSeries(sample)) {
     const end = findDeletedSeriesEnd(series, newest, context);
@@ -69,13 +75,13 @@ const listCounterSeries = (sample: Sample): readonly Series[] => {
 const findDeletedSeriesEnd = (
   { pod, points }: Series,
   newest: Ms,
-  { arm, start, scrapeMs, scraped }: ScrapeContext,
+  { version, firstStepAt, scrapeMs, requestSeries }: ScrapeContext,
 ): Ms | null => {
-  const atStart = points.findLast(([at]) => at <= start);
+  const atStart = points.findLast(([at]) => at <= firstStepAt);
   if (atStart === undefined) return null;
   // Traefik exports a deleted series for one more scrape, and that scrape may come just after the rollout's start.
   const repeated = points.find(
-    ([at, value]) => at > start && at - atStart[0] <= MAX_SCRAPE_GAP_INTERVALS * scrapeMs && value === atStart[1],
+    ([at, value]) => at > firstStepAt && at - atStart[0] <= MAX_SCRAPE_GAP_INTERVALS * scrapeMs && value === atStart[1],
   );
   const [lastAt, lastValue] = repeated ?? atStart;
   const next = points.find(([at]) => at > lastAt);
@@ -84,11 +90,11 @@ const findDeletedSeriesEnd = (
   const hasFallen = next[1] < lastValue;
   const wasAbsent =
     next[0] - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs &&
-    wasPodScrapedBetween(scraped, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
+    wasPodScrapedBetween(requestSeries, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
   // With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can be deleted too.
   // Stable needs stronger proof of a deletion than the canary, because its counters can be days old. Counting one of
   // them from 0 by mistake would distort the comparison.
-  const wasDeleted = arm === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
+  const wasDeleted = version === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
   return wasDeleted ? lastAt : null;
 };
 
@@ -99,7 +105,7 @@ const removeDeletedSeriesPoints = (sample: Sample, ends: ReadonlyMap<string, Ms>
   });
   const hasPoints = ({ points }: Series): boolean => points.length > 0;
   if (!listRequestSeries(trimmed).some(hasPoints))
-    return { metric: sample.metric, arm: sample.arm, kind: 'no-data', why: 'empty' };
+    return { metric: sample.metric, version: sample.version, kind: 'no-data', why: 'empty' };
   if (trimmed.kind === 'counters')
     return { ...trimmed, requests: trimmed.requests.filter(hasPoints), failures: trimmed.failures.filter(hasPoints) };
   return trimmed.kind === 'buckets' ? { ...trimmed, buckets: trimmed.buckets.filter(hasPoints) } : trimmed;

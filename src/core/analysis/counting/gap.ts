@@ -1,6 +1,6 @@
 // Tracks the requests that were served while no job ran the rollout, until the metrics provider has reported them.
 
-import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { getStageProperties } from '../../../base/model/stages.ts';
@@ -9,15 +9,21 @@ import { listRequestSeries } from './new-series.ts';
 
 /** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
 export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
-  const { traffic, stage, steps, savedAt, committedAt } = saved;
-  const mayBeDraining = traffic.firstAt !== null && getStageProperties(stage).metrics !== 'off';
-  if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.wanted))) return metric;
+  const {
+    traffic,
+    stage,
+    record,
+    effects: { savedAt },
+    promotion,
+  } = saved;
+  const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metrics !== 'off';
+  if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.desired))) return metric;
   const findGapStart = (version: VersionRole): Ms => {
-    const firstUncountedAt = metric.total[version].requests > 0 ? savedAt : (steps.at(-1)?.startedAt ?? savedAt);
+    const firstUncountedAt = metric.total[version].requests > 0 ? savedAt : (record.steps.at(-1)?.startedAt ?? savedAt);
     return metric.uncountedSince?.[version] ?? metric.sampledAt ?? firstUncountedAt;
   };
   // Once the promotion has begun, the pods that served stable's requests are gone.
-  const stable = committedAt === null ? findGapStart('stable') : null;
+  const stable = promotion.committedAt === null ? findGapStart('stable') : null;
   return { ...metric, uncountedSince: { canary: findGapStart('canary'), stable } };
 };
 

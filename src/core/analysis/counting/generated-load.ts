@@ -18,7 +18,7 @@ import type { Cursors } from './increments.ts';
 import { isProbeRoute } from './routes.ts';
 
 interface GeneratedLoadOptions {
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   readonly generated: readonly GeneratedRequest[];
   /** The raw series of the request counter. */
   readonly series: readonly Series[];
@@ -45,13 +45,13 @@ type PollMemory = Record<string, Cursors[string]>;
  * Detects whether the metric counts the requests that `load` generates, because a selector or the app may exclude their
  * paths. If they are excluded, a new canary pod's counters stay below the number of requests sent to it.
  */
-const detectWhetherLoadIsCounted = (memory: PollMemory, { arm, generated, series }: GeneratedLoadOptions): void => {
-  if (arm !== 'canary' || memory[IS_LOAD_COUNTED_KEY] !== undefined) return;
+const detectWhetherLoadIsCounted = (memory: PollMemory, { version, generated, series }: GeneratedLoadOptions): void => {
+  if (version !== 'canary' || memory[IS_LOAD_COUNTED_KEY] !== undefined) return;
   for (const [pod, podSeries] of Map.groupBy(series, (candidate) => candidate.pod)) {
     const lastPoints = podSeries.flatMap(({ points }) => points.slice(-1));
     const at = Math.max(0, ...lastPoints.map(([time]) => time));
     const sentCount =
-      generated.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS)?.nth ?? 0;
+      generated.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS)?.sequenceNumber ?? 0;
     if (sentCount >= MIN_REQUESTS_TO_DETECT_COUNTING)
       memory[IS_LOAD_COUNTED_KEY] ??= [
         at,
@@ -125,13 +125,13 @@ const subtractGeneratedRequestsFromHistogram = (
 const subtractGeneratedLoadFromScrape = (
   reading: ScrapeReading,
   memory: PollMemory,
-  { arm, generated, isHistogram, signals }: GeneratedLoadOptions,
+  { version, generated, isHistogram, signals }: GeneratedLoadOptions,
 ): ScrapeReading => {
   const dropsProbes = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
   const podRequests = generated.filter(({ pod, path }) => pod === reading.pod && !(dropsProbes && isProbeRoute(path)));
   let rest = reading;
   for (const [kind, sentRequests] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
-    const key = `load|${arm}|${reading.pod}|${kind}`;
+    const key = `load|${version}|${reading.pod}|${kind}`;
     const [subtractedUntil, debt] = memory[key] ?? [0, 0];
     const newRequests = sentRequests.filter(
       ({ at }) => at > Math.max(subtractedUntil, reading.from - CLOCK_SKEW_MS) && at <= reading.to + CLOCK_SKEW_MS,

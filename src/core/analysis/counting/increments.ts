@@ -18,30 +18,30 @@ export interface Increment {
 export type Cursors = Readonly<Record<string, readonly [at: Ms, value: number]>>;
 
 /**
- * The options for extracting counter increments. `scope` is a key prefix that separates the versions and their request
- * and failure counters. `podScope` is the prefix of one version's pod records.
+ * The options for extracting counter increments. `keyPrefix` is a key prefix that separates the versions and their
+ * request and failure counters. `podKeyPrefix` is the prefix of one version's pod records.
  */
 export interface IncrementOptions {
-  readonly scope: string;
-  readonly podScope: string;
+  readonly keyPrefix: string;
+  readonly podKeyPrefix: string;
   /** A series that was not read before is counted from its last point before this time. */
   readonly since: Ms;
   readonly scrapeMs: Ms;
-  readonly falls: CounterDecreasesByPod;
+  readonly decreasesByPod: CounterDecreasesByPod;
   /**
    * A pod that first appears after this time is assumed to have started counting at zero. Set for workloads whose pods
    * scale with their requests.
    */
-  readonly bornAfter?: Ms | undefined;
+  readonly newPodsSince?: Ms | undefined;
   /**
    * Returns true if a series without a point before `since` started at zero in this rollout. Unset if that is unknown.
    */
   readonly isNew?: (series: Series) => boolean;
   /**
    * If set, the first value of a new series is counted as requests that arrived after this time. If unset, that value
-   * is only added to `ExtractedIncrements.started`.
+   * is only added to `ExtractedIncrements.sumOfFirstValues`.
    */
-  readonly firstSince?: Ms | undefined;
+  readonly firstValueSince?: Ms | undefined;
 }
 
 /**
@@ -58,7 +58,7 @@ export interface ExtractedIncrements {
    * The sum of the first values of series that began in this rollout, unless those values were already counted as
    * increments.
    */
-  readonly started: number;
+  readonly sumOfFirstValues: number;
   readonly cursors: Cursors;
 }
 
@@ -66,11 +66,11 @@ export interface ExtractedIncrements {
  * Extracts the increments of cumulative counters since the last poll. Unlike Prometheus's `rate`, this does not
  * extrapolate.
  *
- * A pod's first point is only a starting value, unless `firstSince` or `bornAfter` marks the pod as new. A series that
- * appears on a known pod, such as the series for its first HTTP 500, is counted from zero.
+ * A pod's first point is only a starting value, unless `firstValueSince` or `newPodsSince` marks the pod as new. A
+ * series that appears on a known pod, such as the series for its first HTTP 500, is counted from zero.
  *
- * If a pod's counters decreased, `falls` holds the cause. After a container restart they are counted from zero, and
- * while the cause is unknown they are not counted. Otherwise only values above their previous maximum count.
+ * If a pod's counters decreased, `decreasesByPod` holds the cause. After a container restart they are counted from
+ * zero, and while the cause is unknown they are not counted. Otherwise only values above their previous maximum count.
  */
 export const extractCounterIncrements = (
   cursors: Cursors,
@@ -79,20 +79,20 @@ export const extractCounterIncrements = (
 ): ExtractedIncrements => {
   const next: Record<string, Point> = { ...cursors, ...recordNewPodsFirstSeen(cursors, series, options) };
   const increments: Increment[] = [];
-  let started = 0;
+  let sumOfFirstValues = 0;
   for (const currentSeries of series) {
     const { id, pod, points: allPoints } = currentSeries;
-    const key = `${options.scope}|${id}`;
-    const decrease = options.falls.get(pod ?? '') ?? 'drop';
+    const key = `${options.keyPrefix}|${id}`;
+    const decrease = options.decreasesByPod.get(pod ?? '') ?? 'drop';
     const points = decrease === 'wait' ? [] : listUnprocessedPoints(allPoints, next[key], options.since);
     const first = points[0];
     if (first === undefined) continue;
     const startPoint =
       next[key] ??
       inferCounterStartOfNewSeries(currentSeries, first, options) ??
-      inferCounterStartOnKnownPod(first, next[`${options.podScope}|${pod ?? ''}`], options.scrapeMs) ??
+      inferCounterStartOnKnownPod(first, next[`${options.podKeyPrefix}|${pod ?? ''}`], options.scrapeMs) ??
       inferCounterStartOfNewPod(first, options);
-    if (startPoint === null && isSeriesNewInRollout(currentSeries, first, options)) started += first[1];
+    if (startPoint === null && isSeriesNewInRollout(currentSeries, first, options)) sumOfFirstValues += first[1];
     const from = startPoint ?? first;
     const rest = startPoint === null ? points.slice(1) : points;
     const lowKey = `low|${key}`;
@@ -106,7 +106,7 @@ export const extractCounterIncrements = (
     if (progress.lowSince !== null) next[lowKey] = [progress.lowSince, 0];
     else if (lowSince !== null) delete next[lowKey];
   }
-  return { increments, started, cursors: next };
+  return { increments, sumOfFirstValues, cursors: next };
 };
 
 type Point = readonly [at: Ms, value: number];
@@ -184,11 +184,11 @@ export const detectCountingGap = (
   before: Cursors,
   after: Cursors,
   series: readonly Series[],
-  { scope, falls }: Pick<IncrementOptions, 'scope' | 'falls'>,
+  { keyPrefix, decreasesByPod }: Pick<IncrementOptions, 'keyPrefix' | 'decreasesByPod'>,
 ): CountingGap => {
   const gaps = series.map(({ id, pod }): CountingGap => {
-    const key = `${scope}|${id}`;
-    const decrease = falls.get(pod ?? '');
+    const key = `${keyPrefix}|${id}`;
+    const decrease = decreasesByPod.get(pod ?? '');
     if (decrease === 'wait' || after[`low|${key}`] !== undefined) return 'open';
     return decrease !== 'reset' && (after[key]?.[1] ?? 0) < (before[key]?.[1] ?? 0) ? 'lost' : 'none';
   });
@@ -210,11 +210,11 @@ export interface CounterDrop {
 export const findCounterDrops = (
   cursors: Cursors,
   series: readonly Series[],
-  { scope, since }: Pick<IncrementOptions, 'scope' | 'since'>,
+  { keyPrefix, since }: Pick<IncrementOptions, 'keyPrefix' | 'since'>,
 ): readonly CounterDrop[] => {
   const drops: CounterDrop[] = [];
   for (const { id, pod, points } of series) {
-    const cursor = cursors[`${scope}|${id}`];
+    const cursor = cursors[`${keyPrefix}|${id}`];
     const newPoints = [...listUnprocessedPoints(points, cursor, since)];
     if (cursor !== undefined) newPoints.unshift(cursor);
     const index = newPoints.findIndex(([, value], at) => value < (newPoints[at - 1]?.[1] ?? 0));
@@ -255,13 +255,14 @@ const findCounterRestartPoint = (points: Series['points'], cursor: Point | undef
 export const resumeRestartedCounters = (
   cursors: Cursors,
   series: readonly Series[],
-  { scope, falls }: Pick<IncrementOptions, 'scope' | 'falls'>,
+  { keyPrefix, decreasesByPod }: Pick<IncrementOptions, 'keyPrefix' | 'decreasesByPod'>,
 ): Cursors => {
-  if (falls.size === 0) return cursors;
+  if (decreasesByPod.size === 0) return cursors;
   const next: Record<string, Point> = { ...cursors };
   for (const { id, pod, points } of series) {
-    const key = `${scope}|${id}`;
-    const restartPoint = falls.get(pod ?? '') === 'restart' ? findCounterRestartPoint(points, next[key]) : null;
+    const key = `${keyPrefix}|${id}`;
+    const restartPoint =
+      decreasesByPod.get(pod ?? '') === 'restart' ? findCounterRestartPoint(points, next[key]) : null;
     if (restartPoint === null || restartPoint[1] >= (next[key]?.[1] ?? Number.POSITIVE_INFINITY)) continue;
     next[key] = restartPoint;
     delete next[`low|${key}`];
@@ -280,11 +281,11 @@ export const getPodFirstSeenTime = (cursors: Cursors, podScope: string, pod: str
 const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], options: IncrementOptions): Cursors => {
   const firstSeenByPod: Record<string, readonly [Ms, number]> = {};
   for (const currentSeries of series) {
-    const podKey = `${options.podScope}|${currentSeries.pod ?? ''}`;
+    const podKey = `${options.podKeyPrefix}|${currentSeries.pod ?? ''}`;
     if (cursors[podKey] !== undefined) continue;
     const first = listUnprocessedPoints(
       currentSeries.points,
-      cursors[`${options.scope}|${currentSeries.id}`],
+      cursors[`${options.keyPrefix}|${currentSeries.id}`],
       options.since,
     )[0];
     const earliest = firstSeenByPod[podKey];
@@ -329,12 +330,12 @@ const isSeriesNewInRollout = (series: Series, [at]: Point, options: IncrementOpt
   at > options.since && options.isNew?.(series) === true;
 
 const inferCounterStartOfNewSeries = (series: Series, first: Point, options: IncrementOptions): Point | null =>
-  options.firstSince !== undefined && isSeriesNewInRollout(series, first, options)
-    ? [Math.min(first[0], Math.max(options.firstSince, first[0] - options.scrapeMs)), 0]
+  options.firstValueSince !== undefined && isSeriesNewInRollout(series, first, options)
+    ? [Math.min(first[0], Math.max(options.firstValueSince, first[0] - options.scrapeMs)), 0]
     : null;
 
-const inferCounterStartOfNewPod = ([at]: Point, { bornAfter, scrapeMs }: IncrementOptions): Point | null =>
-  bornAfter === undefined || at <= bornAfter ? null : [Math.max(bornAfter, at - scrapeMs), 0];
+const inferCounterStartOfNewPod = ([at]: Point, { newPodsSince, scrapeMs }: IncrementOptions): Point | null =>
+  newPodsSince === undefined || at <= newPodsSince ? null : [Math.max(newPodsSince, at - scrapeMs), 0];
 
 /** Impossible counter values are skipped, because they would produce sums that JSON cannot represent. */
 export const isValidCounterValue = (value: number): boolean => value >= 0 && value <= Number.MAX_SAFE_INTEGER;

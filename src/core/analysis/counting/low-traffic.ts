@@ -17,29 +17,31 @@ const MIN_REQUESTS_MARGIN = 1.25;
  */
 const estimateTotalRequestRate = ({ plan, traffic }: Rollout, { name, share, shareMs }: MetricState): number | null => {
   if (shareMs === undefined || shareMs.stable === 0) {
-    const { history } = getMetricCalibration(plan.judgement, name);
+    const { history } = getMetricCalibration(plan.analysis, name);
     return history === null ? null : history.requestsPerSecond / 1000;
   }
   const [stable, canary] = [share.stable / shareMs.stable, share.canary / Math.max(1, shareMs.canary)];
-  const stableShare = 1 - traffic.wanted.canary / ALL_TRAFFIC;
+  const stableShare = 1 - traffic.desired.canary / ALL_TRAFFIC;
   // A hanging canary counts no requests, so the total is also extrapolated from stable's rate.
   return Math.max(stable + canary, stableShare > 0 ? stable / stableShare : 0);
 };
 
 /** With sticky sessions, only new clients reach the canary. A service with few clients may have none in a step. */
-const isCanaryTrafficUnpredictable = ({ plan }: Rollout, { subject }: MetricState): boolean =>
-  hasStickySessions(plan.target) && plan.judgement.carriesOver === true && subject === 'canary';
+const isCanaryTrafficUnpredictable = ({ plan }: Rollout, { versionUnderTest }: MetricState): boolean =>
+  hasStickySessions(plan.target) && plan.analysis.carriesRequestsOver === true && versionUnderTest === 'canary';
 
 /** True if the current step can expect too few canary requests to make waiting for `min-requests` worthwhile. */
 export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean => {
-  const { judgement, steps } = rollout.plan;
-  const step = steps[Math.min(rollout.step, rollout.steps.length - 1)];
+  const { analysis, steps } = rollout.plan;
+  const step = steps[Math.min(rollout.step, rollout.record.steps.length - 1)];
   const rate =
-    judgement.carriesOver === true && metric.subject === 'canary' ? estimateTotalRequestRate(rollout, metric) : null;
+    analysis.carriesRequestsOver === true && metric.versionUnderTest === 'canary'
+      ? estimateTotalRequestRate(rollout, metric)
+      : null;
   if (step === undefined || step.weight === 0) return false;
   if (isCanaryTrafficUnpredictable(rollout, metric)) return true;
   if (rate === null) return false;
-  return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MIN_REQUESTS_MARGIN * judgement.minRequests;
+  return (rate * step.weight * step.intervalMs) / ALL_TRAFFIC < MIN_REQUESTS_MARGIN * analysis.minRequests;
 };
 
 /** True if the canary may plausibly have had no request yet. Its series only appears with the first request. */
@@ -48,6 +50,6 @@ export const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): 
   // With `route: selector`, a separate check limits how long the canary may go without requests.
   if (rollout.plan.target.selectors !== undefined || isCanaryTrafficUnpredictable(rollout, metric)) return true;
   if (!isLowTrafficStep(rollout, metric)) return false;
-  const weightedMs = rollout.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
-  return (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs < rollout.plan.judgement.minRequests;
+  const weightedMs = rollout.record.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);
+  return (estimateTotalRequestRate(rollout, metric) ?? 0) * weightedMs < rollout.plan.analysis.minRequests;
 };

@@ -15,10 +15,12 @@ import { getPodFirstSeenTime } from './increments.ts';
 import { listFirstPodScrapeTimes } from './step-traffic.ts';
 
 const VERSIONS: readonly VersionRole[] = ['canary', 'stable'];
-const NO_REQUESTS: ShareMeasurement['earlier'] = { canary: 0, stable: 0 };
+const NO_REQUESTS: ShareMeasurement['earlierRequests'] = { canary: 0, stable: 0 };
 
-/** Estimates each version's requests in a period from the request rates of its pods. Returns zeros if a pod is missing. */
-const estimatePeriodRequests = ({ ready, tallies }: SharePeriod): ShareMeasurement['earlier'] => {
+/**
+ * Estimates each version's requests in a period from the request rates of its pods. Returns zeros if a pod is missing.
+ */
+const estimatePeriodRequests = ({ readyPods: ready, tallies }: SharePeriod): ShareMeasurement['earlierRequests'] => {
   const rates = { canary: 0, stable: 0 };
   for (const version of VERSIONS) {
     const pods = tallies.filter((tally) => tally.version === version);
@@ -33,9 +35,9 @@ const estimatePeriodRequests = ({ ready, tallies }: SharePeriod): ShareMeasureme
   return { canary: rates.canary * ms, stable: rates.stable * ms };
 };
 
-const sumMeasuredRequests = ({ earlier, period }: ShareMeasurement): ShareMeasurement['earlier'] => {
+const sumMeasuredRequests = ({ earlierRequests, period }: ShareMeasurement): ShareMeasurement['earlierRequests'] => {
   const current = estimatePeriodRequests(period);
-  return { canary: earlier.canary + current.canary, stable: earlier.stable + current.stable };
+  return { canary: earlierRequests.canary + current.canary, stable: earlierRequests.stable + current.stable };
 };
 
 const mergeTalliesByPod = (tallies: readonly PodRequestTally[]): readonly PodRequestTally[] => {
@@ -67,13 +69,14 @@ const listFirstScrapes = (rollout: Rollout, metric: MetricState): Readonly<Recor
 const countReadyPodsByVersion = (
   observation: Observation,
   firstScrapes: ReturnType<typeof listFirstScrapes>,
-): SharePeriod['ready'] => ({
+): SharePeriod['readyPods'] => ({
   canary: countReadyPods(observation, 'canary', firstScrapes.canary),
   stable: countReadyPods(observation, 'stable', firstScrapes.stable),
 });
 
-const hasClusterChanged = (period: SharePeriod, observation: Observation, ready: SharePeriod['ready']): boolean =>
-  !observation.asWanted || VERSIONS.some((version) => (period.ready[version] ?? ready[version]) !== ready[version]);
+const hasClusterChanged = (period: SharePeriod, observation: Observation, ready: SharePeriod['readyPods']): boolean =>
+  !observation.hasDesiredTraffic ||
+  VERSIONS.some((version) => (period.readyPods[version] ?? ready[version]) !== ready[version]);
 
 /** Adds one query's scrapes to the measurement. A version's entry is null if the query had no usable data for it. */
 export const updateShareMeasurement = (
@@ -84,15 +87,15 @@ export const updateShareMeasurement = (
   const { observation, stage } = rollout;
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
   const firstScrapes = listFirstScrapes(rollout, metric);
-  const ready = countReadyPodsByVersion(observation, firstScrapes);
+  const readyPods = countReadyPodsByVersion(observation, firstScrapes);
   const before = metric.shareMeasurement;
-  let earlier = before?.earlier ?? NO_REQUESTS;
-  let period = before?.period ?? { ready, since: stage.verifiedAt, tallies: [], unconfirmed: [] };
+  let earlierRequests = before?.earlierRequests ?? NO_REQUESTS;
+  let period = before?.period ?? { readyPods, since: stage.verifiedAt, tallies: [], unconfirmed: [] };
   const areRequestsLost = VERSIONS.some((version) => polls[version]?.gap === 'lost');
-  if (hasClusterChanged(period, observation, ready) || areRequestsLost || stage.verifiedAt > period.since) {
-    if (!areRequestsLost) earlier = sumMeasuredRequests({ earlier, period });
+  if (hasClusterChanged(period, observation, readyPods) || areRequestsLost || stage.verifiedAt > period.since) {
+    if (!areRequestsLost) earlierRequests = sumMeasuredRequests({ earlierRequests, period });
     const since = Math.max(observation.at, stage.verifiedAt, ...firstScrapes.canary, ...firstScrapes.stable);
-    period = { ready, since, tallies: [], unconfirmed: [] };
+    period = { readyPods, since, tallies: [], unconfirmed: [] };
   }
 
   const scrapes = [...period.unconfirmed];
@@ -107,7 +110,10 @@ export const updateShareMeasurement = (
   const isConfirmed = ({ to }: PodRequestTally): boolean => to <= observation.at;
   const tallies = mergeTalliesByPod([...period.tallies, ...scrapes.filter(isConfirmed)]);
   const unconfirmed = scrapes.filter((scrape) => !isConfirmed(scrape));
-  return { ...metric, shareMeasurement: { earlier, period: { ready, since: period.since, tallies, unconfirmed } } };
+  return {
+    ...metric,
+    shareMeasurement: { earlierRequests, period: { readyPods, since: period.since, tallies, unconfirmed } },
+  };
 };
 
 /** True if the last poll found a change, or a pod that is starting and may have become ready since. */
@@ -121,18 +127,18 @@ const mayClusterHaveChanged = (rollout: Rollout, metric: MetricState, period: Sh
   return isPodStarting || hasClusterChanged(period, observation, ready);
 };
 
-const toCanaryShare = ({ canary, stable }: ShareMeasurement['earlier']): BasisPoints | null =>
+const toCanaryShare = ({ canary, stable }: ShareMeasurement['earlierRequests']): BasisPoints | null =>
   canary + stable === 0 ? null : Math.round((ALL_TRAFFIC * canary) / (canary + stable));
 
 /** Returns the canary's share of the requests at the current weight, or null if no period could be measured. */
 export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): BasisPoints | null => {
   if (metric.shareMeasurement === undefined) return null;
-  const { earlier, period } = metric.shareMeasurement;
+  const { earlierRequests, period } = metric.shareMeasurement;
   // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
   const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.unconfirmed;
   const tallies = mergeTalliesByPod([...period.tallies, ...latest]);
   return (
-    toCanaryShare(sumMeasuredRequests({ earlier, period: { ...period, tallies } })) ??
+    toCanaryShare(sumMeasuredRequests({ earlierRequests, period: { ...period, tallies } })) ??
     toCanaryShare(sumMeasuredRequests(metric.shareMeasurement))
   );
 };

@@ -46,11 +46,11 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
  * user.
  */
 const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
-  step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.own === null);
+  step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.pod === null);
 
 export interface NewSeriesOptions {
   readonly isNew?: (series: Series) => boolean;
-  readonly firstSince?: Ms | undefined;
+  readonly firstValueSince?: Ms | undefined;
 }
 
 /**
@@ -58,7 +58,7 @@ export interface NewSeriesOptions {
  * only give a starting value, and the analysis of the updated stable would take one more scrape interval.
  */
 export const buildUpdatedStableSeriesOptions = (
-  { plan, committedAt }: Rollout,
+  { plan, promotion: { committedAt } }: Rollout,
   { cursors }: MetricState,
   { since, signals }: { since: Ms; signals: Signals | undefined },
 ): NewSeriesOptions => {
@@ -67,7 +67,7 @@ export const buildUpdatedStableSeriesOptions = (
   if (committedAt === null || hasServedEarlier || signals?.podLabel == null) return {};
   const isNewPod = (pod: string | null): boolean =>
     (getPodFirstSeenTime(cursors, 'pod|stable', pod) ?? Number.POSITIVE_INFINITY) > committedAt;
-  return { isNew: ({ pod }) => isNewPod(pod), firstSince: since };
+  return { isNew: ({ pod }) => isNewPod(pod), firstValueSince: since };
 };
 
 /**
@@ -80,19 +80,24 @@ export const buildNewSeriesOptions = (
   { sampledAt, cursors }: MetricState,
   { stable, since, signals }: { stable: Sample | undefined; since: Ms; signals: Signals | undefined },
 ): NewSeriesOptions => {
-  const { target, timings, engine } = rollout.plan;
+  const { target, timings, controller } = rollout.plan;
   const hasHistory = listRequestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
   const arePodsNew =
-    hasHistory || (!isResumed && getWorkloadKind(target).canary !== 'borrowed' && engine === undefined);
+    hasHistory || (!isResumed && getWorkloadKind(target).canary !== 'borrowed' && controller === undefined);
   const isCanaryPod = (pod: string | null): boolean =>
     signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
   return {
     isNew: ({ pod, points }) =>
       isCanaryPod(pod)
         ? arePodsNew
-        : wasPodScrapedBetween(listRequestSeries(stable), pod, 0, (points[0]?.[0] ?? 0) - timings.counterMs / 2),
-    firstSince:
-      signals === undefined || hasCanaryHadTestTraffic(rollout) ? undefined : (rollout.traffic.firstAt ?? since),
+        : wasPodScrapedBetween(
+            listRequestSeries(stable),
+            pod,
+            0,
+            (points[0]?.[0] ?? 0) - timings.counterIntervalMs / 2,
+          ),
+    firstValueSince:
+      signals === undefined || hasCanaryHadTestTraffic(rollout) ? undefined : (rollout.traffic.firstTrafficAt ?? since),
   };
 };

@@ -1,5 +1,5 @@
 import type { PlannedProvider } from '../../../base/model/buckets.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -8,10 +8,10 @@ import type { Ms } from '../../../base/util/units.ts';
  * Returns the metrics provider that reports late and in time buckets, and that each step must therefore wait for.
  * Returns null if no metric of such a provider can fail the rollout.
  */
-export const findDelayedMetricsProviderToAwait = ({ metrics, judgement }: Plan): PlannedProvider | null =>
-  judgement.mode === 'dry-run'
+export const findDelayedMetricsProviderToAwait = ({ metrics, analysis }: Plan): PlannedProvider | null =>
+  analysis.mode === 'dry-run'
     ? null
-    : (metrics.find(({ store, dryRun }) => store !== undefined && !dryRun)?.store ?? null);
+    : (metrics.find(({ provider, dryRun }) => provider !== undefined && !dryRun)?.provider ?? null);
 
 /**
  * Returns the minimum time that a weight is held until a delayed metrics provider has reported on it. `hold` is a step
@@ -31,7 +31,7 @@ export const getMaxMetricsBucketWaitPerStep = (plan: Plan): Ms =>
 /** Returns the extra time that waiting for bucket boundaries can add to the whole rollout. */
 export const getMaxMetricsBucketWaitPerRollout = (plan: Plan): Ms =>
   getMaxMetricsBucketWaitPerStep(plan) *
-  (plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) + (plan.abilities.allTraffic ? 2 : 0));
+  (plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) + (plan.capabilities.supportsAllTraffic ? 2 : 0));
 
 type ProviderSettings = Omit<PlannedProvider, 'requests'>;
 
@@ -45,7 +45,7 @@ export const describeMissingProviderInputs = (
   { metrics }: Plan,
   configuredProvider: ProviderSettings | undefined,
 ): string | null =>
-  metrics.every(({ store }) => store === undefined || isSameProvider(store, configuredProvider))
+  metrics.every(({ provider }) => provider === undefined || isSameProvider(provider, configuredProvider))
     ? null
     : '`store` and its related inputs, with the same `bucket` and `delay` as the release';
 
@@ -55,5 +55,5 @@ export const describeMissingProviderInputs = (
  */
 export const findDelayedErrorCountProvider = ({ metrics }: Plan): PlannedProvider | null => {
   const counterMetrics = metrics.filter(({ kind }) => kind === 'counted');
-  return counterMetrics.some(({ store }) => store === undefined) ? null : (counterMetrics[0]?.store ?? null);
+  return counterMetrics.some(({ provider }) => provider === undefined) ? null : (counterMetrics[0]?.provider ?? null);
 };

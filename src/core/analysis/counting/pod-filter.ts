@@ -11,7 +11,7 @@ export const withoutOtherVersionPods = (
   { deployment, canaryDeployment }: Pick<Target, 'deployment' | 'canaryDeployment'>,
 ): Sample => {
   const [ownName, otherName] =
-    sample.arm === 'stable' ? [deployment, canaryDeployment] : [canaryDeployment, deployment];
+    sample.version === 'stable' ? [deployment, canaryDeployment] : [canaryDeployment, deployment];
   if (!otherName.startsWith(`${ownName}-`)) return sample;
   const isOwnPodSeries = ({ pod }: Series): boolean => pod?.startsWith(`${otherName}-`) !== true;
   if (sample.kind === 'buckets')

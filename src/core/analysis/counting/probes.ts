@@ -21,9 +21,9 @@ export interface SmokeTestRequests {
 }
 
 interface ProbeOptions {
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   readonly signals?: Signals | undefined;
-  readonly checks?: SmokeTestRequests | undefined;
+  readonly smokeRequests?: SmokeTestRequests | undefined;
 }
 
 /**
@@ -107,14 +107,15 @@ const dropDisprovedProbes = (
   memory: PollMemory,
   { pod, perScrape }: { readonly pod: string; readonly perScrape: number },
 ): readonly CountedProbe[] => {
-  for (const { route, everyMs, isStartup, isInferred } of probes) {
+  for (const { route, intervalMs, isStartup, isInferred } of probes) {
     if (isInferred !== true || isStartup) continue;
     const requests =
       route === null ? reading.requests - perScrape : (reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0);
     const key = `heard|${pod}|${route}`;
     const heardAt = memory[key]?.[0];
     if (requests > 0) memory[key] = [reading.to, 0];
-    else if (heardAt !== undefined && reading.to - heardAt > 2 * everyMs) memory[`unprobed|${route}`] = [reading.to, 0];
+    else if (heardAt !== undefined && reading.to - heardAt > 2 * intervalMs)
+      memory[`unprobed|${route}`] = [reading.to, 0];
   }
   return probes.filter(({ route, isInferred }) => isInferred !== true || memory[`unprobed|${route}`] === undefined);
 };
@@ -144,7 +145,7 @@ const subtractProbesAndScrapes = (
   for (const route of new Set([...probes.map((probe) => probe.route), null])) {
     const routeProbes = probes.filter((probe) => probe.route === route);
     const estimateProbeCount = (isStartup: boolean): number =>
-      routeProbes.reduce((sum, probe) => sum + (probe.isStartup === isStartup ? ms / probe.everyMs : 0), 0);
+      routeProbes.reduce((sum, probe) => sum + (probe.isStartup === isStartup ? ms / probe.intervalMs : 0), 0);
     const key = `debt|${pod}|${route}`;
     const toSubtract =
       estimateProbeCount(false) +
@@ -203,10 +204,10 @@ const subtractSmokeTestRequests = (
 
 /** Among frequent direct scrapes, Prometheus's scrape is one more request with a fixed period. */
 const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
-  const { direct, probes } = signals;
-  if (direct === undefined) return signals;
-  const scrape = { route: null, everyMs: direct.prometheusMs, isStartup: false };
-  return { ...signals, scrapes: direct.scrapes, probes: [...probes, scrape] };
+  const { directScrape, probes } = signals;
+  if (directScrape === undefined) return signals;
+  const scrape = { route: null, intervalMs: directScrape.prometheusMs, isStartup: false };
+  return { ...signals, scrapes: directScrape.scrapes, probes: [...probes, scrape] };
 };
 
 /** True if scrapes are subtracted although nothing has shown that the app counts them. */
@@ -220,7 +221,7 @@ const isGuessingScrapes = ({ scrapes, areScrapesAssumed }: Signals, memory: Poll
 export const withoutProbeRequests = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,
-  { arm, signals, checks }: ProbeOptions,
+  { version, signals, smokeRequests }: ProbeOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors; readonly assumedScrapes: number } => {
   let assumedScrapes = 0;
   if (!isPresetCheckEnabled(signals, 'exclude-probes') || signals.podLabel === null)
@@ -228,9 +229,9 @@ export const withoutProbeRequests = (
   const memory: PollMemory = { ...cursors };
   const periodicSignals = withPrometheusScrapeAsProbe(signals);
   const userReadings = readings.map((reading) => {
-    const rest = subtractProbesAndScrapes(reading, memory, arm, periodicSignals);
+    const rest = subtractProbesAndScrapes(reading, memory, version, periodicSignals);
     if (rest.requests < reading.requests && isGuessingScrapes(signals, memory)) assumedScrapes += 1;
-    return checks === undefined ? rest : subtractSmokeTestRequests(rest, memory, checks, signals);
+    return smokeRequests === undefined ? rest : subtractSmokeTestRequests(rest, memory, smokeRequests, signals);
   });
   return { readings: userReadings, cursors: memory, assumedScrapes };
 };

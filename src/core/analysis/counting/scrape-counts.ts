@@ -134,7 +134,8 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
 
 /**
  * Merges counter increments into one set of counts per target and scrape. `extracted` holds the increments of each
- * series group, in the order of `groupSeriesByCounterType`. A scrape with only probe requests is kept, with zero requests.
+ * series group, in the order of `groupSeriesByCounterType`. A scrape with only probe requests is kept, with zero
+ * requests.
  */
 export const mergeIncrementsByScrape = (
   sample: CounterSample,

@@ -37,10 +37,14 @@ const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
 export const findStableUpdateWindow = (
   rollout: Rollout,
   metric: MetricState,
-  arm: VersionRole,
+  version: VersionRole,
 ): StableUpdateWindow | null => {
-  const { committedAt, stage, plan } = rollout;
-  if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
+  const {
+    promotion: { committedAt },
+    stage,
+    plan,
+  } = rollout;
+  if (version !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
   if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
   // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They
   // cannot make the new version look bad unless the old one failed more often.
@@ -48,6 +52,8 @@ export const findStableUpdateWindow = (
   // Only the first stage after stable's update can see the old version's requests. That is normally `return-some`.
   // Without a router that stage does not exist, so the current stage counts as the first.
   const isFirstStageAfterUpdate =
-    hasStageFlag(stage, 'isFirstTrafficReturn') || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
+    hasStageFlag(stage, 'isFirstTrafficReturn') ||
+    !plan.capabilities.supportsAllTraffic ||
+    plan.target.selectors !== undefined;
   return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;
 };

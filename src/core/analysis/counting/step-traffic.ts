@@ -1,6 +1,6 @@
 // Counts the requests that each version served in each step, over exactly the same time range.
 
-import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
 import type { StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
@@ -9,7 +9,7 @@ import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units
 import type { EvidenceSpec } from '../comparison/verdict.ts';
 
 const MAX_STORED_STEPS = 20;
-const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, due: 0, answered: 0 };
+const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, expectedRequests: 0, answered: 0 };
 /**
  * The canary still counts as idle while it serves at most this share of its expected requests, which may be probes that
  * were not subtracted.
@@ -47,7 +47,12 @@ interface WeightPeriod {
  * Lists the period during which each weight applied. The periods before the first step, after the last step and
  * during a recheck have the step -1.
  */
-const listCanaryWeightTimeRanges = ({ steps, phase, traffic, rechecks = [] }: Rollout): readonly WeightPeriod[] => {
+const listCanaryWeightTimeRanges = ({
+  record: { steps },
+  phase,
+  traffic,
+  analysis: { rechecks = [] },
+}: Rollout): readonly WeightPeriod[] => {
   const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
   let periods: readonly WeightPeriod[] = [
@@ -58,7 +63,7 @@ const listCanaryWeightTimeRanges = ({ steps, phase, traffic, rechecks = [] }: Ro
       to: starts[step + 1] ?? end,
       weight: weight / ALL_TRAFFIC,
     })),
-    { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.wanted.canary === ALL_TRAFFIC) },
+    { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.desired.canary === ALL_TRAFFIC) },
   ];
   for (const { since, restoredAt } of rechecks) {
     const until = restoredAt ?? Number.POSITIVE_INFINITY;
@@ -104,11 +109,14 @@ const getTimeAllTargetsWereScraped = (readings: readonly ScrapeReading[], scrape
   return Math.min(...lastScrapeTimes.filter((at) => Math.max(...lastScrapeTimes) - at <= 2 * scrapeMs));
 };
 
-/** With sticky sessions, one quiet client may be all that the canary has. It is then idle only up to one request in this time. */
+/**
+ * With sticky sessions, one quiet client may be all that the canary has. It is then idle only up to one request in this
+ * time.
+ */
 const STICKY_STRAY_REQUEST_INTERVAL_MS: Ms = 30_000;
 
-const isCanaryStillIdle = ({ answered, due, ms }: TrafficCounts['silence'], isSticky: boolean): boolean =>
-  answered <= Math.max(0.5, MAX_STRAY_REQUEST_SHARE * due) &&
+const isCanaryStillIdle = ({ answered, expectedRequests, ms }: TrafficCounts['silence'], isSticky: boolean): boolean =>
+  answered <= Math.max(0.5, MAX_STRAY_REQUEST_SHARE * expectedRequests) &&
   (!isSticky || answered <= 1 + ms / STICKY_STRAY_REQUEST_INTERVAL_MS);
 
 const addRequestsToStepTraffic = (
@@ -128,7 +136,7 @@ const addRequestsToStepTraffic = (
   const next = { step, ms: existing.ms + ms, canary: existing.canary + canary, stable: existing.stable + stable };
   const silence = {
     ms: before.silence.ms + ms,
-    due: before.silence.due + (stable * weight) / (1 - weight),
+    expectedRequests: before.silence.expectedRequests + (stable * weight) / (1 - weight),
     answered: before.silence.answered + canary,
   };
   return {
@@ -144,32 +152,32 @@ const addRequestsToStepTraffic = (
  */
 export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { canary = [], stable = [] } = metric.recent?.readings ?? {};
-  const { engine, target, timings } = rollout.plan;
+  const { controller, target, timings } = rollout.plan;
   // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
   // status, which is some seconds late.
-  const isApplicable = spec.kind === 'counted' && spec.signals !== undefined && engine === undefined;
+  const isApplicable = spec.kind === 'counted' && spec.signals !== undefined && controller === undefined;
   if (
     !isApplicable ||
-    metric.subject !== 'canary' ||
+    metric.versionUnderTest !== 'canary' ||
     isCountingMatchedUserTraffic(rollout) ||
     canary.length === 0 ||
     stable.length === 0
   )
     return metric;
   // Full load is compared with the last step, so a scrape that spans both must not lower that step's counts.
-  if (rollout.phase === 'promoting' && rollout.traffic.wanted.canary === ALL_TRAFFIC) return metric;
+  if (rollout.phase === 'promoting' && rollout.traffic.desired.canary === ALL_TRAFFIC) return metric;
   // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
   // scrape, so the canary would otherwise appear to serve too few.
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
   const until = Math.min(
-    getTimeAllTargetsWereScraped(canary, timings.counterMs),
-    getTimeAllTargetsWereScraped(stable, timings.counterMs),
+    getTimeAllTargetsWereScraped(canary, timings.counterIntervalMs),
+    getTimeAllTargetsWereScraped(stable, timings.counterIntervalMs),
   );
   const before = metric.traffic ?? { until: 0, steps: [], silence: NO_SILENCE };
   const from = Math.max(before.until, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
   // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
   const newest = Math.max(canary.at(-1)?.to ?? 0, stable.at(-1)?.to ?? 0);
-  if (until <= from || (metric.traffic === undefined && newest < from + timings.counterMs)) return metric;
+  if (until <= from || (metric.traffic === undefined && newest < from + timings.counterIntervalMs)) return metric;
   const periods = listCanaryWeightTimeRanges(rollout);
   const traffic = periods
     .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(until, period.to) }))

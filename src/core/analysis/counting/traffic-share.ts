@@ -25,16 +25,16 @@ const computeMeanScrapedMsPerPod = (verifiedReadings: readonly ScrapeReading[], 
  * filled.
  */
 export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly CountingGap[]): MetricState => {
-  const { share, shareScrapes, shareMs, unshared } = metric;
-  const { ms = NO_TIME } = unshared;
-  if (gaps.includes('lost')) return { ...metric, unshared: NO_PENDING_SHARE };
+  const { share, shareScrapes, shareMs, pendingShare } = metric;
+  const { ms = NO_TIME } = pendingShare;
+  if (gaps.includes('lost')) return { ...metric, pendingShare: NO_PENDING_SHARE };
   if (gaps.includes('open')) return metric;
   return {
     ...metric,
-    share: { stable: share.stable + unshared.stable, canary: share.canary + unshared.canary },
-    shareScrapes: shareScrapes + unshared.scrapes,
+    share: { stable: share.stable + pendingShare.stable, canary: share.canary + pendingShare.canary },
+    shareScrapes: shareScrapes + pendingShare.scrapes,
     shareMs: shareMs && { stable: shareMs.stable + ms.stable, canary: shareMs.canary + ms.canary },
-    unshared: NO_PENDING_SHARE,
+    pendingShare: NO_PENDING_SHARE,
   };
 };
 
@@ -43,12 +43,12 @@ export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly C
  * different moments, so scrapes are counted per pod and not by distinct timestamps.
  */
 export const recordRequestsForTrafficShare = (
-  { unshared, quietScrapes }: MetricState,
+  { pendingShare: unshared, idleScrapes }: MetricState,
   version: VersionRole,
   verifiedReadings: readonly ScrapeReading[],
   pods: number,
   scrapesByPod: readonly number[],
-): Pick<MetricState, 'unshared' | 'quietScrapes'> => {
+): Pick<MetricState, 'pendingShare' | 'idleScrapes'> => {
   const { requests } = sumScrapedRequestsAndFailures(verifiedReadings);
   const { ms = NO_TIME } = unshared;
   const pendingShare = {
@@ -56,9 +56,9 @@ export const recordRequestsForTrafficShare = (
     [version]: unshared[version] + requests,
     ms: { ...ms, [version]: ms[version] + computeMeanScrapedMsPerPod(verifiedReadings, pods) },
   };
-  if (version === 'stable' || verifiedReadings.length === 0) return { unshared: pendingShare, quietScrapes };
+  if (version === 'stable' || verifiedReadings.length === 0) return { pendingShare, idleScrapes };
   return {
-    unshared: { ...pendingShare, scrapes: unshared.scrapes + Math.max(...scrapesByPod) },
-    quietScrapes: requests > 0 ? 0 : quietScrapes + Math.min(...scrapesByPod),
+    pendingShare: { ...pendingShare, scrapes: unshared.scrapes + Math.max(...scrapesByPod) },
+    idleScrapes: requests > 0 ? 0 : idleScrapes + Math.min(...scrapesByPod),
   };
 };

@@ -46,10 +46,10 @@ export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPla
     windowMs: countTimeSlotsPerTrial(grid, plan) * plan.sampleMs,
     releases: trials.length,
     rolledBack: alarms.length,
-    held: verdicts.filter(({ held, rolledBack }) => held && !rolledBack).length,
+    heldCount: verdicts.filter(({ held, rolledBack }) => held && !rolledBack).length,
     byMetric: countByName(verdicts.flatMap(({ failedMetrics }) => failedMetrics)),
     remedies: isTooMany
-      ? findFalsePositiveRemedies({ grid, past: history, course: plan, alarms, releases: trials.length })
+      ? findFalsePositiveRemedies({ grid, histories: history, plan, alarms, releases: trials.length })
       : [],
   };
 };
@@ -94,7 +94,7 @@ const replayBacktestTrial = (
         const before = replayStreams[index]?.[at] ?? EMPTY_REPLAY_STREAM;
         const next = addTimeSlotCounts(before, stream, pod, cell);
         if (next.subject === null || next.reference === null) return next;
-        const tick = { step, subject: next.subject, reference: next.reference, frozen: null };
+        const tick = { step, subject: next.subject, reference: next.reference, referenceUpperLimit: null };
         const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, stream.bound);
         return { ...EMPTY_REPLAY_STREAM, evidence: updateEvidence(before.evidence, tick, settings) };
       }),
@@ -121,14 +121,14 @@ const replayBacktestTrial = (
  */
 const canReachHoldThreshold = (
   replayStreams: readonly (readonly ReplayStream[])[],
-  { judgement }: BacktestPlan,
+  { analysis }: BacktestPlan,
 ): boolean => {
-  const limit = Math.log(Math.min(judgement.holdOdds, judgement.rollbackOdds));
+  const limit = Math.log(Math.min(analysis.holdOdds, analysis.rollbackOdds));
   const reachesLimit = (logs: readonly number[]): boolean => logs.some((log) => log >= limit);
   return replayStreams.some((streams) =>
     streams.some(
       ({ evidence }) =>
-        evidence.starts.some(({ logs }) => reachesLimit(logs)) ||
+        evidence.starts.some(({ logRatios }) => reachesLimit(logRatios)) ||
         reachesLimit(evidence.ceiling.subject) ||
         findObviousFailure(evidence, null) !== null,
     ),
@@ -141,18 +141,18 @@ const canReachHoldThreshold = (
  */
 const addTimeSlotCounts = (
   before: ReplayStream,
-  { pods, all }: StreamGrid,
+  { pods, allPods }: StreamGrid,
   pod: number,
   cell: number,
 ): ReplayStream => {
   const podGrid = pods[pod];
   const podCounts = getTimeSlotCounts(podGrid, cell);
-  const allCounts = getTimeSlotCounts(all, cell);
+  const allCounts = getTimeSlotCounts(allPods, cell);
   const others = {
     requests: allCounts.requests - podCounts.requests,
     failures: allCounts.failures - podCounts.failures,
   };
-  const [podIncrements, allIncrements] = [podGrid?.incrementCounts[cell] ?? 0, all.incrementCounts[cell] ?? 0];
+  const [podIncrements, allIncrements] = [podGrid?.incrementCounts[cell] ?? 0, allPods.incrementCounts[cell] ?? 0];
   return {
     evidence: before.evidence,
     subject: podIncrements === 0 ? before.subject : addRequestCounts(before.subject ?? ZERO_COUNTS, podCounts),
@@ -194,16 +194,16 @@ const buildBacktestMetricInputs = (
 
 const buildBacktestAnalysisContext = (
   history: readonly MetricHistory[],
-  { judgement, steps }: BacktestPlan,
+  { analysis, steps }: BacktestPlan,
 ): AnalysisContext => ({
-  judgement: {
-    ...judgement,
+  analysis: {
+    ...analysis,
     metrics: Object.fromEntries(history.map(({ spec, calibration }) => [spec.name, calibration])),
   },
-  subject: 'canary',
+  versionUnderTest: 'canary',
   steps: steps.length,
   isHeldLongEnough: false,
-  isLast: false,
+  isLastStep: false,
   canaryPods: 1,
 });
 
@@ -214,8 +214,8 @@ const FLOOR_FACTORS = [2, 3, 5];
 
 interface FalsePositives {
   readonly grid: HistoryGrid;
-  readonly past: readonly MetricHistory[];
-  readonly course: BacktestPlan;
+  readonly histories: readonly MetricHistory[];
+  readonly plan: BacktestPlan;
   readonly alarms: readonly { readonly trial: Trial; readonly failedMetrics: readonly string[] }[];
   readonly releases: number;
 }
@@ -229,8 +229,8 @@ interface FalsePositives {
  */
 const findFalsePositiveRemedies = ({
   grid,
-  past,
-  course,
+  histories,
+  plan,
   alarms,
   releases,
 }: FalsePositives): readonly BacktestRemedy[] => {
@@ -238,20 +238,20 @@ const findFalsePositiveRemedies = ({
     Object.entries(countByName(alarms.flatMap(({ failedMetrics }) => failedMetrics))).sort(
       ([, a], [, b]) => b - a,
     )[0] ?? [];
-  const noisiestMetric = past.find(({ spec }) => spec.name === name);
+  const noisiestMetric = histories.find(({ spec }) => spec.name === name);
   if (noisiestMetric === undefined) return [];
   const countRemainingRollbacks = (
     change: (metric: MetricHistory) => MetricHistory,
-    judgement: PlannedAnalysis = course.judgement,
+    analysis: PlannedAnalysis = plan.analysis,
   ): number => {
-    const metrics = past.map((metric) => (metric === noisiestMetric ? change(metric) : metric));
-    return alarms.filter(({ trial }) => replayBacktestTrial(grid, metrics, { ...course, judgement }, trial).rolledBack)
+    const metrics = histories.map((metric) => (metric === noisiestMetric ? change(metric) : metric));
+    return alarms.filter(({ trial }) => replayBacktestTrial(grid, metrics, { ...plan, analysis }, trial).rolledBack)
       .length;
   };
-  const isStrict = course.judgement.rollbackOdds >= ODDS_THRESHOLDS.strict.rollbackOdds;
+  const isStrict = plan.analysis.rollbackOdds >= ODDS_THRESHOLDS.strict.rollbackOdds;
   const tryStrictOdds = (): BacktestRemedy => ({
     kind: 'strict',
-    rolledBack: countRemainingRollbacks((metric) => metric, { ...course.judgement, ...ODDS_THRESHOLDS.strict }),
+    rolledBack: countRemainingRollbacks((metric) => metric, { ...plan.analysis, ...ODDS_THRESHOLDS.strict }),
   });
   const floors = FLOOR_FACTORS.map((factor) =>
     roundUpToTwoDigits(factor * computeHistoricalFailureRatio(noisiestMetric)),
@@ -259,13 +259,15 @@ const findFalsePositiveRemedies = ({
     const rolledBack = countRemainingRollbacks((metric) => ({ ...metric, spec: { ...metric.spec, floor } }));
     return { kind: 'floor', metric: name, floor, rolledBack };
   });
-  const phis = PHI_FACTORS.map((factor) => factor * noisiestMetric.calibration.phi).map((phi) => (): BacktestRemedy => {
-    const rolledBack = countRemainingRollbacks((metric) => ({
-      ...metric,
-      calibration: { ...metric.calibration, phi },
-    }));
-    return { kind: 'phi', metric: name, phi, rolledBack };
-  });
+  const phis = PHI_FACTORS.map((factor) => factor * noisiestMetric.calibration.dispersion).map(
+    (dispersion) => (): BacktestRemedy => {
+      const rolledBack = countRemainingRollbacks((metric) => ({
+        ...metric,
+        calibration: { ...metric.calibration, dispersion },
+      }));
+      return { kind: 'dispersion', metric: name, dispersion, rolledBack };
+    },
+  );
   const canSetFloor = noisiestMetric.spec.kind === 'counted' && noisiestMetric.spec.floor === null;
   return [isStrict ? [] : [tryStrictOdds], canSetFloor ? floors : [], phis].flatMap((group) =>
     findFirstSufficientCandidate(group, ({ rolledBack }) => !hasTooManyFalsePositives(rolledBack, releases)),
@@ -288,7 +290,7 @@ const findFirstSufficientCandidate = <T>(
 };
 
 const computeHistoricalFailureRatio = ({ streams }: MetricHistory): number => {
-  const ticks = streams[0]?.ticks ?? [];
+  const ticks = streams[0]?.intervals ?? [];
   const requests = ticks.reduce((sum, tick) => sum + tick.requests, 0);
   return requests === 0 ? 0 : ticks.reduce((sum, tick) => sum + tick.failures, 0) / requests;
 };
@@ -312,7 +314,7 @@ export interface MetricHistory {
 interface StreamHistory {
   /** The latency bound in the histogram's unit. Null if failed requests are counted instead of slow ones. */
   readonly bound: number | null;
-  readonly ticks: readonly PodInterval[];
+  readonly intervals: readonly PodInterval[];
 }
 
 /** The part of a rollout plan that the backtest needs. */
@@ -320,7 +322,7 @@ export interface BacktestPlan {
   readonly steps: readonly { readonly ms: Ms }[];
   /** The time between two polls, which is also the length of a time slot in the backtest. */
   readonly sampleMs: Ms;
-  readonly judgement: PlannedAnalysis;
+  readonly analysis: PlannedAnalysis;
 }
 
 /** Stable's history, divided into time slots (cells) of one poll interval each. */
@@ -338,7 +340,7 @@ interface StreamGrid {
   readonly bound: number | null;
   /** The counts of each pod, in the same order as the pod names in `HistoryGrid.pods`. */
   readonly pods: readonly PodGrid[];
-  readonly all: PodGrid;
+  readonly allPods: PodGrid;
 }
 
 /**
@@ -375,16 +377,16 @@ const divideHistoryIntoTimeSlots = (
   const podIndexes = new Map(pods.map((pod, index) => [pod, index]));
   // The oldest part of the history is dropped if it does not fill a whole time slot.
   const start = to - cells * sampleMs;
-  const buildStreamGrid = ({ bound, ticks }: StreamHistory): StreamGrid => {
+  const buildStreamGrid = ({ bound, intervals }: StreamHistory): StreamGrid => {
     const [allPods, podGrids] = [createEmptyPodTimeSlots(cells), pods.map(() => createEmptyPodTimeSlots(cells))];
-    for (const tick of ticks) {
+    for (const tick of intervals) {
       const cell = Math.ceil((tick.to - start) / sampleMs) - 1;
       const pod = podGrids[podIndexes.get(tick.pod) ?? -1];
       if (cell < 0 || cell >= cells || pod === undefined) continue;
       addScrapeCountsToTimeSlot(pod, cell, tick);
       addScrapeCountsToTimeSlot(allPods, cell, tick);
     }
-    return { bound, pods: podGrids, all: allPods };
+    return { bound, pods: podGrids, allPods };
   };
   return { pods, cells, metrics: history.map(({ streams }) => streams.map(buildStreamGrid)) };
 };
@@ -393,8 +395,8 @@ const measureHistoryExtent = (history: readonly MetricHistory[]) => {
   let [from, to] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
   const pods = new Set<string>();
   for (const { streams } of history)
-    for (const { ticks } of streams)
-      for (const tick of ticks) {
+    for (const { intervals } of streams)
+      for (const tick of intervals) {
         from = Math.min(from, tick.from);
         to = Math.max(to, tick.to);
         pods.add(tick.pod);
@@ -454,7 +456,7 @@ const hasTrafficThroughoutTrial = ({ metrics }: HistoryGrid, { pod, from, to }: 
     hasDataBetween(from, from + quarter) &&
     hasDataBetween(to - quarter, to) &&
     podRequests > 0 &&
-    sumTimeSlotRange(stream.all.requests, from, to) > podRequests
+    sumTimeSlotRange(stream.allPods.requests, from, to) > podRequests
   );
 };
 

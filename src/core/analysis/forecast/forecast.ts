@@ -35,10 +35,10 @@ interface ForecastInput {
 }
 
 /**
- * Forecasts a plan's sensitivity and false positives. `samples` is stable's history over `askedMs`, from
+ * Forecasts a plan's sensitivity and false positives. `samples` is stable's history over `historyMs`, from
  * `MetricsProvider.readHistory`. Returns null if no metric uses the sequential test, or with `route: selector`.
  */
-export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
+export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], historyMs: Ms): Forecast | null => {
   const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');
   // The forecast models versions that share the traffic, which they never do with `route: selector`.
   if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
@@ -52,28 +52,28 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedM
     if (input.ok) {
       inputs.push(input.value);
       metrics.push({ name, dryRun, ...input.value.powerAnalysis });
-    } else metrics.push({ name, dryRun, kind: 'unknown', why: input.problem });
+    } else metrics.push({ name, dryRun, kind: 'unknown', unavailableReason: input.problem });
   }
-  if (inputs.length === 0) return { askedMs, metrics, placebo: null, advice: [] };
+  if (inputs.length === 0) return { historyMs, metrics, backtest: null, advice: [] };
 
   const backtest = runBacktest(
     inputs.map(({ history }) => history),
-    { steps: schedule.steps, sampleMs: plan.timings.sampleMs, judgement: schedule.judgement },
+    { steps: schedule.steps, sampleMs: plan.timings.queryIntervalMs, analysis: schedule.analysis },
   );
-  const { granularity, unit } = plan.abilities;
-  const limits = { granularity: unit === 'requests' ? granularity : null, timeoutMs: plan.timings.timeoutMs };
+  const { granularity, splitUnit } = plan.capabilities;
+  const limits = { granularity: splitUnit === 'requests' ? granularity : null, timeoutMs: plan.timings.timeoutMs };
   const firstDeciding = inputs.find(({ history }) => !history.spec.dryRun);
   const advice = firstDeciding === undefined ? [] : suggestPlanChanges(firstDeciding.profile, schedule, limits);
-  return { askedMs, metrics, placebo: backtest, advice };
+  return { historyMs, metrics, backtest, advice };
 };
 
 const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
   steps: plan.steps.map(({ weight }, index) => ({ share: weight / 10_000, ms: computeMinStepDuration(plan, index) })),
-  judgement: plan.judgement,
-  sampleMs: plan.timings.sampleMs,
+  analysis: plan.analysis,
+  sampleMs: plan.timings.queryIntervalMs,
   scrapeMs: plan.timings.minWindowMs / 4,
   ...getTimingsOfDelayedProvider(plan),
-  ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.ahead?.metrics.includes(name)) && {
+  ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.directScrape?.metrics.includes(name)) && {
     sampleMs: DIRECT_SCRAPE_INTERVAL_MS,
     scrapeMs: DIRECT_SCRAPE_INTERVAL_MS,
   }),
@@ -93,7 +93,7 @@ const getTimingsOfDelayedProvider = (plan: Plan): Partial<ForecastSchedule> => {
     : { sampleMs: provider.bucketMs, scrapeMs: provider.bucketMs, delayMs: provider.delayMs };
 };
 
-type NoForecastReason = Extract<MetricForecast, { readonly kind: 'unknown' }>['why'];
+type NoForecastReason = Extract<MetricForecast, { readonly kind: 'unknown' }>['unavailableReason'];
 
 const forecastMetric = (
   plan: Plan,
@@ -101,27 +101,35 @@ const forecastMetric = (
   spec: EvidenceSpec,
   samples: readonly Sample[],
 ): Result<ForecastInput, NoForecastReason> => {
-  const sample = samples.find(({ metric, arm }) => metric === spec.name && arm === 'stable');
+  const sample = samples.find(({ metric, version }) => metric === spec.name && version === 'stable');
   if (sample?.kind === 'error') return problem({ kind: 'error', message: sample.message });
   if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return problem({ kind: 'empty' });
-  const calibration = getMetricCalibration(plan.judgement, spec.name);
+  const calibration = getMetricCalibration(plan.analysis, spec.name);
   const history = buildMetricHistory(spec, calibration, withoutProbesInHistory(sample, spec.signals));
   const [mainStream] = history.streams;
   if (mainStream === undefined) return problem({ kind: 'bounds' });
-  if (mainStream.ticks.length === 0) return problem({ kind: 'empty' });
-  const from = mainStream.ticks.reduce((earliest, tick) => Math.min(earliest, tick.from), Number.POSITIVE_INFINITY);
-  const to = mainStream.ticks.reduce((latest, tick) => Math.max(latest, tick.to), 0);
-  const requests = mainStream.ticks.reduce((sum, tick) => sum + tick.requests, 0);
+  if (mainStream.intervals.length === 0) return problem({ kind: 'empty' });
+  const from = mainStream.intervals.reduce((earliest, tick) => Math.min(earliest, tick.from), Number.POSITIVE_INFINITY);
+  const to = mainStream.intervals.reduce((latest, tick) => Math.max(latest, tick.to), 0);
+  const requests = mainStream.intervals.reduce((sum, tick) => sum + tick.requests, 0);
   if (requests === 0 || to <= from) return problem({ kind: 'idle' });
-  const rates = history.streams.map(({ bound, ticks }) => {
-    const failures = ticks.reduce((sum, tick) => sum + tick.failures, 0);
+  const failureRates = history.streams.map(({ bound, intervals }) => {
+    const failures = intervals.reduce((sum, tick) => sum + tick.failures, 0);
     return { bound, failures, failureRatio: Math.min(1, failures / requests) };
   });
   const requestsPerSecond = (1000 * requests) / (to - from);
-  const profile: TrafficProfile = { spec, calibration, requestsPerSecond, rates };
-  const { phi, tolerance } = calibration;
+  const profile: TrafficProfile = { spec, calibration, requestsPerSecond, rates: failureRates };
+  const { dispersion, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
-  const historyStats = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
+  const historyStats = {
+    dispersion,
+    tolerance,
+    durationMs: to - from,
+    requests,
+    requestsPerSecond,
+    failureRates,
+    unit,
+  };
   return ok({
     history,
     profile,
@@ -132,22 +140,22 @@ const forecastMetric = (
 const forecastDetectionTimesAndFailedRequests = (
   profile: TrafficProfile,
   schedule: ForecastSchedule,
-): Pick<MetricPowerAnalysis, 'steps' | 'whole' | 'cost'> => ({
+): Pick<MetricPowerAnalysis, 'steps' | 'detections' | 'totalFailureCost'> => ({
   steps: schedule.steps.map(({ share, ms }, index) => ({
     weight: Math.round(share * 10_000),
-    ms,
+    durationMs: ms,
     sights: estimateDetectionTimes(profile, schedule, index, index),
   })),
-  whole: estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
-  cost: estimateCostOfFullyBrokenCanary(profile, schedule),
+  detections: estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
+  totalFailureCost: estimateCostOfFullyBrokenCanary(profile, schedule),
 });
 
 const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): MetricHistory => ({
   spec,
   calibration,
-  streams: (spec.kind === 'counted' ? [null] : calibration.bounds).map((bound) => ({
+  streams: (spec.kind === 'counted' ? [null] : calibration.latencyBounds).map((bound) => ({
     bound,
-    ticks: listPodCountsPerScrapeInterval(sample, bound),
+    intervals: listPodCountsPerScrapeInterval(sample, bound),
   })),
 });
 
@@ -196,15 +204,15 @@ const suggestFirstWeight = (
   const unit = Math.max(granularity, HALF_A_PERCENT);
   const weight = Math.ceil(share / unit) * unit;
   if (weight >= (second?.share ?? 1) * 10_000) return null;
-  const [now, better] = [
+  const [now, improved] = [
     estimateCostOfFullyBrokenCanary(profile, schedule),
     estimateCostOfFullyBrokenCanary(profile, {
       ...schedule,
       steps: [{ ...first, share: weight / 10_000 }, ...schedule.steps.slice(1)],
     }),
   ];
-  return now !== null && better !== null && savesManyFailedRequests(now, better)
-    ? { kind: 'first-weight', weight, now, better }
+  return now !== null && improved !== null && savesManyFailedRequests(now, improved)
+    ? { kind: 'first-weight', weight, now, improved }
     : null;
 };
 
@@ -230,30 +238,32 @@ const suggestLongerInterval = (
   );
   for (const goal of [2, 5]) {
     if (now !== null && now <= goal) return null;
-    for (const times of multipliers) {
-      const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * times }));
-      const better = findSmallestDetectableRegression(
+    for (const factor of multipliers) {
+      const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * factor }));
+      const improved = findSmallestDetectableRegression(
         estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1),
       );
-      if (better !== null && better <= goal) return { kind: 'interval', times, firstMs: first.ms * times, now, better };
+      if (improved !== null && improved <= goal)
+        return { kind: 'interval', factor, firstMs: first.ms * factor, now, improved };
     }
   }
   return { kind: 'little-traffic', worse: 5 };
 };
 
 const findSmallestDetectableRegression = (detections: readonly Detection[]): number | null => {
-  const regression = detections.find(({ isSure, ms }) => isSure && ms !== null)?.worse ?? null;
+  const regression =
+    detections.find(({ isReliable, medianMs }) => isReliable && medianMs !== null)?.regressionFactor ?? null;
   return regression === 'all' ? null : regression;
 };
 
 const suggestDirectScraping = (profile: TrafficProfile, schedule: ForecastSchedule): ForecastAdvice | null => {
   if (schedule.scrapeMs < 5 * SECOND) return null;
-  const [now, better] = [
+  const [now, improved] = [
     estimateCostOfFullyBrokenCanary(profile, schedule),
     estimateCostOfFullyBrokenCanary(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
   ];
-  return now !== null && better !== null && savesManyFailedRequests(now, better)
-    ? { kind: 'sooner', now, better }
+  return now !== null && improved !== null && savesManyFailedRequests(now, improved)
+    ? { kind: 'sooner', now, improved }
     : null;
 };
 
@@ -272,7 +282,7 @@ export interface TrafficProfile {
 export interface ForecastSchedule {
   /** The steps of the plan. `share` is the canary's share of all requests, from 0 to 1. */
   readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
-  readonly judgement: PlannedAnalysis;
+  readonly analysis: PlannedAnalysis;
   /** The time between two polls of the metrics. `scrapeMs` is the time between two scrapes. */
   readonly sampleMs: Ms;
   readonly scrapeMs: Ms;
@@ -287,8 +297,8 @@ const Z_SCORE_90_PERCENT = 1.28;
 const RESOLUTION_MS: Ms = 100;
 
 /**
- * Estimates when regressions that start in step `first` are detected, up to the end of step `last`. The real analysis
- * is run on both versions' expected counts, which may be fractional.
+ * Estimates when regressions that start in step `firstStep` are detected, up to the end of step `lastStep`. The real
+ * analysis is run on both versions' expected counts, which may be fractional.
  *
  * Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
  * the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
@@ -302,17 +312,22 @@ const RESOLUTION_MS: Ms = 100;
 export const estimateDetectionTimes = (
   profile: TrafficProfile,
   schedule: ForecastSchedule,
-  first: number,
-  last: number,
+  firstStep: number,
+  lastStep: number,
 ): readonly Detection[] =>
-  listPossibleRegressions(profile).map((worse) => ({
-    worse,
-    ms: estimateTimeToRollback(profile, schedule, { worse, first, last, zScore: 0 }, schedule.scrapeMs / 2),
-    isSure:
+  listPossibleRegressions(profile).map((regressionFactor) => ({
+    regressionFactor,
+    medianMs: estimateTimeToRollback(
+      profile,
+      schedule,
+      { regressionFactor, firstStep, lastStep, zScore: 0 },
+      schedule.scrapeMs / 2,
+    ),
+    isReliable:
       estimateTimeToRollback(
         profile,
         schedule,
-        { worse, first, last, zScore: Z_SCORE_90_PERCENT },
+        { regressionFactor, firstStep, lastStep, zScore: Z_SCORE_90_PERCENT },
         schedule.scrapeMs / 2,
       ) !== null,
   }));
@@ -331,14 +346,19 @@ export const estimateCostOfFullyBrokenCanary = (
   profile: TrafficProfile,
   schedule: ForecastSchedule,
 ): TotalFailureCost | null => {
-  const totalFailure: SimulatedRegression = { worse: 'all', first: 0, last: schedule.steps.length - 1, zScore: 0 };
-  const ms = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs / 2);
-  if (ms === null) return null;
-  const worstCaseMs = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs) ?? ms;
+  const totalFailure: SimulatedRegression = {
+    regressionFactor: 'all',
+    firstStep: 0,
+    lastStep: schedule.steps.length - 1,
+    zScore: 0,
+  };
+  const detectionMs = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs / 2);
+  if (detectionMs === null) return null;
+  const worstCaseMs = estimateTimeToRollback(profile, schedule, totalFailure, schedule.scrapeMs) ?? detectionMs;
   return {
-    ms,
-    requests: estimateCanaryRequests(profile, schedule, ms),
-    mostRequests: estimateCanaryRequests(profile, schedule, worstCaseMs),
+    detectionMs,
+    requests: estimateCanaryRequests(profile, schedule, detectionMs),
+    maxRequests: estimateCanaryRequests(profile, schedule, worstCaseMs),
   };
 };
 
@@ -352,15 +372,15 @@ const estimateCanaryRequests = ({ requestsPerSecond }: TrafficProfile, { steps }
 };
 
 interface SimulatedRegression {
-  readonly worse: RegressionFactor;
-  readonly first: number;
-  readonly last: number;
+  readonly regressionFactor: RegressionFactor;
+  readonly firstStep: number;
+  readonly lastStep: number;
   readonly zScore: number;
 }
 
 /**
  * Returns the time until a regression causes a rollback, or null if it is not detected. Data is `lag` old when it is
- * polled, and polls are `sampleMs` apart.
+ * polled, and polls are `queryIntervalMs` apart.
  */
 const estimateTimeToRollback = (
   profile: TrafficProfile,
@@ -368,7 +388,9 @@ const estimateTimeToRollback = (
   regression: SimulatedRegression,
   lag: Ms,
 ): Ms | null => {
-  const totalMs = schedule.steps.slice(regression.first, regression.last + 1).reduce((sum, { ms }) => sum + ms, 0);
+  const totalMs = schedule.steps
+    .slice(regression.firstStep, regression.lastStep + 1)
+    .reduce((sum, { ms }) => sum + ms, 0);
   const isDetectedBy = (ms: Ms): boolean => wouldRollBackRegression(profile, schedule, regression, ms);
   if (!isDetectedBy(totalMs)) return null;
   let [low, high] = [0, totalMs];
@@ -388,7 +410,7 @@ const wouldRollBackRegression = (
   ms: Ms,
 ): boolean => {
   const { spec, calibration, rates } = profile;
-  const healthyMs = schedule.steps.slice(0, regression.first).reduce((sum, step) => sum + step.ms, 0);
+  const healthyMs = schedule.steps.slice(0, regression.firstStep).reduce((sum, step) => sum + step.ms, 0);
   const streams = rates.map(({ bound, failureRatio }) => ({
     bound,
     pending: { stable: null, canary: null },
@@ -396,11 +418,11 @@ const wouldRollBackRegression = (
     evidence: simulateExpectedEvidence(profile, schedule, regression, { bound, failureRatio }, healthyMs + ms),
   }));
   const [verdict] = analyseMetrics([{ spec, state: { streams, step: ZERO_COUNTS_BY_VERSION, failuresByPod: {} } }], {
-    judgement: { ...schedule.judgement, metrics: { [spec.name]: calibration } },
-    subject: 'canary',
+    analysis: { ...schedule.analysis, metrics: { [spec.name]: calibration } },
+    versionUnderTest: 'canary',
     steps: schedule.steps.length,
     isHeldLongEnough: false,
-    isLast: false,
+    isLastStep: false,
     canaryPods: 1,
   });
   return verdict?.kind === 'failed';
@@ -415,28 +437,29 @@ const ZERO_COUNTS_BY_VERSION = { stable: ZERO_COUNTS, canary: ZERO_COUNTS };
 const simulateExpectedEvidence = (
   { spec, calibration, requestsPerSecond }: TrafficProfile,
   schedule: ForecastSchedule,
-  { worse, first, zScore }: SimulatedRegression,
+  { regressionFactor, firstStep, zScore }: SimulatedRegression,
   { bound, failureRatio }: TrafficProfile['rates'][number],
   until: Ms,
 ): Evidence => {
   const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, bound);
-  const regressedRatio = worse === 'all' ? 1 : Math.min(1, failureRatio * worse);
+  const regressedRatio = regressionFactor === 'all' ? 1 : Math.min(1, failureRatio * regressionFactor);
   const stepRequests = estimateRequestsPerStep(schedule, requestsPerSecond, until);
-  const expectedFailures = stepRequests.slice(first).reduce((sum, { canary }) => sum + canary * regressedRatio, 0);
+  const expectedFailures = stepRequests.slice(firstStep).reduce((sum, { canary }) => sum + canary * regressedRatio, 0);
   const failureScale =
     expectedFailures === 0
       ? 1
-      : Math.max(0, 1 - zScore * Math.sqrt((calibration.phi * (1 - regressedRatio)) / expectedFailures));
+      : Math.max(0, 1 - zScore * Math.sqrt((calibration.dispersion * (1 - regressedRatio)) / expectedFailures));
   let reference = ZERO_COUNTS;
   return stepRequests.reduce((evidence, { canary, stable }, step) => {
     const subject = {
       requests: canary,
-      failures: canary * (step < first ? failureRatio : regressedRatio * failureScale),
+      failures: canary * (step < firstStep ? failureRatio : regressedRatio * failureScale),
     };
     const stableCounts = { requests: stable, failures: stable * failureRatio };
     reference = { requests: reference.requests + stable, failures: reference.failures + stableCounts.failures };
-    const frozen = stable === 0 && canary > 0 ? computeFailureRatioUpperLimit(reference, calibration.phi) : null;
-    return updateEvidence(evidence, { step, subject, reference: stableCounts, frozen }, settings);
+    const referenceUpperLimit =
+      stable === 0 && canary > 0 ? computeFailureRatioUpperLimit(reference, calibration.dispersion) : null;
+    return updateEvidence(evidence, { step, subject, reference: stableCounts, referenceUpperLimit }, settings);
   }, NO_EVIDENCE);
 };
 

@@ -41,9 +41,9 @@ export const INITIAL_LOGS_STATE: LogsState = {
   step: NO_COUNTS_BY_VERSION,
   total: NO_COUNTS_BY_VERSION,
   evidence: NO_EVIDENCE,
-  risenAt: 0,
+  evidenceRoseAt: 0,
   noData: null,
-  wouldHave: null,
+  dryRunFailure: null,
 };
 
 export interface LogsContext {
@@ -59,7 +59,7 @@ export interface LogsContext {
 const buildTestSettings = ({ steps }: LogsContext): EvidenceSettings => ({
   steps,
   tolerance: TOLERANCE,
-  phi: 1,
+  dispersion: 1,
   ceiling: null,
   floor: null,
 });
@@ -83,8 +83,8 @@ const addLogCounts = (a: CountsByVersion, b: CountsByVersion): CountsByVersion =
 };
 
 /**
- * Returns how many times as many errors a canary pod is expected to log as a stable pod of the same version. Some errors
- * come with requests and others with time, so the larger of the two expectations applies.
+ * Returns how many times as many errors a canary pod is expected to log as a stable pod of the same version. Some
+ * errors come with requests and others with time, so the larger of the two expectations applies.
  */
 const computeCanaryPodLoad = (canaryPods: number, stablePods: number, { trafficShare }: LogsContext): number =>
   trafficShare === null ? 1 : Math.max(1, trafficShare / canaryPods / ((1 - trafficShare) / stablePods));
@@ -112,7 +112,7 @@ export const addLogsReading = (before: LogsState, reading: LogsReading, context:
       step: context.step,
       subject: { requests: counts.canary.podMs * load, failures: counts.canary.errors / divisor },
       reference: { requests: counts.stable.podMs, failures: counts.stable.errors / divisor },
-      frozen: null,
+      referenceUpperLimit: null,
     },
     buildTestSettings(context),
   );
@@ -124,7 +124,7 @@ export const addLogsReading = (before: LogsState, reading: LogsReading, context:
     step: addLogCounts(getStepLogCounts(before, context.step), counts),
     total: addLogCounts(before.total, counts),
     evidence,
-    risenAt: hasRisen ? reading.to : before.risenAt,
+    evidenceRoseAt: hasRisen ? reading.to : before.evidenceRoseAt,
   };
 };
 
@@ -143,20 +143,21 @@ export const formatLogErrorRates = ({ canary, stable }: CountsByVersion): string
   `canary ${formatLogErrorRate(canary)}, stable ${formatLogErrorRate(stable)} per pod`;
 
 export const computeLogsVerdict = (state: LogsState, context: LogsContext): MetricVerdict => {
-  const odds = computeLogsScore(state.evidence, context);
+  const evidenceScore = computeLogsScore(state.evidence, context);
   const threshold = ROLLBACK_THRESHOLD_FACTOR * context.rollbackOdds;
-  const explanation = `${formatLogErrorRates(state.total)}. Evidence score ${formatEvidenceScore(odds)}; rollback threshold ${threshold}`;
-  if (odds >= threshold) return { kind: 'failed', odds, explanation };
-  if (state.noData !== null) return { kind: 'pending', odds: null, explanation: state.noData.why };
+  const explanation = `${formatLogErrorRates(state.total)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}`;
+  if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
+  if (state.noData !== null) return { kind: 'pending', evidenceScore: null, explanation: state.noData.why };
 
   const { canary, stable } = getStepLogCounts(state, context.step);
   if (canary.podMs === 0)
-    return { kind: 'pending', odds: null, explanation: 'waiting for logs from ready pods of both versions' };
-  const isRising = state.readAt - state.risenAt < HOLD_AFTER_RISE_MS;
-  if (odds >= MIN_SCORE_TO_HOLD && isRising && !context.isHeldLongEnough) return { kind: 'held', odds, explanation };
+    return { kind: 'pending', evidenceScore: null, explanation: 'waiting for logs from ready pods of both versions' };
+  const isRising = state.readAt - state.evidenceRoseAt < HOLD_AFTER_RISE_MS;
+  if (evidenceScore >= MIN_SCORE_TO_HOLD && isRising && !context.isHeldLongEnough)
+    return { kind: 'held', evidenceScore, explanation };
   if (canary.errors + canary.otherLines === 0 && stable.otherLines >= MIN_LINES_OF_BUSY_STABLE) {
     const silence = `the canary logged nothing while stable logged ${formatCount(stable.otherLines)} lines. It may be idle or stuck`;
-    return { kind: 'ignored', odds: null, explanation: silence };
+    return { kind: 'ignored', evidenceScore: null, explanation: silence };
   }
-  return { kind: 'pass', odds, explanation: formatLogErrorRates(state.total) };
+  return { kind: 'pass', evidenceScore, explanation: formatLogErrorRates(state.total) };
 };

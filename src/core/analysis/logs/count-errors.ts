@@ -10,17 +10,17 @@ const MIN_CUT_RESPONSE_BYTES = 1.9 * 1024 * 1024;
 
 export interface LogPeriod {
   /** The time since the last read. */
-  readonly ms: Ms;
+  readonly durationMs: Ms;
   /** The timestamp of the newest line in the last read. It is null if that read did not include this container. */
   readonly cursor: Ms | null;
 }
 
 /**
- * Returns the `sinceSeconds` to request. A relative time works even if the clocks of runner and node differ. Consecutive
- * reads overlap by a second, so that no line is lost, and the cursor removes the duplicates.
+ * Returns the `sinceSeconds` to request. A relative time works even if the clocks of runner and node differ.
+ * Consecutive reads overlap by a second, so that no line is lost, and the cursor removes the duplicates.
  */
-export const computeSinceSeconds = ({ ms, cursor }: LogPeriod): number =>
-  Math.max(1, Math.ceil(ms / 1_000)) + (cursor === null ? 0 : 1);
+export const computeSinceSeconds = ({ durationMs, cursor }: LogPeriod): number =>
+  Math.max(1, Math.ceil(durationMs / 1_000)) + (cursor === null ? 0 : 1);
 
 /**
  * Returns the counts and the next cursor. Returns null if the response is not a log with timestamps, so that it is not
@@ -35,10 +35,10 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
   const newestAt = newLines.reduce((newest, { at }) => Math.max(newest, at), cursor);
 
-  let readMs = period.cursor === null ? computeSinceSeconds(period) * 1_000 : period.ms;
+  let readMs = period.cursor === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
   const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
   if (isCut) readMs = Math.min(readMs, newestAt - (newLines[0]?.at ?? newestAt));
-  const coverage = Math.max(1, readMs) / Math.max(1, period.ms);
+  const coverage = Math.max(1, readMs) / Math.max(1, period.durationMs);
   const errorLines = events.reduce((sum, event) => sum + event.lines, 0);
   return {
     errors: events.length / coverage,

@@ -87,7 +87,7 @@ const classifyLogLine = (text: string): LineKind => {
 
 /** A log message, together with the lines that follow it, such as a stack trace. */
 interface LogRecord {
-  readonly first: LogLine;
+  readonly firstLine: LogLine;
   readonly isError: boolean;
   lines: number;
   lastAt: Ms;
@@ -101,7 +101,14 @@ interface LogRecord {
 
 const startLogRecord = (line: LogLine, kind: LineKind): LogRecord => {
   const isError = kind === 'error' || kind === 'exception' || kind === 'traceback';
-  const record: LogRecord = { first: line, isError, lines: 1, lastAt: line.at, exception: null, expects: 'nothing' };
+  const record: LogRecord = {
+    firstLine: line,
+    isError,
+    lines: 1,
+    lastAt: line.at,
+    exception: null,
+    expects: 'nothing',
+  };
   if (kind === 'error' || kind === 'below-error') record.expects = 'trace';
   if (kind === 'traceback') record.expects = 'exception';
   return record;
@@ -142,9 +149,9 @@ export const findErrorEvents = (lines: readonly LogLine[]): readonly ErrorEvent[
   }
   return records
     .filter(({ isError }) => isError)
-    .map(({ first, exception, lines }) => ({
-      at: first.at,
-      text: exception === null ? first.text : `${first.text} … ${exception}`,
+    .map(({ firstLine, exception, lines }) => ({
+      at: firstLine.at,
+      text: exception === null ? firstLine.text : `${firstLine.text} … ${exception}`,
       lines,
     }));
 };

@@ -11,7 +11,7 @@ import { describeOomKill, findCanaryOnlyOomKill } from './oom-kills.ts';
 const POD_TEST_SETTINGS: EvidenceSettings = {
   steps: 1,
   tolerance: DEFAULT_TOLERANCE,
-  phi: 1,
+  dispersion: 1,
   ceiling: null,
   floor: null,
 };
@@ -26,11 +26,11 @@ const NOMINAL_REQUEST_COUNT = 1e6;
  */
 const CRASH_LOOP_RESTARTS = 3;
 
-const NO_POD_FAILURES: PodFailureCounts = { pods: [], restarts: 0, unready: 0, end: '' };
+const NO_POD_FAILURES: PodFailureCounts = { pods: [], restarts: 0, unready: 0, lastTerminationReason: '' };
 
 export const INITIAL_PODS_STATE: PodsState = {
   at: 0,
-  isDue: false,
+  needsRead: false,
   stable: NO_POD_FAILURES,
   canary: NO_POD_FAILURES,
   evidence: NO_EVIDENCE,
@@ -45,29 +45,29 @@ const countPodFailures = ({ restarts, unready }: PodFailureCounts): number => re
 const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHealth[]): PodFailureCounts => {
   const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
   const pods: TrackedPod[] = [];
-  let { restarts, unready, end } = before;
-  for (const { ends, createdAt: _createdAt, oomKills: _oomKills, ...pod } of observedPods) {
+  let { restarts, unready, lastTerminationReason } = before;
+  for (const { terminationReasons, createdAt: _createdAt, oomKills: _oomKills, ...pod } of observedPods) {
     const previous = trackedPods.get(pod.name);
     if (previous === undefined) {
-      if (pod.isReady) pods.push({ ...pod, restarted: 0, isDown: false });
+      if (pod.isReady) pods.push({ ...pod, restartsSinceReady: 0, isCountedUnready: false });
       continue;
     }
     // Containers of one pod that restart together count as one event.
     const restartIncreases = pod.restarts.map((count, index) => count - (previous.restarts[index] ?? count));
     const newRestarts = Math.max(0, ...restartIncreases);
     const hasBecomeUnready =
-      newRestarts === 0 && previous.isReady && (!pod.isReady || pod.changed !== previous.changed);
+      newRestarts === 0 && previous.isReady && (!pod.isReady || pod.readinessChangedAt !== previous.readinessChangedAt);
     // A crash first shows as an unready pod and later as a restart, so it must be counted only once.
-    unready += Number(hasBecomeUnready) - Number(newRestarts > 0 && previous.isDown);
+    unready += Number(hasBecomeUnready) - Number(newRestarts > 0 && previous.isCountedUnready);
     restarts += newRestarts;
-    if (newRestarts > 0) end = ends[restartIncreases.indexOf(newRestarts)] ?? '';
+    if (newRestarts > 0) lastTerminationReason = terminationReasons[restartIncreases.indexOf(newRestarts)] ?? '';
     pods.push({
       ...pod,
-      restarted: previous.restarted + newRestarts,
-      isDown: !pod.isReady && newRestarts === 0 && (hasBecomeUnready || previous.isDown),
+      restartsSinceReady: previous.restartsSinceReady + newRestarts,
+      isCountedUnready: !pod.isReady && newRestarts === 0 && (hasBecomeUnready || previous.isCountedUnready),
     });
   }
-  return { pods, restarts, unready, end };
+  return { pods, restarts, unready, lastTerminationReason };
 };
 
 /**
@@ -97,15 +97,15 @@ export const updatePodHealthEvidence = (
   };
   const hasNewFailures = subject.failures + reference.failures > 0;
   const evidence = hasNewFailures
-    ? updateEvidence(state.evidence, { step: 0, subject, reference, frozen: null }, POD_TEST_SETTINGS)
+    ? updateEvidence(state.evidence, { step: 0, subject, reference, referenceUpperLimit: null }, POD_TEST_SETTINGS)
     : state.evidence;
-  return { ...state, at, isDue: false, stable, canary, evidence };
+  return { ...state, at, needsRead: false, stable, canary, evidence };
 };
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
 
-const describeRestartsAndUnreadiness = ({ restarts, unready, end }: PodFailureCounts): string => {
-  const lastEnd = end === '' ? '' : ` (last: ${end})`;
+const describeRestartsAndUnreadiness = ({ restarts, unready, lastTerminationReason }: PodFailureCounts): string => {
+  const lastEnd = lastTerminationReason === '' ? '' : ` (last: ${lastTerminationReason})`;
   const clauses: string[] = [];
   if (restarts !== 0) clauses.push(`restarted ${formatTimesCount(restarts)}${lastEnd}`);
   if (unready !== 0) clauses.push(`became unready ${formatTimesCount(unready)}`);
@@ -131,7 +131,7 @@ export const findPodHealthRollbackReason = (
   if (countPodFailures(state.canary) < minFailures) return null;
   const crashLoopingPod =
     state.stable.restarts === 0
-      ? state.canary.pods.find(({ restarted }) => restarted >= CRASH_LOOP_RESTARTS)
+      ? state.canary.pods.find(({ restartsSinceReady }) => restartsSinceReady >= CRASH_LOOP_RESTARTS)
       : undefined;
   if (crashLoopingPod !== undefined)
     return `${describePodFailures(state)}. Pod ${crashLoopingPod.name} is in a crash loop`;

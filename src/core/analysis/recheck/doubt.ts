@@ -45,13 +45,13 @@ const MIN_RECENT_STABLE_REQUESTS = 100;
  * True if this run may take the canary's traffic away and give it back. Flagger and Argo Rollouts set their own
  * weights, a selector switch moves all users at once, and `sweep` only samples the metrics.
  */
-export const canRecheck = ({ plan, traffic, committedAt, checks, rechecks = [] }: Rollout): boolean =>
-  plan.engine === undefined &&
+export const canRecheck = ({ plan, traffic, promotion, control, analysis: { rechecks = [] } }: Rollout): boolean =>
+  plan.controller === undefined &&
   plan.target.selectors === undefined &&
-  plan.judgement.mode === 'decide' &&
-  traffic.wanted.canary > 0 &&
-  committedAt === null &&
-  !checks &&
+  plan.analysis.mode === 'decide' &&
+  traffic.desired.canary > 0 &&
+  promotion.committedAt === null &&
+  !control.isSampleOnly &&
   rechecks.length < MAX_RECHECKS;
 
 /**
@@ -60,12 +60,12 @@ export const canRecheck = ({ plan, traffic, committedAt, checks, rechecks = [] }
  */
 export const getRecheckDurationMs = ({ steps, timings }: Rollout['plan'], symptom: Symptom | undefined): Ms => {
   const wantedMs = symptom?.signal === 'unanswered' ? MAX_RECHECK_MS : (steps[0]?.intervalMs ?? 0);
-  return Math.max(3 * timings.counterMs, Math.min(MAX_RECHECK_MS, wantedMs));
+  return Math.max(3 * timings.counterIntervalMs, Math.min(MAX_RECHECK_MS, wantedMs));
 };
 
 /** Returns the latest recheck in which this metric's signal continued at weight 0. */
 export const findExplainingRecheck = (
-  { rechecks = [] }: Rollout,
+  { analysis: { rechecks = [] } }: Rollout,
   metric: string,
   signal: Symptom['signal'],
 ): Recheck | undefined =>
@@ -74,13 +74,13 @@ export const findExplainingRecheck = (
   );
 
 /** Returns since when the canary has had its weight without a recheck. Infinity means that it still lacks it. */
-export const getLastRecheckEnd = ({ rechecks }: Rollout): Ms => {
-  const recheck = rechecks?.at(-1);
+export const getLastRecheckEnd = ({ analysis }: Rollout): Ms => {
+  const recheck = analysis.rechecks?.at(-1);
   return recheck === undefined ? 0 : (recheck.restoredAt ?? Number.POSITIVE_INFINITY);
 };
 
 const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean =>
-  computeObservedMs(metric, getLastRecheckEnd(rollout), rollout.plan.timings.counterMs) > 0;
+  computeObservedMs(metric, getLastRecheckEnd(rollout), rollout.plan.timings.counterIntervalMs) > 0;
 
 /**
  * Returns how much of a symptom's count makes one independent event. A sum of latencies is not a count of events. It
@@ -93,14 +93,15 @@ const computeSymptomEventSize = (counts: RouteCounts, symptom: Symptom): number 
 };
 
 /** A healthy level of 0 is raised, because one stray event at weight 0 would otherwise be infinite evidence. */
-export const getPositiveHealthyLevel = ({ healthy, degraded }: Doubt): number => Math.max(healthy, degraded / 20);
+export const getPositiveHealthyLevel = ({ healthyLevel, degradedLevel }: Doubt): number =>
+  Math.max(healthyLevel, degradedLevel / 20);
 
 const computeSymptomLevel = (counts: RouteCounts, symptom: Symptom): number =>
   countSymptom(counts, symptom) / Math.max(1, countAllRequests(counts));
 
 /**
- * Returns a symptom's rate in the service during a recheck and since then. Returns null until every pod has been scraped
- * again, because the canary's scrapes would stand for the whole service.
+ * Returns a symptom's rate in the service during a recheck and since then. Returns null until every pod has been
+ * scraped again, because the canary's scrapes would stand for the whole service.
  */
 const compareWithRecheck = (rollout: Rollout, metric: MetricState, symptom: Symptom, baseline: RouteCounts) => {
   const since = getLastRecheckEnd(rollout);
@@ -133,9 +134,9 @@ export const hasOtherCauseEnded = (rollout: Rollout, metric: MetricState, { doub
  * The canary's newest scrapes always count, because those of an idle stable have no requests.
  */
 const isCurrentScrape = ({ traffic, plan, stage }: Rollout, metric: MetricState, scrape: ScrapeReading): boolean => {
-  if (traffic.wanted.canary < ALL_TRAFFIC) return true;
+  if (traffic.desired.canary < ALL_TRAFFIC) return true;
   if (stage.verifiedAt !== null && scrape.from >= stage.verifiedAt) return true;
-  return scrape.to > (metric.recent?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterMs / 2;
+  return scrape.to > (metric.recent?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterIntervalMs / 2;
 };
 
 const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCounts =>
@@ -152,21 +153,23 @@ const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Sy
   const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
   return {
     ...symptom,
-    degraded: computeSymptomLevel(sumCurrentServiceCounts(rollout, metric), symptom),
-    healthy: computeSymptomLevel(stable, symptom),
+    degradedLevel: computeSymptomLevel(sumCurrentServiceCounts(rollout, metric), symptom),
+    healthyLevel: computeSymptomLevel(stable, symptom),
     eventSize: computeSymptomEventSize(stable, symptom),
   };
 };
 
-const hasTotalRisen = ({ degraded, healthy }: Doubt): boolean => degraded > MIN_TOTAL_RISE * healthy;
+const hasTotalRisen = ({ degradedLevel, healthyLevel }: Doubt): boolean =>
+  degradedLevel > MIN_TOTAL_RISE * healthyLevel;
 
 /** True if a recheck would have enough requests to tell the two levels of a symptom apart. */
 const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt: Doubt): boolean => {
   if (!hasTotalRisen(doubt)) return false;
-  const requests = computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan, doubt) - plan.timings.counterMs);
+  const requests =
+    computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan, doubt) - plan.timings.counterIntervalMs);
   const exposure = requests / (doubt.eventSize ?? 1);
   const logOdds = computePoissonLogLikelihoodRatio(
-    doubt.degraded * exposure,
+    doubt.degradedLevel * exposure,
     getPositiveHealthyLevel(doubt) * exposure,
   );
   return logOdds >= MIN_EXPECTED_LOG_ODDS;
@@ -178,20 +181,22 @@ const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt
  */
 export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Symptom): SymptomAssessment => {
   const { plan, traffic, step } = rollout;
-  if (metric.subject !== 'canary') return { kind: 'certain' };
+  if (metric.versionUnderTest !== 'canary') return { kind: 'certain' };
   if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const isSticky = hasStickySessions(plan.target);
-  if (symptom.signal === 'errors' && !isSticky && traffic.wanted.canary < ALL_TRAFFIC) return { kind: 'certain' };
-  if (rollout.rechecks !== undefined && !wasScrapedSinceRecheck(rollout, metric)) return { kind: 'unmeasured' };
+  if (symptom.signal === 'errors' && !isSticky && traffic.desired.canary < ALL_TRAFFIC) return { kind: 'certain' };
+  if (rollout.analysis.rechecks !== undefined && !wasScrapedSinceRecheck(rollout, metric))
+    return { kind: 'unmeasured' };
   const doubt = measureSymptomLevels(rollout, metric, symptom);
   if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
   // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.
-  if (traffic.wanted.canary === ALL_TRAFFIC && plan.target.selectors === undefined && !hasTotalRisen(doubt))
+  if (traffic.desired.canary === ALL_TRAFFIC && plan.target.selectors === undefined && !hasTotalRisen(doubt))
     return { kind: countAllRequests(sumCurrentServiceCounts(rollout, metric)) > 0 ? 'too-small' : 'unmeasured' };
-  // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom. Those wait for a higher weight.
+  // A single client often causes 3xx and 4xx responses, and with sticky sessions any symptom. Those wait for a higher
+  // weight.
   if (!isSticky && symptom.signal !== 'client-errors') return { kind: 'certain' };
   if (step < plan.steps.length - 1) return { kind: 'too-small' };
   // In the last step, a recheck that may show too little is still better than none.
-  const degraded = Math.max(doubt.degraded, MIN_RECHECKED_RISE * doubt.healthy);
-  return degraded > 0 ? { kind: 'doubtful', doubt: { ...doubt, degraded } } : { kind: 'certain' };
+  const degradedLevel = Math.max(doubt.degradedLevel, MIN_RECHECKED_RISE * doubt.healthyLevel);
+  return degradedLevel > 0 ? { kind: 'doubtful', doubt: { ...doubt, degradedLevel } } : { kind: 'certain' };
 };

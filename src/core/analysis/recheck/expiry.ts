@@ -1,5 +1,7 @@
 // Ends the excuse that a recheck has given, once the client or incident behind it has gone.
+
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { withoutEvidence } from '../metric-state.ts';
 import { hasOtherCauseEnded } from './doubt.ts';
 
@@ -9,15 +11,18 @@ import { hasOtherCauseEnded } from './doubt.ts';
  */
 export const withoutExpiredRecheckBaselines = (rollout: Rollout): Rollout => {
   let current = rollout;
-  for (const [index, recheck] of (rollout.rechecks ?? []).entries()) {
-    const metric = current.metrics.find(({ name }) => name === recheck.reason.metric);
-    if (metric?.subject !== 'canary' || !hasOtherCauseEnded(current, metric, recheck)) continue;
+  for (const [index, recheck] of (rollout.analysis.rechecks ?? []).entries()) {
+    const metric = current.analysis.metrics.find(({ name }) => name === recheck.reason.metric);
+    if (metric?.versionUnderTest !== 'canary' || !hasOtherCauseEnded(current, metric, recheck)) continue;
     const restarted = recheck.doubt.signal === 'overload' ? metric : withoutEvidence(metric);
-    current = {
-      ...current,
-      rechecks: (current.rechecks ?? []).with(index, { ...recheck, baseline: null }),
-      metrics: current.metrics.map((other) => (other === metric ? { ...restarted, warmUp: metric.warmUp } : other)),
-    };
+    current = updateRollout(current, {
+      analysis: {
+        rechecks: (current.analysis.rechecks ?? []).with(index, { ...recheck, baseline: null }),
+        metrics: current.analysis.metrics.map((other) =>
+          other === metric ? { ...restarted, warmUp: metric.warmUp } : other,
+        ),
+      },
+    });
   }
   return current;
 };

@@ -20,11 +20,14 @@ const CLEAR_LOG_ODDS = Math.log(1000);
 const MIN_LOG_ODDS_CONTINUED = Math.log(10);
 const MIN_LOG_ODDS_RATE_RECOVERED = Math.log(5);
 
-/** Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time. */
+/**
+ * Returns the Poisson log-likelihood ratio for the degraded level against the healthy one, in the scrapes since a time.
+ */
 const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, observedMs: Ms): number => {
   const healthy = getPositiveHealthyLevel(doubt);
   const score = (count: number, exposure: number): number =>
-    (count * Math.log(doubt.degraded / healthy) - exposure * (doubt.degraded - healthy)) / (doubt.eventSize ?? 1);
+    (count * Math.log(doubt.degradedLevel / healthy) - exposure * (doubt.degradedLevel - healthy)) /
+    (doubt.eventSize ?? 1);
   if (doubt.signal === 'unanswered') return score(computeServiceRequestRate(metric, since) * observedMs, observedMs);
   const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   return score(countSymptom(counts, doubt), countAllRequests(counts));
@@ -39,7 +42,7 @@ const hasStableShownSymptom = ({ recent }: MetricState, doubt: Doubt, since: Ms)
 
 /** Returns the longest time from a confirmed weight of 0 to the outcome. */
 export const getRecheckTimeoutMs = (plan: Rollout['plan']): Ms =>
-  Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataMs;
+  Math.max(MAX_DEGRADED_HOLD_MS, getRecheckDurationMs(plan, undefined)) + plan.timings.noDataTimeoutMs;
 
 /** At full load, an overload of a shared dependency first shows on the canary alone, because stable has no traffic. */
 const mayBeOverload = ({ phase }: Rollout, { signal }: Doubt): boolean =>
@@ -50,7 +53,7 @@ const wasStableAffected = (rollout: Rollout, metric: MetricState, doubt: Doubt, 
   if (doubt.signal === 'overload') return true;
   if (!mayBeOverload(rollout, doubt)) return false;
   const { plan } = rollout;
-  const wasRecheckExtended = now - since > getRecheckDurationMs(plan, doubt) + plan.timings.counterMs;
+  const wasRecheckExtended = now - since > getRecheckDurationMs(plan, doubt) + plan.timings.counterIntervalMs;
   // Missing responses have no count of their own, so only the time shows that stable lacked them too.
   return wasRecheckExtended || (doubt.signal !== 'unanswered' && hasStableShownSymptom(metric, doubt, since));
 };
@@ -70,22 +73,22 @@ export const findRecheckOutcome = (
   since: Ms,
   now: Ms,
 ): Pick<Recheck, 'outcome' | 'baseline'> | null => {
-  const { plan, metrics } = rollout;
-  const metric = metrics.find(({ name }) => name === reason.metric);
+  const { plan, analysis } = rollout;
+  const metric = analysis.metrics.find(({ name }) => name === reason.metric);
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
-  const { counterMs } = plan.timings;
+  const { counterIntervalMs } = plan.timings;
   const durationMs = getRecheckDurationMs(plan, doubt);
   const isStableAffected = wasStableAffected(rollout, metric, doubt, since, now);
   const symptomEnded = { outcome: isStableAffected ? 'recovered' : 'stopped', baseline: null } as const;
   const scoreSince = (start: Ms): number => {
-    const observedMs = computeObservedMs(metric, start, counterMs);
+    const observedMs = computeObservedMs(metric, start, counterIntervalMs);
     return observedMs === 0 ? 0 : scoreSymptomContinued(metric, doubt, start, observedMs);
   };
 
   const score = scoreSince(since);
   if (score <= -CLEAR_LOG_ODDS) return symptomEnded;
   if (now - since < durationMs) return null;
-  const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterMs));
+  const lateScore = scoreSince(now - Math.max(durationMs / 2, 2 * counterIntervalMs));
   if (lateScore <= -CLEAR_LOG_ODDS) return symptomEnded;
 
   // An overloaded dependency may need minutes to work off its backlog.
@@ -93,8 +96,8 @@ export const findRecheckOutcome = (
   const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
   if (now < endsAt) return null;
   const lastScrapeAt = metric.recent?.readings.stable.at(-1)?.to ?? 0;
-  const hasData = computeObservedMs(metric, since, counterMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
-  if (!hasData) return now < endsAt + plan.timings.noDataMs ? null : { outcome: 'no-data', baseline: null };
+  const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
+  if (!hasData) return now < endsAt + plan.timings.noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
 
   // The request rate also drifts by itself, so it must clearly recover to count against the canary.
   const minScore = doubt.signal === 'unanswered' ? -MIN_LOG_ODDS_RATE_RECOVERED : MIN_LOG_ODDS_CONTINUED;

@@ -2,7 +2,7 @@
 // nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
 // same, except that it does not follow the weight.
 
-import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
@@ -35,7 +35,7 @@ const MIN_DEGRADED_FAILURES = 5;
  * Returns stable's usual share of failed or slow requests, or null if it is unknown. Without history, stable's share in
  * the first step is used.
  */
-const findBaselineFailureRatio = ({ steps }: Rollout, spec: EvidenceSpec, index: number): number | null => {
+const findBaselineFailureRatio = ({ record: { steps } }: Rollout, spec: EvidenceSpec, index: number): number | null => {
   const firstStepMetric =
     steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
   return spec.signals?.baseline[index] ?? firstStepMetric?.stable ?? null;
@@ -51,9 +51,9 @@ const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, b
   return isRelevantBound ? Math.max(DEGRADATION_LIMITS.times * baseline, baseline + DEGRADATION_LIMITS.slow) : null;
 };
 
-const isClearlyAbove = (counts: RequestCounts, limit: number, phi: number): boolean => {
+const isClearlyAbove = (counts: RequestCounts, limit: number, dispersion: number): boolean => {
   const ratio = computeFailureRatio(counts);
-  return ratio > limit && (counts.requests * computeKlDivergence(ratio, limit)) / phi >= MIN_LOG_ODDS;
+  return ratio > limit && (counts.requests * computeKlDivergence(ratio, limit)) / dispersion >= MIN_LOG_ODDS;
 };
 
 const toOverloadSymptom = (index: number): Symptom => ({
@@ -66,12 +66,12 @@ const toOverloadSymptom = (index: number): Symptom => ({
 export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recent, degraded } = metric;
   const isApplicable =
-    metric.subject === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
+    metric.versionUnderTest === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
   if (!isApplicable || recent === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
   const at = Math.max(recent.readings.canary.at(-1)?.to ?? 0, recent.readings.stable.at(-1)?.to ?? 0);
   if (at === 0) return metric;
-  const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterMs);
-  const { phi } = getMetricCalibration(rollout.plan.judgement, spec.name);
+  const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterIntervalMs);
+  const { dispersion } = getMetricCalibration(rollout.plan.analysis, spec.name);
   const degradedStreams = metric.streams.flatMap(({ bound }, index) => {
     const baseline = findBaselineFailureRatio(rollout, spec, index);
     const threshold = baseline === null ? null : computeDegradationThreshold(spec, bound, baseline);
@@ -95,8 +95,8 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
     // At a high weight stable has few requests. One stray failure there must not turn a bad canary into an incident.
     const isSignificant =
       combined.failures >= MIN_DEGRADED_FAILURES &&
-      isClearlyAbove(combined, threshold, phi) &&
-      isClearlyAbove(stable, halfwayToThreshold, phi);
+      isClearlyAbove(combined, threshold, dispersion) &&
+      isClearlyAbove(stable, halfwayToThreshold, dispersion);
     const isStillDegraded =
       degraded?.index === index && (computeFailureRatio(canary) > baseline || canary.requests < 1 / ratio);
     return isStillDegraded || (areBothDegraded && isSignificant) ? [{ index, ratio }] : [];
@@ -116,14 +116,18 @@ export const checkSharedDegradation = (
   const bound = streams[index]?.bound ?? null;
   const symptomText =
     bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
-  const healthy = findBaselineFailureRatio(rollout, spec, index) ?? 0;
-  const state = `${formatRatio(ratio)} of requests ${symptomText} on both versions, up from ${formatRatio(healthy)} before the rollout`;
-  const failure = { kind: 'failed', odds: null, cause: 'overload' } as const;
+  const healthyLevel = findBaselineFailureRatio(rollout, spec, index) ?? 0;
+  const state = `${formatRatio(ratio)} of requests ${symptomText} on both versions, up from ${formatRatio(healthyLevel)} before the rollout`;
+  const failure = { kind: 'failed', evidenceScore: null, cause: 'overload' } as const;
   if (canRecheck(rollout) && !spec.dryRun)
-    return { ...failure, explanation: state, doubt: { ...toOverloadSymptom(index), degraded: ratio, healthy } };
+    return {
+      ...failure,
+      explanation: state,
+      doubt: { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel },
+    };
   if (at - since < MAX_DEGRADED_HOLD_MS) {
     const explanation = `${state}. The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`;
-    return { kind: 'held', odds: null, explanation };
+    return { kind: 'held', evidenceScore: null, explanation };
   }
   const cause = 'The new version may overload a shared dependency, or an unrelated incident prevents the analysis';
   return { ...failure, explanation: `${state}, and did not recover in ${formatDuration(at - since)}. ${cause}` };

@@ -41,26 +41,26 @@ export const calibrateMetric = (
   canaryPods: number,
   current: Sample | null = null,
   isSticky = false,
-): Omit<Calibration, 'part'> => {
-  const bounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
-  const streams = (metric.kind === 'counted' ? [null] : bounds).map((bound) =>
+): Omit<Calibration, 'evidenceShare'> => {
+  const latencyBounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
+  const streams = (metric.kind === 'counted' ? [null] : latencyBounds).map((bound) =>
     history === null ? [] : listPodCountsPerScrapeInterval(history, bound),
   );
   const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
   const [firstStream = history === null ? [] : listPodCountsPerScrapeInterval(history, null)] = nonEmptyStreams;
   const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(ticks, canaryPods));
   const historySummary = summariseHistory(firstStream);
-  const shouldLearn = (historySummary?.ms ?? 0) < MIN_FULL_HISTORY_MS;
+  const shouldLearn = (historySummary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
   const traffic =
     metric.kind === 'counted' && metric.signals !== undefined ? measureRecentRequestRate(firstStream) : null;
-  const phi = Math.max(1, ...estimates.map((estimate) => estimate.phi));
+  const dispersion = Math.max(1, ...estimates.map((estimate) => estimate.dispersion));
   return {
-    phi: isSticky ? estimateDispersionForStickySessions(phi, nonEmptyStreams, shouldLearn) : phi,
+    dispersion: isSticky ? estimateDispersionForStickySessions(dispersion, nonEmptyStreams, shouldLearn) : dispersion,
     tolerance: Math.max(DEFAULT_TOLERANCE, ...estimates.map(({ tolerance }) => tolerance)),
-    bounds,
+    latencyBounds,
     history: historySummary,
     ...(traffic !== null && { traffic }),
-    ...(shouldLearn && { learns: shouldLearn }),
+    ...(shouldLearn && { learnsDispersion: shouldLearn }),
   };
 };
 
@@ -71,16 +71,20 @@ export const calibrateMetric = (
  * learned during the rollout also compares pods.
  */
 const estimateDispersionForStickySessions = (
-  phi: number,
+  dispersion: number,
   streams: readonly (readonly PodInterval[])[],
   shouldLearn: boolean,
-): number => Math.max(shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1, phi, ...streams.map(estimateDispersionOverTime));
+): number => Math.max(shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1, dispersion, ...streams.map(estimateDispersionOverTime));
 
 const summariseHistory = (ticks: readonly PodInterval[]): Calibration['history'] => {
   const { requests, failures } = sumRequestCounts(ticks);
   const [from, to] = getTimeSpan(ticks);
   if (requests === 0 || to <= from) return null;
-  return { ms: to - from, requestsPerSecond: (requests * 1_000) / (to - from), failureRatio: failures / requests };
+  return {
+    durationMs: to - from,
+    requestsPerSecond: (requests * 1_000) / (to - from),
+    failureRatio: failures / requests,
+  };
 };
 
 const getTimeSpan = (ticks: readonly PodInterval[]): readonly [Ms, Ms] => {

@@ -3,16 +3,20 @@ import type { Calibration } from '../../../base/model/plan.ts';
 import { estimateDispersion, MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 
 /** Returns the calibration with the dispersion factor (phi) that was learned during the rollout, if there is one. */
-export const withLearnedDispersion = (calibration: Calibration, { clumps }: EvidenceStream): Calibration =>
-  clumps === undefined ? calibration : { ...calibration, phi: clumps.phi };
+export const withLearnedDispersion = (calibration: Calibration, { overdispersion }: EvidenceStream): Calibration =>
+  overdispersion === undefined ? calibration : { ...calibration, dispersion: overdispersion.dispersion };
 
 /** Rescales all evidence so far, as if the current estimate of the burst size had been known from the start. */
 export const applyLatestDispersionEstimate = (stream: EvidenceStream, calibration: Calibration): EvidenceStream => {
-  const { clumps, evidence } = stream;
-  if (clumps === undefined) return stream;
-  const phi = estimateDispersion(clumps, calibration);
-  if (phi === clumps.phi) return stream;
-  return { ...stream, clumps: { ...clumps, phi }, evidence: rescaleEvidence(evidence, clumps.phi / phi) };
+  const { overdispersion, evidence } = stream;
+  if (overdispersion === undefined) return stream;
+  const dispersion = estimateDispersion(overdispersion, calibration);
+  if (dispersion === overdispersion.dispersion) return stream;
+  return {
+    ...stream,
+    overdispersion: { ...overdispersion, dispersion },
+    evidence: rescaleEvidence(evidence, overdispersion.dispersion / dispersion),
+  };
 };
 
 /**
@@ -33,7 +37,7 @@ const MIN_SEVERE_RATE_MULTIPLE = 3;
  * step must not pass because of it alone.
  */
 export const findEvidenceWithoutBurstAllowance = (
-  { clumps, evidence }: EvidenceStream,
+  { overdispersion, evidence }: EvidenceStream,
   calibration: Calibration,
 ): Evidence | null => {
   const { subject, reference } = evidence;
@@ -41,9 +45,9 @@ export const findEvidenceWithoutBurstAllowance = (
   const isSevere =
     ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
   // Failures that a single burst explains do not delay the next step. At 10 requests/s, waiting for them would delay 4
-  // of 100 good releases (test/bench/judgement, G5).
-  return clumps !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
-    ? rescaleEvidence(evidence, clumps.phi / calibration.phi)
+  // of 100 good releases (test/bench/analysis, G5).
+  return overdispersion !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
+    ? rescaleEvidence(evidence, overdispersion.dispersion / calibration.dispersion)
     : null;
 };
 
@@ -52,9 +56,9 @@ const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
   const scaleLogs = (logs: readonly number[]): readonly number[] => logs.map((log) => log * factor);
   return {
     ...evidence,
-    starts: evidence.starts.map((start) => ({ ...start, logs: scaleLogs(start.logs) })),
+    starts: evidence.starts.map((start) => ({ ...start, logRatios: scaleLogs(start.logRatios) })),
     ceiling: { subject: scaleLogs(evidence.ceiling.subject), reference: scaleLogs(evidence.ceiling.reference) },
     floor: scaleLogs(evidence.floor),
-    safe: scaleLogs(evidence.safe),
+    upperBoundLogRatios: scaleLogs(evidence.upperBoundLogRatios),
   };
 };

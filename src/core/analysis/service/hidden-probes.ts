@@ -14,7 +14,7 @@ import {
   withoutStartupProbes,
 } from './user-history.ts';
 
-type ProbeSchedule = Pick<CountedProbe, 'everyMs' | 'isStartup'>;
+type ProbeSchedule = Pick<CountedProbe, 'intervalMs' | 'isStartup'>;
 
 const MIN_WINDOWS = 3;
 /** A window's requests can differ from its expected probes by this much, because a probe may fall on either side. */
@@ -47,11 +47,11 @@ const selectProbesThatExplainRequests = (
   let mostExplained = windows.length / 2;
   for (const combination of listCombinations(candidates)) {
     const probes = [...withoutStartupProbes(knownProbes), ...combination];
-    const probesPerMs = probes.reduce((sum, { everyMs }) => sum + 1 / everyMs, 0);
+    const probesPerMs = probes.reduce((sum, { intervalMs }) => sum + 1 / intervalMs, 0);
     for (const perScrape of perScrapeOptions) {
       const explained = windows.filter(
-        ({ ms, scrapes, requests }) =>
-          Math.abs(requests - ms * probesPerMs - scrapes * perScrape) < MAX_COUNT_DEVIATION,
+        ({ durationMs, scrapes, requests }) =>
+          Math.abs(requests - durationMs * probesPerMs - scrapes * perScrape) < MAX_COUNT_DEVIATION,
       ).length;
       if (explained > mostExplained && doRequestsAlwaysCoverProbes(intervals, probes, perScrape))
         [best, mostExplained] = [combination, explained];
@@ -72,7 +72,7 @@ export const inferHiddenProbes = (
 ): readonly CountedProbe[] => {
   if (history === null) return [];
   let candidates = hidden
-    .map(({ everyMs, isStartup }): CountedProbe => ({ route: null, everyMs, isStartup, isInferred: true }))
+    .map(({ intervalMs, isStartup }): CountedProbe => ({ route: null, intervalMs, isStartup, isInferred: true }))
     .filter(({ isStartup }) => !isStartup)
     .slice(0, MAX_CANDIDATES);
   // Health routes come first, so that a probe which is counted there is not also looked for among the users.
@@ -94,5 +94,5 @@ export const inferHiddenProbes = (
   const [first] = inferred;
   if (first === undefined) return [];
   const startupProbes = hidden.filter(({ isStartup }) => isStartup).slice(0, 1);
-  return [...inferred, ...startupProbes.map(({ everyMs }) => ({ ...first, everyMs, isStartup: true }))];
+  return [...inferred, ...startupProbes.map(({ intervalMs }) => ({ ...first, intervalMs, isStartup: true }))];
 };

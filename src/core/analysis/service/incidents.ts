@@ -31,7 +31,7 @@ const MIN_STANDARD_DEVIATIONS = 3;
 
 /** A run of consecutive time windows in stable's history whose error rates are outliers. */
 interface Episode {
-  readonly first: number;
+  readonly firstIndex: number;
   last: number;
   deviation: number;
   isSevere: boolean;
@@ -57,7 +57,9 @@ export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms
     .filter(({ isSevere }, rank) => isSevere || rank < MAX_INCIDENTS);
   // An incident starts and ends in the middle of a time window, so the windows before and after it are removed too.
   return intervals.filter((interval) =>
-    incidents.every(({ first, last }) => getBlockIndex(interval) < first - 1 || getBlockIndex(interval) > last + 1),
+    incidents.every(
+      ({ firstIndex, last }) => getBlockIndex(interval) < firstIndex - 1 || getBlockIndex(interval) > last + 1,
+    ),
   );
 };
 
@@ -81,7 +83,7 @@ const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>)
       previous.last = index;
       previous.deviation += deviation;
       previous.isSevere ||= isSevere;
-    } else episodes.push({ first: index, last: index, deviation, isSevere });
+    } else episodes.push({ firstIndex: index, last: index, deviation, isSevere });
   }
   return episodes;
 };

@@ -29,7 +29,7 @@ const NEIGHBOUR_BLOCK_COUNT = 6;
 const MIN_NEIGHBOUR_STANDARD_ERRORS = 2.5;
 
 export interface OverdispersionEstimate {
-  readonly phi: number;
+  readonly dispersion: number;
   readonly tolerance: number;
 }
 
@@ -69,10 +69,10 @@ export const estimateDispersionAndTolerance = (
     [groupNeighbouringTimeWindows(shortestBlocks)],
     MIN_NEIGHBOUR_STANDARD_ERRORS,
   );
-  if (!canCompareFailuresByPod(shortestBlocks)) return { phi: phiOverTime, tolerance: DEFAULT_TOLERANCE };
+  if (!canCompareFailuresByPod(shortestBlocks)) return { dispersion: phiOverTime, tolerance: DEFAULT_TOLERANCE };
   const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
   if (podEffects === null)
-    return { phi: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
+    return { dispersion: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
   // Lasting differences between stable's pods widen the canary's tolerance. They are factored out here, so that they do
   // not also inflate the dispersion factor (phi).
   const adjustForPodEffect = (cell: PodBlockCounts): PodBlockCounts => ({
@@ -82,7 +82,7 @@ export const estimateDispersionAndTolerance = (
   const widenedTolerance =
     1 + 2 * podEffects.deviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / podEffects.factors.size);
   return {
-    phi: Math.max(
+    dispersion: Math.max(
       phiOverTime,
       selectSignificantDispersion(blocks.map((groups) => groups.map((group) => group.map(adjustForPodEffect)))),
     ),
@@ -161,7 +161,7 @@ interface DispersionEstimate {
   /** The variance of how failures are split, as a multiple of the variance expected by chance. */
   readonly value: number;
   /** The standard error of the dispersion estimate under the null hypothesis of independent failures. */
-  readonly error: number;
+  readonly standardError: number;
 }
 
 /**
@@ -172,9 +172,11 @@ const selectSignificantDispersion = (
   candidates: readonly (readonly CellGroup[])[],
   standardErrors = MIN_STANDARD_ERRORS,
 ): number =>
-  candidates.reduce((phi, groups) => {
-    const { value, error } = estimateDispersionFromFailureSplit(groups);
-    return value > phi * (1 + Math.max(MIN_RELATIVE_INCREASE, standardErrors * error)) ? value : phi;
+  candidates.reduce((dispersion, groups) => {
+    const { value, standardError } = estimateDispersionFromFailureSplit(groups);
+    return value > dispersion * (1 + Math.max(MIN_RELATIVE_INCREASE, standardErrors * standardError))
+      ? value
+      : dispersion;
   }, 1);
 
 /**
@@ -215,8 +217,8 @@ export const addFailureSplitToDispersionSums = (
 
 export const toDispersionEstimate = ({ deviation, expected, variance }: DispersionSums): DispersionEstimate =>
   expected <= 0
-    ? { value: 1, error: 0 }
-    : { value: deviation / expected, error: Math.sqrt(Math.max(0, variance)) / expected };
+    ? { value: 1, standardError: 0 }
+    : { value: deviation / expected, standardError: Math.sqrt(Math.max(0, variance)) / expected };
 
 interface PodEffects {
   /** Each pod's failure ratio as a multiple of the ratio of all pods together. */
@@ -227,9 +229,9 @@ interface PodEffects {
 
 /**
  * Estimates how much the pods' failure ratios differ over the whole history. Returns null unless the difference is
- * statistically significant, after allowing for failures that come in bursts (`phi`).
+ * statistically significant, after allowing for failures that come in bursts (`dispersion`).
  */
-const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number): PodEffects | null => {
+const estimateLastingPodDifferences = (groups: readonly CellGroup[], dispersion: number): PodEffects | null => {
   const sums = new Map<string, { failures: number; expected: number }>();
   for (const group of groups) {
     const { requests, failures } = sumRequestCounts(group);
@@ -241,11 +243,11 @@ const estimateLastingPodDifferences = (groups: readonly CellGroup[], phi: number
     }
   }
   const cells = [...sums].map(([pod, { failures, expected }]) => ({ pod, failures, requests: expected }));
-  const { value, error } = estimateDispersionFromFailureSplit([cells]);
-  if (value <= phi * (1 + MIN_STANDARD_ERRORS * error)) return null;
+  const { value, standardError } = estimateDispersionFromFailureSplit([cells]);
+  if (value <= dispersion * (1 + MIN_STANDARD_ERRORS * standardError)) return null;
   const totalFailures = sumRequestCounts(cells).failures;
   const squares = cells.reduce((sum, { requests }) => sum + requests ** 2, 0);
-  const excessDeviation = (value - phi) * (totalFailures - squares / totalFailures);
+  const excessDeviation = (value - dispersion) * (totalFailures - squares / totalFailures);
   return {
     factors: new Map(cells.map(({ pod, failures, requests }) => [pod, requests === 0 ? 1 : failures / requests])),
     deviation: Math.sqrt((excessDeviation / squares) * (cells.length / (cells.length - 1))),

@@ -50,11 +50,11 @@ const MAX_TRUSTED_STANDARD_ERROR = 0.25;
  */
 const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
 
-const EMPTY_VIEW: DispersionView = { split: EMPTY_DISPERSION_SUMS, block: 0, open: [] };
+const EMPTY_VIEW: DispersionView = { sums: EMPTY_DISPERSION_SUMS, windowIndex: 0, currentWindow: [] };
 
-export const createDispersionState = ({ phi }: Calibration): Overdispersion => ({
-  phi,
-  views: [],
+export const createDispersionState = ({ dispersion }: Calibration): Overdispersion => ({
+  dispersion,
+  groupings: [],
   failures: 0,
   bursts: 0,
 });
@@ -78,9 +78,9 @@ export const addReferenceCountsToDispersionEstimate = (
   scrapeMs: Ms,
 ): Overdispersion => ({
   ...overdispersion,
-  views: DISPERSION_VIEWS.map((definition, index) =>
+  groupings: DISPERSION_VIEWS.map((definition, index) =>
     addCountsToDispersionWindows(
-      overdispersion.views[index] ?? EMPTY_VIEW,
+      overdispersion.groupings[index] ?? EMPTY_VIEW,
       definition,
       counts,
       Math.max(BLOCK_MS, scrapeMs),
@@ -94,24 +94,27 @@ const addCountsToDispersionWindows = (
   counts: readonly PodScrapeCounts[],
   blockMs: Ms,
 ): DispersionView => {
-  let { split, block } = view;
-  const cells = new Map(view.open);
+  let { sums, windowIndex } = view;
+  const cells = new Map(view.currentWindow);
   for (const podCounts of counts) {
     if (podCounts.requests === 0) continue;
     const shortBlock = Math.floor(podCounts.at / blockMs);
-    if (Math.floor(shortBlock / blocks) > block) {
-      [split, block] = [addTimeWindowToDispersionSums(split, [...cells]), Math.floor(shortBlock / blocks)];
+    if (Math.floor(shortBlock / blocks) > windowIndex) {
+      [sums, windowIndex] = [addTimeWindowToDispersionSums(sums, [...cells]), Math.floor(shortBlock / blocks)];
       cells.clear();
     }
     const key = by === 'pod' ? podCounts.pod : String(shortBlock);
     const existing = cells.get(key);
     cells.set(key, existing === undefined ? podCounts : addRequestCounts(existing, podCounts));
   }
-  return { split, block, open: [...cells] };
+  return { sums, windowIndex, currentWindow: [...cells] };
 };
 
 /** A time window with only one pod or scrape is skipped, because there is no split of failures to measure. */
-const addTimeWindowToDispersionSums = (split: DispersionSums, cells: DispersionView['open']): DispersionSums =>
+const addTimeWindowToDispersionSums = (
+  split: DispersionSums,
+  cells: DispersionView['currentWindow'],
+): DispersionSums =>
   cells.length < 2
     ? split
     : addFailureSplitToDispersionSums(
@@ -125,10 +128,10 @@ const addTimeWindowToDispersionSums = (split: DispersionSums, cells: DispersionV
  */
 export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): Overdispersion => ({
   ...overdispersion,
-  views: overdispersion.views.map(({ split, block, open }) => ({
-    split: addTimeWindowToDispersionSums(split, open),
-    block,
-    open: [],
+  groupings: overdispersion.groupings.map(({ sums, windowIndex, currentWindow }) => ({
+    sums: addTimeWindowToDispersionSums(sums, currentWindow),
+    windowIndex,
+    currentWindow: [],
   })),
 });
 
@@ -137,31 +140,34 @@ export const finaliseOpenDispersionWindows = (overdispersion: Overdispersion): O
  * rollout are used. `confidence` ranges from 0 to 1.
  */
 export const estimateReferenceDispersion = (
-  { views }: Overdispersion,
+  { groupings }: Overdispersion,
   calibration: Calibration,
-): { readonly phi: number; readonly confidence: number } => {
+): { readonly dispersion: number; readonly confidence: number } => {
   const [shortByPod = EMPTY_DISPERSION_SUMS, longByPod = EMPTY_DISPERSION_SUMS, byTime = EMPTY_DISPERSION_SUMS] =
-    views.map(({ split, open }) => addTimeWindowToDispersionSums(split, open));
+    groupings.map(({ sums, currentWindow }) => addTimeWindowToDispersionSums(sums, currentWindow));
   const primarySums = 2 * shortByPod.failures < byTime.failures ? byTime : shortByPod;
   const [shortEstimate, longEstimate] = [toDispersionEstimate(primarySums), toDispersionEstimate(longByPod)];
   const shortPhi =
-    shortEstimate.value > 1 + STANDARD_ERROR_FACTORS.seen * shortEstimate.error
-      ? shortEstimate.value * (1 + STANDARD_ERROR_FACTORS.margin * shortEstimate.error)
+    shortEstimate.value > 1 + STANDARD_ERROR_FACTORS.seen * shortEstimate.standardError
+      ? shortEstimate.value * (1 + STANDARD_ERROR_FACTORS.margin * shortEstimate.standardError)
       : 1;
-  const phi = Math.max(
-    calibration.phi,
-    longEstimate.value > shortPhi * (1 + STANDARD_ERROR_FACTORS.longer * longEstimate.error)
+  const dispersion = Math.max(
+    calibration.dispersion,
+    longEstimate.value > shortPhi * (1 + STANDARD_ERROR_FACTORS.longer * longEstimate.standardError)
       ? longEstimate.value
       : shortPhi,
   );
   const { history } = calibration;
   const historyFailures =
-    history === null ? 0 : (history.ms / 1_000) * history.requestsPerSecond * history.failureRatio;
+    history === null ? 0 : (history.durationMs / 1_000) * history.requestsPerSecond * history.failureRatio;
   const rolloutConfidence = Math.min(
-    primarySums.failures / phi / MIN_BURSTS_FOR_ESTIMATE,
-    (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.error) ** 2,
+    primarySums.failures / dispersion / MIN_BURSTS_FOR_ESTIMATE,
+    (MAX_TRUSTED_STANDARD_ERROR / shortEstimate.standardError) ** 2,
   );
-  return { phi, confidence: Math.min(1, historyFailures / phi / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence) };
+  return {
+    dispersion,
+    confidence: Math.min(1, historyFailures / dispersion / MIN_BURSTS_FOR_ESTIMATE + rolloutConfidence),
+  };
 };
 
 /**
@@ -172,11 +178,12 @@ export const estimateReferenceDispersion = (
  * of 20 releases.
  */
 export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
-  const { phi, confidence } = estimateReferenceDispersion(overdispersion, calibration);
+  const { dispersion, confidence } = estimateReferenceDispersion(overdispersion, calibration);
   const meanCanaryBurst = overdispersion.failures / Math.max(1, overdispersion.bursts);
   const hasStableNeverFailed =
-    confidence === 0 && overdispersion.views.every(({ open }) => open.every(([, { failures }]) => failures === 0));
+    confidence === 0 &&
+    overdispersion.groupings.every(({ currentWindow }) => currentWindow.every(([, { failures }]) => failures === 0));
   const assumedPhi =
     hasStableNeverFailed && meanCanaryBurst > OUTAGE_BURST_SIZE ? 1 : Math.min(MAX_ASSUMED_BURST_SIZE, meanCanaryBurst);
-  return phi + (1 - confidence) * Math.max(0, assumedPhi - phi);
+  return dispersion + (1 - confidence) * Math.max(0, assumedPhi - dispersion);
 };

@@ -4,6 +4,7 @@ import type { LatencySpec } from '../../../base/model/metric-spec.ts';
 import { REQUESTS_KEY, sumCountsOverHttpRoutes } from '../../../base/model/readings.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { ServiceProfile } from '../../../base/model/service-profile.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isSlowNow } from '../comparison/slowdown.ts';
 import { measureRoutedShare } from '../comparison/unanswered.ts';
@@ -16,26 +17,27 @@ const MAX_MEASURED_WARM_UP_MS: Ms = 600_000;
 
 /** Returns how long the newest pods have been slow, 0 if they are fast, or null if that is not known yet. */
 const measureWarmUpMs = (spec: LatencySpec, { latency, warmUp }: MetricState): Ms | null => {
-  if (latency?.cold === undefined || warmUp === undefined) return null;
-  if (sumCountsOverHttpRoutes(latency.cold, REQUESTS_KEY) < MIN_COLD_REQUESTS) return null;
+  if (latency?.duringShortWarmUp === undefined || warmUp === undefined) return null;
+  if (sumCountsOverHttpRoutes(latency.duringShortWarmUp, REQUESTS_KEY) < MIN_COLD_REQUESTS) return null;
   if (!isSlowNow(spec, latency)) return 0;
-  return Math.round(Math.min(MAX_MEASURED_WARM_UP_MS, Math.max(0, latency.at - warmUp.since)));
+  return Math.round(Math.min(MAX_MEASURED_WARM_UP_MS, Math.max(0, latency.updatedAt - warmUp.since)));
 };
 
 /** Updates the rollout's measurements of the service from the state of its metrics. */
 export const withMeasuredServiceProfile = (rollout: Rollout): Rollout => {
-  const { plan, metrics } = rollout;
+  const { plan, analysis } = rollout;
   if (getVersionUnderTest(rollout) !== 'canary' || rollout.phase === 'rolling-back') return rollout;
-  let profile: ServiceProfile = rollout.profile ?? {};
+  let serviceProfile: ServiceProfile = rollout.analysis.serviceProfile ?? {};
   for (const spec of plan.metrics) {
-    const metric = metrics.find(({ name }) => name === spec.name);
+    const metric = analysis.metrics.find(({ name }) => name === spec.name);
     if (metric === undefined || spec.dryRun) continue;
     // `ignore-first` hides the warm-up, which would then be measured as 0.
     const warmUpMs =
-      spec.kind === 'latency' && plan.judgement.ignoreFirstMs === 0 ? measureWarmUpMs(spec, metric) : null;
-    if (warmUpMs !== null) profile = { ...profile, warmUpMs: Math.max(profile.warmUpMs ?? 0, warmUpMs) };
+      spec.kind === 'latency' && plan.analysis.ignoreFirstMs === 0 ? measureWarmUpMs(spec, metric) : null;
+    if (warmUpMs !== null)
+      serviceProfile = { ...serviceProfile, warmUpMs: Math.max(serviceProfile.warmUpMs ?? 0, warmUpMs) };
     const routedShare = measureRoutedShare(rollout, metric);
-    if (routedShare !== null) profile = { ...profile, routedShare };
+    if (routedShare !== null) serviceProfile = { ...serviceProfile, routedShare };
   }
-  return Object.keys(profile).length === 0 ? rollout : { ...rollout, profile };
+  return Object.keys(serviceProfile).length === 0 ? rollout : updateRollout(rollout, { analysis: { serviceProfile } });
 };

@@ -39,7 +39,7 @@ export const measureRecentRequestRate = (
   const dispersion = squares / (blocks.length - 1) / ((2 * total) / blocks.length);
   return {
     requests: blocks.slice(-RECENT_BLOCKS).reduce((sum, requests) => sum + requests, 0),
-    ms: RECENT_BLOCKS * BLOCK_MS,
+    durationMs: RECENT_BLOCKS * BLOCK_MS,
     dispersion: dispersion > MAX_CHANCE_DISPERSION ? dispersion : 1,
   };
 };

@@ -16,7 +16,7 @@ const MAX_SUGGESTED_DURATION_MS: Ms = 2 * 60 * MINUTE;
  */
 const MAX_SUGGESTED_FIRST_WEIGHT = 5_000;
 
-type PlanSpec = Pick<Spec, 'steps' | 'judgement' | 'noDataTimeoutMs' | 'load'>;
+type PlanSpec = Pick<Spec, 'steps' | 'analysis' | 'noDataTimeoutMs' | 'load'>;
 
 /**
  * Reports a plan that cannot get its minimum requests at stable's traffic. The rollout would wait for them, and then be
@@ -31,7 +31,7 @@ export const checkTrafficIsSufficient = (
   const rate = computeHistoricalRequestRate(history);
   if (rate === null) return;
   const shortage =
-    spec.judgement.isPerStep === true
+    spec.analysis.isPerStep === true
       ? describeStepTrafficShortage(rate, spec)
       : describeRolloutTrafficShortage(rate, spec);
   if (shortage === null) return;
@@ -59,7 +59,7 @@ const NO_USERS_ADVICE =
 
 const describeRolloutTrafficShortage = (
   rate: number,
-  { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec,
+  { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec,
 ): FindingText | null => {
   const plannedRequests = steps.reduce(
     (sum, { weight, intervalMs }) => sum + estimateRequestsAtWeight(rate, weight, intervalMs),
@@ -85,20 +85,20 @@ const describeRolloutTrafficShortage = (
 
 const describeStepTrafficShortage = (
   rate: number,
-  { steps, judgement: { minRequests }, noDataTimeoutMs }: PlanSpec,
+  { steps, analysis: { minRequests }, noDataTimeoutMs }: PlanSpec,
 ): FindingText | null => {
   const lowTrafficStep = steps.find(
     ({ weight, intervalMs }) => estimateRequestsAtWeight(rate, weight, intervalMs + noDataTimeoutMs) < minRequests,
   );
   if (lowTrafficStep === undefined) return null;
-  const due = Math.floor(
+  const expectedRequests = Math.floor(
     estimateRequestsAtWeight(rate, lowTrafficStep.weight, lowTrafficStep.intervalMs + noDataTimeoutMs),
   );
   const totalTime = formatDuration(lowTrafficStep.intervalMs + noDataTimeoutMs);
   const traffic = `Stable gets ${rate === 0 ? 'no requests' : `${formatCount(rate * MINUTE)} requests a minute`}`;
   return {
-    message: `${traffic}. At ${formatWeight(lowTrafficStep.weight)} the canary can expect ${due} in ${totalTime} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
-    advice: buildLowTrafficAdvice(rate, lowTrafficStep, { minRequests, noDataTimeoutMs, due }),
+    message: `${traffic}. At ${formatWeight(lowTrafficStep.weight)} the canary can expect ${expectedRequests} in ${totalTime} (\`interval\` plus \`no-data-timeout\`), and a step needs ${minRequests}. The rollout would end as \`metric-no-data\`.`,
+    advice: buildLowTrafficAdvice(rate, lowTrafficStep, { minRequests, noDataTimeoutMs, expectedRequests }),
   };
 };
 
@@ -115,21 +115,22 @@ export const computeHistoricalRequestRate = (history: Sample | null): number | n
 interface StepRequirement {
   readonly minRequests: number;
   readonly noDataTimeoutMs: Ms;
-  readonly due: number;
+  readonly expectedRequests: number;
 }
 
 /** Lists alternative fixes for a step with too little traffic. Any one of them is sufficient. */
 const buildLowTrafficAdvice = (
   rate: number,
   { weight, intervalMs }: Spec['steps'][number],
-  { minRequests, noDataTimeoutMs, due }: StepRequirement,
+  { minRequests, noDataTimeoutMs, expectedRequests }: StepRequirement,
 ): string => {
   const sufficientWeight = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
   const interval = Math.ceil((minRequests * 10_000) / (rate * weight) / MINUTE) * MINUTE;
   const options: string[] = [];
   if (rate > 0 && sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT) options.push(`start at ${sufficientWeight / 100}%`);
   if (rate > 0 && interval <= MAX_SUGGESTED_DURATION_MS) options.push(`set \`interval: ${interval / MINUTE}m\``);
-  if (due > 0) options.push(`set \`min-requests: ${due}\`, which detects only large regressions`);
+  if (expectedRequests > 0)
+    options.push(`set \`min-requests: ${expectedRequests}\`, which detects only large regressions`);
   else
     options.push(
       'set `on-no-data: ignore` for this metric, so that pod readiness alone decides while there is no traffic',

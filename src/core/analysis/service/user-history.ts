@@ -47,7 +47,7 @@ export const listScrapeIntervalsForRoute = (
   );
 
 interface PodWindow {
-  readonly ms: Ms;
+  readonly durationMs: Ms;
   readonly scrapes: number;
   readonly requests: number;
 }
@@ -55,16 +55,16 @@ interface PodWindow {
 export const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] =>
   [...Map.groupBy(intervals, ({ pod }) => pod).values()].flatMap((podIntervals) => {
     const windows: PodWindow[] = [];
-    let currentWindow: PodWindow = { ms: 0, scrapes: 0, requests: 0 };
+    let currentWindow: PodWindow = { durationMs: 0, scrapes: 0, requests: 0 };
     for (const { from, to, requests } of podIntervals) {
       currentWindow = {
-        ms: currentWindow.ms + to - from,
+        durationMs: currentWindow.durationMs + to - from,
         scrapes: currentWindow.scrapes + 1,
         requests: currentWindow.requests + requests,
       };
-      if (currentWindow.ms < minMs) continue;
+      if (currentWindow.durationMs < minMs) continue;
       windows.push(currentWindow);
-      currentWindow = { ms: 0, scrapes: 0, requests: 0 };
+      currentWindow = { durationMs: 0, scrapes: 0, requests: 0 };
     }
     return windows;
   });
@@ -83,9 +83,9 @@ export const doRequestsAlwaysCoverProbes = (
 ): boolean =>
   [0, PROBE_WINDOW_MS].every((minMs) => {
     const windows = mergeIntervalsIntoWindows(intervals, minMs);
-    const countExpectedProbes = ({ ms, scrapes }: PodWindow): number =>
+    const countExpectedProbes = ({ durationMs, scrapes }: PodWindow): number =>
       withoutStartupProbes(probes).reduce(
-        (sum, { everyMs }) => sum + Math.floor(ms / everyMs - 0.05),
+        (sum, { intervalMs }) => sum + Math.floor(durationMs / intervalMs - 0.05),
         scrapes * perScrape,
       );
     return (
@@ -122,7 +122,7 @@ export const detectWhetherScrapesAreCounted = (
   const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, null);
   if (intervals.length === 0) return { scrapes: 'maybe' };
   const estimateProbeCount = (ms: Ms): number =>
-    withoutStartupProbes(signals.probes).reduce((sum, { everyMs }) => sum + ms / everyMs, 0);
+    withoutStartupProbes(signals.probes).reduce((sum, { intervalMs }) => sum + ms / intervalMs, 0);
   const nonProbeRequestsPerScrape =
     intervals.reduce((sum, { from, to, requests }) => sum + requests - estimateProbeCount(to - from), 0) /
     intervals.length;
@@ -130,7 +130,7 @@ export const detectWhetherScrapesAreCounted = (
   // One burst, such as a few requests by hand, spoils the mean, but leaves the other windows with nothing but scrapes.
   const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
   const idleWindows = windows.filter(
-    ({ ms, scrapes, requests }) => Math.abs(requests - estimateProbeCount(ms) - scrapes) < 1,
+    ({ durationMs, scrapes, requests }) => Math.abs(requests - estimateProbeCount(durationMs) - scrapes) < 1,
   );
   if (!doRequestsAlwaysCoverProbes(intervals, signals.probes, 1)) return { scrapes: 'not-counted' };
   if (idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length || Math.abs(nonProbeRequestsPerScrape - 1) < 0.1)
@@ -155,7 +155,7 @@ const estimateHealthProbesPerScrape = (
   for (const [index, [at, value]] of points.entries()) {
     const [from = at, before = value] = points[index - 1] ?? [];
     const expectedProbes =
-      debt + probes.reduce((sum, { everyMs }) => sum + (at - from) / everyMs, index === 0 ? 0 : perScrape);
+      debt + probes.reduce((sum, { intervalMs }) => sum + (at - from) / intervalMs, index === 0 ? 0 : perScrape);
     const probeCount = Math.max(0, Math.min(Math.floor(expectedProbes), value - before));
     probesByTime.set(at, probeCount);
     debt = Math.min(2 * probes.length, expectedProbes - probeCount);

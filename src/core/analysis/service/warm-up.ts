@@ -36,9 +36,9 @@ export const trackPodWarmUp = (
   readings: readonly ScrapeReading[],
   now: Ms,
 ): { readonly warmUp: WarmUp; readonly labelled: readonly Omit<OpenReading, 'step'>[] } => {
-  const { target, profile } = rollout.plan;
+  const { target, serviceProfile } = rollout.plan;
   const subject = getVersionUnderTest(rollout);
-  const measuredMs = subject === 'canary' ? profile?.warmUpMs : undefined;
+  const measuredMs = subject === 'canary' ? serviceProfile?.warmUpMs : undefined;
   const podPrefix = `${subject === 'canary' ? target.canaryDeployment : target.deployment}-`;
   const pods = Math.max(1, rollout.observation?.[subject]?.ready ?? before?.pods ?? 1);
   const hasNewPods = before === undefined || pods > before.pods;

@@ -16,8 +16,8 @@ import {
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../metric-state.ts';
 
-const parseMetricPromql = ({ query, store, endpoint }: MeasuredSpec): Expression | null =>
-  store === undefined && endpoint === undefined ? parsePromql(query) : null;
+const parseMetricPromql = ({ query, provider, endpoint }: MeasuredSpec): Expression | null =>
+  provider === undefined && endpoint === undefined ? parsePromql(query) : null;
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
 const findEarliestQueryRangeStart = (
@@ -28,10 +28,10 @@ const findEarliestQueryRangeStart = (
   rangeSelectors: readonly RangeSelector[],
 ): Ms | null => {
   if (comparesDifferentRanges(expression)) return null;
-  if (version === 'canary') return rollout.startedAt;
+  if (version === 'canary') return rollout.record.startedAt;
   if (getVersionUnderTest(rollout) === 'stable')
     return rangeSelectors.every(isCounterRange) ? rollout.stage.since : null;
-  return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? rollout.startedAt : null;
+  return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? rollout.record.startedAt : null;
 };
 
 /**
@@ -45,17 +45,19 @@ export const shortenQueryRanges = (
   now: Ms,
 ): ShortenedQuery | null => {
   const expression = parseMetricPromql(spec);
-  const rangeSelectors = listCanaryOrStableRangeSelectors(expression).filter(({ ms }) => ms > 0);
+  const rangeSelectors = listCanaryOrStableRangeSelectors(expression).filter(({ durationMs }) => durationMs > 0);
   const at = findEarliestQueryRangeStart(rollout, spec, version, expression, rangeSelectors);
   if (at === null) return null;
   const seconds = Math.max(1, Math.floor((now - at) / 1_000));
-  const tooLongRanges = rangeSelectors.filter(({ ms }) => ms >= (seconds + 1) * 1_000);
+  const tooLongRanges = rangeSelectors.filter(({ durationMs }) => durationMs >= (seconds + 1) * 1_000);
   if (tooLongRanges.length === 0) return null;
   const query = tooLongRanges.reduceRight(
     (text, { at: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
     spec.query,
   );
-  const earlierSelectors = tooLongRanges.map(({ selector, ms }) => `${selector}[${Math.floor(ms / 1_000) - seconds}s]`);
+  const earlierSelectors = tooLongRanges.map(
+    ({ selector, durationMs }) => `${selector}[${Math.floor(durationMs / 1_000) - seconds}s]`,
+  );
   return { query, at, earlier: [...new Set(earlierSelectors)] };
 };
 
@@ -75,7 +77,7 @@ export const meetsProratedMinimum = (
   const expression = parseMetricPromql(spec);
   const rangeSelectors = listCanaryOrStableRangeSelectors(expression);
   if (rangeSelectors.length === 0 || !isProportionalToEventCount(expression)) return false;
-  const shortestRangeMs = Math.min(...rangeSelectors.map(({ ms }) => ms));
+  const shortestRangeMs = Math.min(...rangeSelectors.map(({ durationMs }) => durationMs));
   if (getVersionUnderTest(rollout) === 'canary')
     return (
       rangeSelectors.every(({ functionName }) => functionName === 'rate') &&
@@ -85,7 +87,7 @@ export const meetsProratedMinimum = (
     ({ functionName }) => functionName === 'irate' || (functionName === 'rate' && isShortened),
   );
   const rangeShare = isRate ? 1 : computeElapsedShareOfQueryRange(now - rollout.stage.since, shortestRangeMs);
-  const trafficShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  const trafficShare = 1 - rollout.traffic.desired.canary / ALL_TRAFFIC;
   return value >= spec.min * rangeShare * trafficShare;
 };
 
@@ -97,16 +99,16 @@ const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
  * divides by the whole range, but has no data before a new pod's first scrape or after its latest.
  */
 const computeQueryRangeShareWithCanaryData = (
-  { traffic, plan, startedAt }: Rollout,
+  { traffic, plan, record: { startedAt } }: Rollout,
   range: Ms,
   isShortened: boolean,
   now: Ms,
 ): number => {
-  const elapsed = now - (traffic.firstAt ?? startedAt);
+  const elapsed = now - (traffic.firstTrafficAt ?? startedAt);
   const scrapedMs = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
   return computeElapsedShareOfQueryRange(scrapedMs, isShortened ? Math.min(range, now - startedAt) : range);
 };
 
 /** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */
 export const preferShortenedRangeSample = (sample: Sample | undefined): Sample | undefined =>
-  sample?.kind === 'value' ? (sample.cut ?? sample) : sample;
+  sample?.kind === 'value' ? (sample.shortened ?? sample) : sample;

@@ -30,8 +30,8 @@ export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan
  * adding pods, the new pods have no earlier points. The return of traffic to the updated stable also needs its own
  * window.
  */
-const mustQueryWindowStayWithinStep = ({ steps, abilities }: Plan, hold: HoldStep): boolean =>
-  hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
+const mustQueryWindowStayWithinStep = ({ steps, capabilities }: Plan, hold: HoldStep): boolean =>
+  hold === 'return' || hold <= 0 || hold === steps.length - 1 || capabilities.splitUnit === 'pods';
 
 /**
  * Returns how long a weight must be held before a query is first run: one scrape of each pod, or two for a rate over
@@ -52,7 +52,7 @@ export const computeFirstQueryDelay = (plan: Plan, hold: HoldStep, query: string
 /** The scrapes that a new weight needs before a query can measure it. */
 export interface ScrapeRequirement {
   /** The number of points that each pod needs since the weight was applied. */
-  readonly points: 1 | 2;
+  readonly pointsPerPod: 1 | 2;
   /** The minimum time that the weight is held, regardless of scrapes. */
   readonly minHoldMs: Ms;
   /**
@@ -67,23 +67,23 @@ export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string)
   const lookback = classifyQueryLookback(query);
   if (lookback === 'range') return null;
   // A point from the moment when the weight was applied does not reflect that weight yet.
-  if (lookback === 'nothing') return { points: 1, minHoldMs: INGESTION_DELAY_MS, isWindowWithinStep: false };
+  if (lookback === 'nothing') return { pointsPerPod: 1, minHoldMs: INGESTION_DELAY_MS, isWindowWithinStep: false };
   const isAlone = mustQueryWindowStayWithinStep(plan, hold);
   const interval = hold === 'return' ? 0 : (plan.steps[hold]?.intervalMs ?? 0);
   const leastMs = Math.max(INGESTION_DELAY_MS, Math.min(interval, plan.timings.minWindowMs));
-  return { points: isAlone ? 2 : 1, minHoldMs: leastMs, isWindowWithinStep: isAlone };
+  return { pointsPerPod: isAlone ? 2 : 1, minHoldMs: leastMs, isWindowWithinStep: isAlone };
 };
 
 const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: MetricSpec): Ms =>
-  metric.kind === 'measured' ? computeFirstQueryDelay(plan, hold, metric.query) : plan.timings.counterMs;
+  metric.kind === 'measured' ? computeFirstQueryDelay(plan, hold, metric.query) : plan.timings.counterIntervalMs;
 
 /**
  * Returns the minimum time that a healthy step lasts. This is its configured interval, unless a metric that can fail
  * the rollout needs longer to measure the new weight.
  */
 export const computeMinStepDuration = (plan: Plan, hold: HoldStep): Ms => {
-  const configuredMs = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
-  const decidingMetrics = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);
+  const configuredMs = hold === 'return' ? plan.timings.finalHoldMs : (plan.steps[hold]?.intervalMs ?? 0);
+  const decidingMetrics = plan.metrics.filter(({ dryRun, provider }) => !dryRun && provider === undefined);
   return Math.max(
     configuredMs,
     computeMinHoldForProviderDelay(plan, hold),

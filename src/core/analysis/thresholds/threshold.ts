@@ -86,12 +86,12 @@ const checkMaxDecrease: RelativeCheck = ({ maxDecrease, unit }, value, baseline,
 export interface MeasurementCounts {
   /** The number of measurements in the current step. */
   readonly measurements: number;
-  readonly failed: number;
+  readonly failedInStep: number;
   /** The number of failed measurements in the whole rollout. */
-  readonly failedInAll: number;
+  readonly failedInRollout: number;
   /** The reason why the last measurement failed. Null if it passed. */
   readonly why: string | null;
-  readonly subject: VersionRole;
+  readonly versionUnderTest: VersionRole;
 }
 
 const formatVersionValueLabel = (subject: VersionRole): string => `${subject} value`;
@@ -103,40 +103,42 @@ const formatVersionValueLabel = (subject: VersionRole): string => `${subject} va
  */
 const evaluateFailedChecks = (
   limit: number,
-  { measurements, failedInAll, why, subject }: MeasurementCounts,
+  { measurements, failedInRollout, why, versionUnderTest }: MeasurementCounts,
 ): MetricVerdict => {
-  const count = `failed check ${failedInAll} of ${limit}`;
+  const count = `failed check ${failedInRollout} of ${limit}`;
   if (why !== null)
     return {
-      kind: failedInAll >= limit ? 'failed' : 'held',
-      odds: null,
-      explanation: `${formatVersionValueLabel(subject)} ${why} (${count})`,
+      kind: failedInRollout >= limit ? 'failed' : 'held',
+      evidenceScore: null,
+      explanation: `${formatVersionValueLabel(versionUnderTest)} ${why} (${count})`,
     };
-  if (measurements === 0) return { kind: 'pending', odds: null, explanation: 'not measured yet' };
+  if (measurements === 0) return { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' };
   const note =
-    failedInAll === 0
+    failedInRollout === 0
       ? 'within its thresholds'
-      : `within its thresholds again (${failedInAll} of ${limit} failed checks)`;
-  return { kind: 'pass', odds: null, explanation: note };
+      : `within its thresholds again (${failedInRollout} of ${limit} failed checks)`;
+  return { kind: 'pass', evidenceScore: null, explanation: note };
 };
 
 /** Returns a threshold metric's verdict for the current step, from its measurements so far. */
 export const analyseThresholdMetric = (spec: MeasuredSpec, counts: MeasurementCounts): MetricVerdict => {
   if (spec.failedChecks !== null) return evaluateFailedChecks(spec.failedChecks, counts);
-  if (counts.failed > spec.failureLimit) {
+  if (counts.failedInStep > spec.failureLimit) {
     const toleranceNote =
-      spec.failureLimit === 0 ? '' : ` (${counts.failed} failed measurements, ${spec.failureLimit} tolerated)`;
+      spec.failureLimit === 0 ? '' : ` (${counts.failedInStep} failed measurements, ${spec.failureLimit} tolerated)`;
     const why = counts.why ?? 'was outside its thresholds earlier';
     return {
       kind: 'failed',
-      odds: null,
-      explanation: `${formatVersionValueLabel(counts.subject)} ${why}${toleranceNote}`,
+      evidenceScore: null,
+      explanation: `${formatVersionValueLabel(counts.versionUnderTest)} ${why}${toleranceNote}`,
     };
   }
-  if (counts.measurements === 0) return { kind: 'pending', odds: null, explanation: 'not measured yet' };
+  if (counts.measurements === 0) return { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' };
   const note =
-    counts.failed === 0 ? 'within its thresholds' : `${counts.failed} of ${spec.failureLimit} tolerated failures`;
-  return { kind: 'pass', odds: null, explanation: note };
+    counts.failedInStep === 0
+      ? 'within its thresholds'
+      : `${counts.failedInStep} of ${spec.failureLimit} tolerated failures`;
+  return { kind: 'pass', evidenceScore: null, explanation: note };
 };
 
 /**
@@ -154,10 +156,10 @@ const TERMINATION_GRACE_MS: Ms = 30_000;
  */
 const explainOldVersionInQuery = (
   { plan, stage }: Rollout,
-  { query, store, endpoint }: MeasuredSpec,
+  { query, provider, endpoint }: MeasuredSpec,
   now: Ms,
 ): string | null => {
-  if (store !== undefined || endpoint !== undefined || findPlaceholders(query).some(({ name }) => name === 'pods'))
+  if (provider !== undefined || endpoint !== undefined || findPlaceholders(query).some(({ name }) => name === 'pods'))
     return null;
   const lookback = classifyQueryLookback(query);
   const isRecorded = listExpressionSelectors(parsePromql(query)).some(({ metric }) =>
@@ -178,7 +180,7 @@ const explainOldVersionInQuery = (
  * a fix.
  */
 export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
-  const lastResult = rollout.steps
+  const lastResult = rollout.record.steps
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
   const wasOutsideThresholds =

@@ -5,6 +5,7 @@ import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { doSessionsStayOnStable } from '../../../base/model/sticky.ts';
 import type { Target } from '../../../base/model/target.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatNumber, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../base/util/units.ts';
 import { listRequestSeries } from '../../analysis/counting/new-series.ts';
@@ -34,17 +35,17 @@ const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
  * in time buckets, are skipped.
  */
 const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
-  metrics.find(({ kind, store }) => kind !== 'measured' && store === undefined) ?? null;
+  metrics.find(({ kind, provider }) => kind !== 'measured' && provider === undefined) ?? null;
 
 /**
  * Returns the metric to query for requests that bypass the route. It is queried only while stable is being updated and
  * the route sends it no traffic.
  */
-export const listMetricsForBypassTrafficQuery = ({ plan, stage, traffic, undoes }: Rollout): readonly string[] => {
+export const listMetricsForBypassTrafficQuery = ({ plan, stage, traffic, promotion }: Rollout): readonly string[] => {
   const metric = findRequestCountMetric(plan);
   const isStableUnrouted =
-    hasStageFlag(stage, 'awaitsUpdatedStable') && traffic.verified?.canary === ALL_TRAFFIC && !undoes;
-  return metric === null || !isStableUnrouted || traffic.wanted.canary !== ALL_TRAFFIC ? [] : [metric.name];
+    hasStageFlag(stage, 'awaitsUpdatedStable') && traffic.verified?.canary === ALL_TRAFFIC && !promotion.isUndoing;
+  return metric === null || !isStableUnrouted || traffic.desired.canary !== ALL_TRAFFIC ? [] : [metric.name];
 };
 
 /**
@@ -59,7 +60,9 @@ const getBypassTrafficCountingStartTime = ({ stage, plan }: Rollout, now: Ms): M
  * drained.
  */
 export const getBypassTrafficQueryDueTime = ({ stage, plan }: Rollout): Ms =>
-  stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs) + 2 * Math.max(1_000, plan.timings.counterMs);
+  stage.since +
+  Math.max(plan.timings.drainMs, plan.timings.settleMs) +
+  2 * Math.max(1_000, plan.timings.counterIntervalMs);
 
 /** Returns the start of the time range in which to query for requests that bypass the route. */
 export const getBypassTrafficQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
@@ -71,13 +74,16 @@ export const getBypassTrafficQueryRangeStart = (rollout: Rollout, now: Ms): Ms =
  */
 export const recordBypassTraffic = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const [name] = listMetricsForBypassTrafficQuery(rollout);
-  const sample = samples.find(({ metric, arm }) => metric === name && arm === 'stable');
+  const sample = samples.find(({ metric, version }) => metric === name && version === 'stable');
   const since = getBypassTrafficCountingStartTime(rollout, now);
-  const intervalMs = Math.max(1_000, rollout.plan.timings.counterMs);
-  const rescheduled: Rollout = {
-    ...rollout,
-    metrics: rollout.metrics.map((metric) => (metric.name === name ? { ...metric, nextAt: now + intervalMs } : metric)),
-  };
+  const intervalMs = Math.max(1_000, rollout.plan.timings.counterIntervalMs);
+  const rescheduled: Rollout = updateRollout(rollout, {
+    analysis: {
+      metrics: rollout.analysis.metrics.map((metric) =>
+        metric.name === name ? { ...metric, nextQueryAt: now + intervalMs } : metric,
+      ),
+    },
+  });
   const spec = findRequestCountMetric(rollout.plan);
   const series = listRequestSeries(
     sample && withoutProbesInHistory(sample, spec?.kind === 'measured' ? undefined : spec?.signals),
@@ -86,10 +92,14 @@ export const recordBypassTraffic = (rollout: Rollout, samples: readonly Sample[]
   const instants = points.flatMap((counterPoints) => counterPoints.map(([at]) => at));
   const ms = instants.length === 0 ? 0 : Math.max(...instants) - Math.min(...instants);
   if (ms < intervalMs) return rescheduled;
-  return {
-    ...rescheduled,
-    outside: { requests: points.reduce((sum, counterPoints) => sum + sumCounterIncreases(counterPoints), 0), ms },
-  };
+  return updateRollout(rescheduled, {
+    analysis: {
+      bypassedRequests: {
+        requests: points.reduce((sum, counterPoints) => sum + sumCounterIncreases(counterPoints), 0),
+        ms,
+      },
+    },
+  });
 };
 
 /**
@@ -107,7 +117,7 @@ const estimateRequestRateBypassingRoute = (
   const seconds = (endedAt - verifiedAt) / 1000;
   if (requests === 0 || seconds <= 0 || weight === ALL_TRAFFIC) return 0;
   const share = observedShare / ALL_TRAFFIC;
-  const scrapes = Math.max(1, (seconds * 1000) / Math.max(1_000, plan.timings.counterMs));
+  const scrapes = Math.max(1, (seconds * 1000) / Math.max(1_000, plan.timings.counterIntervalMs));
   // The same tolerance is used by `checkObservedShare` for a canary share that is too high.
   const tolerance =
     Math.max(0.03, 4 * Math.sqrt((expectedShare * (1 - expectedShare)) / requests)) +
@@ -122,13 +132,14 @@ const estimateRequestRateBypassingRoute = (
  * Returns the traffic that bypassed the route. Returns null if none was seen, if no metric counts requests, or if it
  * cannot be told from sessions that the route keeps on stable.
  */
-export const findBypassTraffic = ({ plan, outside, steps }: Rollout): BypassTraffic | null => {
-  if (plan.abilities.unit === 'pods') return null;
-  if (outside !== null) {
-    if (outside.requests < MIN_BYPASS_REQUESTS || doSessionsStayOnStable(plan.target, ALL_TRAFFIC)) return null;
-    return { perSecond: outside.requests / (outside.ms / 1000), at: ALL_TRAFFIC };
+export const findBypassTraffic = ({ plan, analysis: { bypassedRequests }, record }: Rollout): BypassTraffic | null => {
+  if (plan.capabilities.splitUnit === 'pods') return null;
+  if (bypassedRequests !== null) {
+    if (bypassedRequests.requests < MIN_BYPASS_REQUESTS || doSessionsStayOnStable(plan.target, ALL_TRAFFIC))
+      return null;
+    return { perSecond: bypassedRequests.requests / (bypassedRequests.ms / 1000), at: ALL_TRAFFIC };
   }
-  const lastPassedStep = steps.findLast(({ verdict }) => verdict === 'passed');
+  const lastPassedStep = record.steps.findLast(({ verdict }) => verdict === 'passed');
   if (lastPassedStep === undefined || doSessionsStayOnStable(plan.target, lastPassedStep.weight)) return null;
   const perSecond = estimateRequestRateBypassingRoute(plan, lastPassedStep);
   return perSecond === 0 ? null : { perSecond, at: lastPassedStep.weight };
@@ -157,8 +168,11 @@ const formatAllRouteTrafficPhrase = ({ routes, selectors }: Target): string => {
  * Returns the phrase for a weight of 100% in a plan. It is "all traffic", or "all traffic on the route" if another path
  * reaches stable's pods.
  */
-export const formatPlanAllTrafficPhrase = ({ beside, target }: Pick<Plan, 'beside' | 'target'>): string =>
-  beside.length === 0 ? 'all traffic' : formatAllRouteTrafficPhrase(target);
+export const formatPlanAllTrafficPhrase = ({
+  bypassingObjects,
+  target,
+}: Pick<Plan, 'bypassingObjects' | 'target'>): string =>
+  bypassingObjects.length === 0 ? 'all traffic' : formatAllRouteTrafficPhrase(target);
 
 /**
  * Returns the phrase for a weight of 100% in a running rollout. It is "all traffic on the route" if requests are known

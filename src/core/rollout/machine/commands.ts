@@ -2,6 +2,7 @@ import type { RolloutCommand } from '../../../base/model/command.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { withoutEvidence } from '../../analysis/metric-state.ts';
@@ -19,45 +20,52 @@ import { checkApprovalTimeout, checkHoldExpired, isAwaitingApproval } from './wa
  */
 export const handleRolloutCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollout => {
   if (isCommandRecorded(rollout, command)) return rollout;
-  const refused = findCommandRejection(rollout, command);
-  const recordedRollout: Rollout = {
-    ...rollout,
-    asked: [...rollout.asked, { ...command, at: now, refused, acknowledged: false }],
-    revision: rollout.revision + 1,
-  };
-  return refused === null ? applyCommand(recordedRollout, command, now) : recordedRollout;
+  const rejection = findCommandRejection(rollout, command);
+  const recordedRollout: Rollout = updateRollout(rollout, {
+    control: { commands: [...rollout.control.commands, { ...command, at: now, rejection, isAcknowledged: false }] },
+    effects: { revision: rollout.effects.revision + 1 },
+  });
+  return rejection === null ? applyCommand(recordedRollout, command, now) : recordedRollout;
 };
 
 /**
  * True if the command has already been handled. A hand-written command has no id, so the same text counts as a new
  * command once the earlier annotation has been removed.
  */
-export const isCommandRecorded = ({ asked }: Rollout, { id, raw }: RolloutCommand): boolean =>
-  asked.some((recorded) => (id === null ? recorded.raw === raw && !recorded.acknowledged : recorded.id === id));
+export const isCommandRecorded = ({ control }: Rollout, { id, annotationValue }: RolloutCommand): boolean =>
+  control.commands.some((recorded) =>
+    id === null ? recorded.annotationValue === annotationValue && !recorded.isAcknowledged : recorded.id === id,
+  );
 
 /** Returns why a command cannot be applied in the rollout's current state, or null if it can. */
 export const findCommandRejection = (rollout: Rollout, command: RolloutCommand): string | null => {
   const { rolloutId } = rollout.plan.target;
   if (command.rolloutId !== null && command.rolloutId !== rolloutId)
     return `the command is for rollout ${command.rolloutId}, but the current rollout is ${rolloutId}`;
-  if (rollout.phase === 'rolling-back' || rollout.undoes) return 'the rollout is already rolling back';
+  if (rollout.phase === 'rolling-back' || rollout.promotion.isUndoing) return 'the rollout is already rolling back';
   switch (command.name) {
     case 'pause':
-      if (rollout.committedAt !== null) return 'stable is already being updated, so pausing would not be safer';
-      return rollout.paused === null ? null : `the rollout is already paused (${rollout.paused.by})`;
+      if (rollout.promotion.committedAt !== null)
+        return 'stable is already being updated, so pausing would not be safer';
+      return rollout.control.paused === null ? null : `the rollout is already paused (${rollout.control.paused.by})`;
     case 'resume':
-      if (isAwaitingApproval(rollout)) return findApproverProblem(rollout, command.by);
-      if (rollout.paused !== null || isAtUserDeployStep(rollout)) return null;
+      if (isAwaitingApproval(rollout)) return findApproverProblem(rollout, command.sender);
+      if (rollout.control.paused !== null || isAtUserDeployStep(rollout)) return null;
       return 'the rollout is neither paused nor waiting for approval';
     case 'promote':
-      if (rollout.committedAt !== null && !isPromotionStopped(rollout)) return 'the rollout is already being promoted';
-      return findApproverProblem(rollout, command.by);
+      if (rollout.promotion.committedAt !== null && !isPromotionStopped(rollout))
+        return 'the rollout is already being promoted';
+      return findApproverProblem(rollout, command.sender);
     case 'abort':
-      if (rollout.committedAt === null || isAtUserDeployStep(rollout) || canUndoHaltedPromotionAfterTakeover(rollout))
+      if (
+        rollout.promotion.committedAt === null ||
+        isAtUserDeployStep(rollout) ||
+        canUndoHaltedPromotionAfterTakeover(rollout)
+      )
         return null;
-      if (rollout.haltedBy !== undefined && isMovedPortUnderTraffic(rollout))
+      if (rollout.promotion.haltReason !== undefined && isMovedPortUnderTraffic(rollout))
         return 'stable serves all traffic on its new port, so going back now would lose requests. Finish the release with `command: promote`. After that, `command: rollback` releases the previous version';
-      return rollout.haltedBy === undefined || canUndoPromotion(rollout)
+      return rollout.promotion.haltReason === undefined || canUndoPromotion(rollout)
         ? 'stable is already being updated. When the promotion has finished, run `command: rollback` to restore the previous version'
         : 'the new version serves all traffic, and only the cleanup is left. Finish it with `command: promote`. After that, `command: rollback` releases the previous version';
   }
@@ -71,11 +79,11 @@ export const isAtUserDeployStep = ({ stage }: Rollout): boolean => hasStageFlag(
  * promotion.
  */
 const canUndoHaltedPromotionAfterTakeover = (rollout: Rollout): boolean =>
-  rollout.haltedBy !== undefined && rollout.observation === null && canUndoPromotion(rollout);
+  rollout.promotion.haltReason !== undefined && rollout.observation === null && canUndoPromotion(rollout);
 
 /** True while the canary is out of the route for Helm, so that moving a port back would lose requests. */
 export const isMovedPortUnderTraffic = ({ plan, stage }: Rollout): boolean =>
-  hasStageFlag(stage, 'isHelmHandover') && plan.target.application?.helm?.movesPort === true;
+  hasStageFlag(stage, 'isHelmHandover') && plan.target.wholeRelease?.helm?.movesPort === true;
 
 /**
  * True if a promotion can still be undone. That is impossible if the canary becomes the next stable, or once the
@@ -94,7 +102,7 @@ const isPromotionStopped = (rollout: Rollout): boolean =>
   rollout.observation === null || isAtUserDeployStep(rollout) || hasStageFlag(rollout.stage, 'isFallbackToCanary');
 
 const findApproverProblem = ({ plan }: Rollout, by: string | null): string | null => {
-  const { approvers, selfApproval } = plan.conduct.approval;
+  const { approvers, selfApproval } = plan.policy.approval;
   const login = by?.toLowerCase() ?? null;
   if (approvers.length > 0 && (login === null || !approvers.includes(login)))
     return `${by ?? 'an anonymous sender'} is not an approver (${approvers.join(', ')})`;
@@ -105,20 +113,23 @@ const findApproverProblem = ({ plan }: Rollout, by: string | null): string | nul
 };
 
 const applyCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollout => {
-  const by = command.by ?? 'a cluster user';
+  const by = command.sender ?? 'a cluster user';
   // If `hold` or the approval timeout expired while no job was running, any command other than `abort` fails the
   // rollout with that reason.
-  if (rollout.committedAt === null && command.name !== 'abort') {
+  if (rollout.promotion.committedAt === null && command.name !== 'abort') {
     const expiryReason = checkHoldExpired(rollout, now) ?? checkApprovalTimeout(rollout, now);
     if (expiryReason !== null) return rollBackOrHalt(rollout, expiryReason, now);
   }
   switch (command.name) {
     case 'pause':
-      return { ...rollout, paused: { by, since: now } };
+      return updateRollout(rollout, { control: { paused: { by, since: now } } });
     case 'resume':
       return resumeRollout(rollout, by, now);
     case 'promote':
-      return promoteRollout({ ...rollout, paused: null, approval: null, skipsSteps: true, untilReached: true }, now);
+      return promoteRollout(
+        updateRollout(rollout, { control: { paused: null, approval: null, skipsSteps: true, isUntilReached: true } }),
+        now,
+      );
     case 'abort':
       return abortRollout(rollout, by, now);
   }
@@ -126,11 +137,13 @@ const applyCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollo
 
 const resumeRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const approval =
-    isAwaitingApproval(rollout) && rollout.approval !== null ? { ...rollout.approval, by } : rollout.approval;
+    isAwaitingApproval(rollout) && rollout.control.approval !== null
+      ? { ...rollout.control.approval, by }
+      : rollout.control.approval;
   // At `until: promotion`, `resume` does nothing once `hold` has expired. The expiry is handled later, when it is
   // known which version stable runs.
   if (checkHoldExpired(rollout, now) !== null) return rollout;
-  const resumedRollout = { ...rollout, paused: null, approval };
+  const resumedRollout = updateRollout(rollout, { control: { paused: null, approval } });
   if (rollout.stage.name !== 'read-stable') return resumedRollout;
   return enterStageByName({ ...resumedRollout, reason: null }, 'await-stable', now);
 };
@@ -142,8 +155,11 @@ const resumeRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
 const promoteRollout = (rollout: Rollout, now: Ms): Rollout => {
   // Starting the promotion again would put the canary's Service back into the route, although it may be deleted.
   if (hasStageFlag(rollout.stage, 'isCleanup')) return { ...rollout, reason: null };
-  if (rollout.committedAt !== null) {
-    const resetRollout = { ...rollout, reason: null, metrics: rollout.metrics.map(withoutEvidence) };
+  if (rollout.promotion.committedAt !== null) {
+    const resetRollout = updateRollout(rollout, {
+      reason: null,
+      analysis: { metrics: rollout.analysis.metrics.map(withoutEvidence) },
+    });
     return enterStageByName(dropCancellableEffects(resetRollout), 'update-stable', now);
   }
   if (rollout.phase !== 'progressing' || !wasCanaryAnalysed(rollout)) return rollout;
@@ -156,16 +172,23 @@ export const skipRemainingSteps = (rollout: Rollout, now: Ms): Rollout =>
 
 const abortRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const reason: Reason = { code: 'aborted-by-user', text: `Aborted by ${by}`, metric: null };
-  if (rollout.committedAt === null) return rollBackOrHalt(rollout, reason, now);
+  if (rollout.promotion.committedAt === null) return rollBackOrHalt(rollout, reason, now);
   // Once the promotion has begun, the effect of `abort` depends on the version that stable runs, so the stable
   // Deployment is read first.
-  return enterStageByName({ ...dropCancellableEffects(rollout), reason, paused: null }, 'read-stable', now);
+  return enterStageByName(
+    updateRollout(dropCancellableEffects(rollout), { reason, control: { paused: null } }),
+    'read-stable',
+    now,
+  );
 };
 
 /** Starts waiting for the approval of the current step, unless the approval has already been requested. */
 export const requestApproval = (rollout: Rollout, now: Ms): Rollout => {
-  if (rollout.approval?.step === rollout.step) return rollout;
-  return { ...rollout, approval: { step: rollout.step, since: now, by: null }, revision: rollout.revision + 1 };
+  if (rollout.control.approval?.step === rollout.step) return rollout;
+  return updateRollout(rollout, {
+    control: { approval: { step: rollout.step, since: now, by: null } },
+    effects: { revision: rollout.effects.revision + 1 },
+  });
 };
 
 /**
@@ -173,11 +196,11 @@ export const requestApproval = (rollout: Rollout, now: Ms): Rollout => {
  * first step at or above the gate's weight. Returns null otherwise.
  */
 export const findReachedUntilGate = (rollout: Rollout): string | null => {
-  const { until } = rollout.plan.conduct;
-  if (until?.kind !== 'weight' || rollout.untilReached || rollout.skipsSteps) return null;
+  const { until } = rollout.plan.policy;
+  if (until?.kind !== 'weight' || rollout.control.isUntilReached || rollout.control.skipsSteps) return null;
   // The step that mirrors traffic is not one of the weights that the user configured, so `until` does not stop there.
   if (getCurrentPlannedStep(rollout).mirror !== undefined) return null;
-  return getCurrentPlannedStep(rollout).asked >= until.weight ? formatUntilGate(until) : null;
+  return getCurrentPlannedStep(rollout).configuredWeight >= until.weight ? formatUntilGate(until) : null;
 };
 
 /** Formats the `reason` output of a job whose command was rejected. */

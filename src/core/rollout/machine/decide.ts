@@ -6,6 +6,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
@@ -15,9 +16,9 @@ import { describeMissingData } from './first-scrape.ts';
 import { shouldKeepFailedCanary, withFailedCanaryKept } from './held-canary.ts';
 import { describeIncompleteCleanup } from './incomplete-cleanup.ts';
 import { describeLateErrors } from './late-errors.ts';
-import { withUnusedCohortWarning } from './phases/cohort.ts';
 import { findFailoverDuringStableWait } from './phases/failover.ts';
 import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } from './phases/in-place.ts';
+import { withUnusedMatchWarning } from './phases/match.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 import { findFreshObservation, isTrafficSplitByRouter, type StageDefinition } from './phases/stage-definition.ts';
 import { findFailureAfterPromotion } from './phases/verify-stable.ts';
@@ -48,8 +49,8 @@ import {
  * Computes the rollout's next state from one event. The function is pure: it records the event, then derives everything
  * else from the state and the event's `now`. It is level-triggered, so a resumed rollout needs no special handling.
  *
- * The result's `open` field lists the effects that should be running. The caller starts the new ones, drops the reads
- * and timers that are gone, and feeds each result back as an event with the effect's id.
+ * The result's `effects.pending` field lists the effects that should be running. The caller starts the new ones, drops
+ * the reads and timers that are gone, and feeds each result back as an event with the effect's id.
  *
  * Recording metric samples is costly, so a caller that also logs them can pass the `recorded` state.
  */
@@ -92,11 +93,12 @@ export const handleRolloutEvent = (
 };
 
 export const withWaitsAndEffects = (rollout: Rollout, now: Ms): Rollout =>
-  withDueEffects({ ...rollout, waits: listActiveWaits(rollout, now) }, now);
+  withDueEffects(updateRollout(rollout, { control: { waits: listActiveWaits(rollout, now) } }), now);
 
 /** True if the rollout has ended, or if the event is the late result of an effect that was dropped. */
 const isIgnoredEvent = (rollout: Rollout, event: RolloutEvent): boolean =>
-  isTerminalPhase(rollout.phase) || ('effect' in event && !rollout.open.some(({ id }) => id === event.effect));
+  isTerminalPhase(rollout.phase) ||
+  ('effect' in event && !rollout.effects.pending.some(({ id }) => id === event.effect));
 
 /**
  * Adds a warning if stable has no ready pod and the router needs one. An outage that ends before the rollout does would
@@ -106,7 +108,9 @@ const withStableOutageWarning = (rollout: Rollout): Rollout => {
   const requirement = findUnmetNeedForReadyStablePod(rollout);
   if (requirement === null) return rollout;
   const warning = `Stable lost all ready pods. ${describeRouterNeedForReadyStablePod(requirement)}`;
-  return rollout.warnings.includes(warning) ? rollout : { ...rollout, warnings: [...rollout.warnings, warning] };
+  return rollout.record.warnings.includes(warning)
+    ? rollout
+    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, warning] } });
 };
 
 /**
@@ -127,7 +131,7 @@ export const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   if (isCanaryUndersized(rollout)) return enterStageByName(rollout, 'scale', now);
   if (hasSweepSampledMetrics(rollout, now)) return keepRolloutPaused(rollout, now);
   if (definition.waitingFor(rollout, now) !== null || isBlockedBySuspectMetric(rollout)) return rollout;
-  if (rollout.paused === null || !wouldRaiseWeightNext(rollout)) return enterNextStage(rollout, now);
+  if (rollout.control.paused === null || !wouldRaiseWeightNext(rollout)) return enterNextStage(rollout, now);
   const hasAllTraffic = rollout.stage.name === 'all-traffic' || hasStageFlag(rollout.stage, 'isFullLoad');
   if (hasAllTraffic && !wereAllMetricsQueriedInStage(rollout, now)) return rollout;
   return keepRolloutPaused(rollout, now);
@@ -138,9 +142,9 @@ export const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
  * reopened a halted rollout only to move that traffic, the rollout halts again.
  */
 const continueAfterFailover = (rollout: Rollout, now: Ms): Rollout => {
-  if (rollout.checks && rollout.haltedBy !== undefined && rollout.paused === null)
-    return enterTerminalPhase(rollout, 'halted', rollout.haltedBy, now);
-  if (rollout.undoes) return enterStageByName(rollout, 'revert-stable', now);
+  if (rollout.control.isSampleOnly && rollout.promotion.haltReason !== undefined && rollout.control.paused === null)
+    return enterTerminalPhase(rollout, 'halted', rollout.promotion.haltReason, now);
+  if (rollout.promotion.isUndoing) return enterStageByName(rollout, 'revert-stable', now);
   const mustReadStable = isStableDeployedByUser(rollout) || rollout.reason !== null;
   return enterStageByName(rollout, mustReadStable ? 'read-stable' : 'stable-ready', now);
 };
@@ -155,7 +159,7 @@ const handleStageFailure = (
   if (doubt !== null) return startRecheck(rollout, doubt, reason, now);
   if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
   const warning = describeIncompleteCleanup(rollout, reason);
-  return enterNextStage({ ...rollout, warnings: [...rollout.warnings, warning] }, now);
+  return enterNextStage(updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, warning] } }), now);
 };
 
 /** True if the canary has too few pods for its weight, as happens when stable is scaled up during a step. */
@@ -172,8 +176,8 @@ const isCanaryUndersized = (rollout: Rollout): boolean =>
 const hasCanaryBackendReappeared = (rollout: Rollout): boolean =>
   hasStageFlag(rollout.stage, 'needsRestoredRoute') &&
   isTrafficSplitByRouter(rollout) &&
-  findFreshObservation(rollout)?.restored === false &&
-  !rollout.restoredAgain;
+  findFreshObservation(rollout)?.isRouteRestored === false &&
+  !rollout.effects.wasRouteRestoredTwice;
 
 /**
  * The warning for a route that had to be restored a second time. There is no third attempt, so that a client which
@@ -183,7 +187,10 @@ const BACKEND_REAPPEARED_WARNING = 'The canary backend reappeared in the route a
 
 const restoreRouteAgain = (rollout: Rollout, now: Ms): Rollout =>
   enterStageByName(
-    { ...rollout, restoredAgain: true, warnings: [...rollout.warnings, BACKEND_REAPPEARED_WARNING] },
+    updateRollout(rollout, {
+      effects: { wasRouteRestoredTwice: true },
+      record: { warnings: [...rollout.record.warnings, BACKEND_REAPPEARED_WARNING] },
+    }),
     'restore-route',
     now,
   );
@@ -193,11 +200,11 @@ const restoreRouteAgain = (rollout: Rollout, now: Ms): Rollout =>
  * canary already had is allowed.
  */
 const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
-  const { phase, stage, steps, step, traffic } = rollout;
+  const { phase, stage, record, step, traffic } = rollout;
   if (phase === 'preparing') return findNextStageDefinition(rollout) === null;
   const { stopsIfPaused } = getStageProperties(stage);
-  if (stopsIfPaused === 'before-new-step') return steps[step] === undefined;
-  if (stopsIfPaused === 'below-all-traffic') return traffic.wanted.canary < ALL_TRAFFIC;
+  if (stopsIfPaused === 'before-new-step') return record.steps[step] === undefined;
+  if (stopsIfPaused === 'below-all-traffic') return traffic.desired.canary < ALL_TRAFFIC;
   return stopsIfPaused === 'always';
 };
 
@@ -206,16 +213,16 @@ const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
  * and the rollout stays paused.
  */
 const keepRolloutPaused = (rollout: Rollout, now: Ms): Rollout => {
-  if (!rollout.checks || rollout.paused === null) return rollout;
-  const { by } = rollout.paused;
+  if (!rollout.control.isSampleOnly || rollout.control.paused === null) return rollout;
+  const { by } = rollout.control.paused;
   const text = `The rollout is still paused (${by})`;
   return endJobWithRolloutPaused(rollout, by, { code: 'paused', text, metric: null }, now);
 };
 
 /** True once `sweep` has sampled every metric of a paused step, however much of the step's interval is left. */
 const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
-  rollout.checks &&
-  rollout.paused !== null &&
+  rollout.control.isSampleOnly &&
+  rollout.control.paused !== null &&
   hasStageFlag(rollout.stage, 'holdsStep') &&
   wereAllMetricsQueriedInStage(rollout, now);
 
@@ -229,7 +236,7 @@ const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
   const definition = findNextStageDefinition(rollout);
   if (definition !== null)
     return enterStage(
-      withPromotionWarnings(withUncomparedDigestWarnings(withUnusedCohortWarning(rollout))),
+      withPromotionWarnings(withUncomparedDigestWarnings(withUnusedMatchWarning(rollout))),
       definition,
       now,
     );
@@ -239,7 +246,7 @@ const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
     case 'progressing':
       return finishStep(rollout, now);
     case 'promoting': {
-      if (rollout.undoes) return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
+      if (rollout.promotion.isUndoing) return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
       const failure = findFailureAfterPromotion(rollout);
       if (failure !== null) return enterTerminalPhase(rollout, 'halted', failure, now);
       return enterTerminalPhase(rollout, 'promoted', buildCompletedReason(rollout), now);
@@ -254,7 +261,7 @@ const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
  * can serve, then more pods, then the remaining traffic. After that, the rollout halts.
  */
 const continueFallbackToCanary = (rollout: Rollout, now: Ms): Rollout => {
-  if (rollout.stage.name === 'keep-capacity' && rollout.traffic.wanted.canary < ALL_TRAFFIC)
+  if (rollout.stage.name === 'keep-capacity' && rollout.traffic.desired.canary < ALL_TRAFFIC)
     return enterStageByName(rollout, 'keep-canary', now);
   if (rollout.stage.name === 'keep-canary' && needsMoreCanaryPods(rollout))
     return enterStageByName(rollout, 'keep-capacity', now);
@@ -270,7 +277,7 @@ const buildCompletedReason = (rollout: Rollout): Reason => ({
 /** Ends the job at the `until` gate and leaves the rollout paused. When it is resumed, it continues past the gate. */
 const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
   endJobWithRolloutPaused(
-    { ...rollout, untilReached: true },
+    updateRollout(rollout, { control: { isUntilReached: true } }),
     until,
     { code: 'paused', text: `Reached \`${until}\``, metric: null },
     now,
@@ -278,33 +285,42 @@ const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
 
 /** Adds a warning if traffic bypassed the route, or if a weight after the last step had errors or no analysis. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
-  const { stage, plan, undoes, warnings } = rollout;
-  if (undoes) return rollout;
+  const {
+    stage,
+    plan,
+    promotion,
+    record: { warnings },
+  } = rollout;
+  if (promotion.isUndoing) return rollout;
   if (hasStageFlag(stage, 'awaitsUpdatedStable')) {
     const bypassWarning = describeBypassTraffic(rollout);
     if (bypassWarning !== null && !warnings.includes(bypassWarning))
-      return { ...rollout, warnings: [...warnings, bypassWarning] };
+      return updateRollout(rollout, { record: { warnings: [...warnings, bypassWarning] } });
   }
   const missingFullLoadData = hasStageFlag(stage, 'isFullLoad') ? describeMissingData(rollout) : null;
   if (missingFullLoadData !== null)
-    return { ...rollout, warnings: [...warnings, `The canary was not analysed at full load (${missingFullLoadData})`] };
+    return updateRollout(rollout, {
+      record: { warnings: [...warnings, `The canary was not analysed at full load (${missingFullLoadData})`] },
+    });
   // Without a router, no traffic is shifted back to the updated stable, so there is no reason to warn of missing metric
   // data.
-  if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.abilities.allTraffic) return rollout;
+  if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.capabilities.supportsAllTraffic) return rollout;
   const lateErrors = hasStageFlag(stage, 'isFirstTrafficReturn') ? null : describeLateErrors(rollout);
-  if (lateErrors !== null) return { ...rollout, warnings: [...warnings, lateErrors] };
+  if (lateErrors !== null) return updateRollout(rollout, { record: { warnings: [...warnings, lateErrors] } });
   const missingData = describeMissingData(rollout);
   if (missingData === null) return rollout;
   const trafficText = hasStageFlag(stage, 'isFirstTrafficReturn') ? 'with part of the traffic' : 'with all traffic';
-  return { ...rollout, warnings: [...warnings, `The updated stable was not analysed ${trafficText} (${missingData})`] };
+  return updateRollout(rollout, {
+    record: { warnings: [...warnings, `The updated stable was not analysed ${trafficText} (${missingData})`] },
+  });
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {
   // `promote` skips the remaining steps only once the canary has been analysed. A step at weight 0 has no traffic to
   // analyse, so the rollout first goes on to the next step.
-  if (rollout.skipsSteps && !isZeroWeightStep(rollout)) return skipRemainingSteps(rollout, now);
-  const isApproved = rollout.approval?.step === rollout.step && rollout.approval.by !== null;
-  if (getCurrentPlannedStep(rollout).approval && !isApproved && !rollout.skipsSteps)
+  if (rollout.control.skipsSteps && !isZeroWeightStep(rollout)) return skipRemainingSteps(rollout, now);
+  const isApproved = rollout.control.approval?.step === rollout.step && rollout.control.approval.by !== null;
+  if (getCurrentPlannedStep(rollout).approval && !isApproved && !rollout.control.skipsSteps)
     return requestApproval(rollout, now);
   const until = findReachedUntilGate(rollout);
   if (until !== null) return pauseAtUntilGate(rollout, until, now);

@@ -12,6 +12,7 @@ import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatDuration, formatTime } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { getFirstAnalysedTimeBucketStart, type MetricUpdate } from '../../analysis/counted.ts';
@@ -41,8 +42,8 @@ const getRequiredMetricDataEndTime = (rollout: Rollout, provider: TimeBuckets): 
     hasStageFlag(rollout.stage, 'holdsStep') ? getNextTimeBucketBoundary(provider, rollout.stage.countedUntil) : 0,
   );
 
-const getLastReportedTimeBucketEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>
-  toldUntil?.[getVersionUnderTest(rollout)] ?? 0;
+const getLastReportedTimeBucketEnd = (rollout: Rollout, { bucketsReadUntil }: MetricState): Ms =>
+  bucketsReadUntil?.[getVersionUnderTest(rollout)] ?? 0;
 
 /**
  * Returns when a delayed metrics provider should have the data for the end of the step. Returns 0 if the rollout is not
@@ -54,22 +55,25 @@ export const getProviderDataReadyTime = (rollout: Rollout): Ms => {
 };
 
 /** True if a metrics provider that reports late, in time buckets, has not yet been queried for the end of the step. */
-export const isAwaitingDelayedData = (rollout: Rollout, { store }: MetricSpec, { nextAt }: MetricState): boolean =>
-  store !== undefined && nextAt <= getProviderDataReadyTime(rollout);
+export const isAwaitingDelayedData = (
+  rollout: Rollout,
+  { provider }: MetricSpec,
+  { nextQueryAt }: MetricState,
+): boolean => provider !== undefined && nextQueryAt <= getProviderDataReadyTime(rollout);
 
 /**
  * Describes the data that the metrics provider still lacks. Returns null if nothing is missing, or if
  * `on-no-data: ignore` lets the step end without the data.
  */
 export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, state: MetricState): string | null => {
-  const { store, name, onNoData } = spec;
+  const { provider, name, onNoData } = spec;
   if (
-    store === undefined ||
-    getLastReportedTimeBucketEnd(rollout, state) >= getRequiredMetricDataEndTime(rollout, store)
+    provider === undefined ||
+    getLastReportedTimeBucketEnd(rollout, state) >= getRequiredMetricDataEndTime(rollout, provider)
   )
     return null;
   if (isAwaitingDelayedData(rollout, spec, state))
-    return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
+    return `${name}: the metrics provider lags by ${formatDuration(provider.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
   if (onNoData === 'ignore') return null;
   return `${name}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
 };
@@ -78,9 +82,9 @@ export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, 
  * True if the metric can have data for the current weight. A provider that aggregates in time buckets must first have
  * reported one full bucket at that weight.
  */
-export const hasDataForCurrentWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
-  store === undefined ||
-  getLastReportedTimeBucketEnd(rollout, state) >= getFirstTimeBucketEndAtCurrentWeight(rollout, store);
+export const hasDataForCurrentWeight = (rollout: Rollout, { provider }: MetricSpec, state: MetricState): boolean =>
+  provider === undefined ||
+  getLastReportedTimeBucketEnd(rollout, state) >= getFirstTimeBucketEndAtCurrentWeight(rollout, provider);
 
 const getNewestSampleTime = (sample: Sample | undefined): Ms => {
   if (sample?.kind === 'value') return sample.at;
@@ -92,12 +96,12 @@ const getNewestSampleTime = (sample: Sample | undefined): Ms => {
  * canary. That is assumed if the bucket starts before this rollout, and the bucket before it had failures.
  */
 const mayHoldEarlierCanaryFailures = (
-  { startedAt }: Rollout,
+  { record }: Rollout,
   { bucketMs }: TimeBuckets,
   canary: Sample | undefined,
   boundary: Ms,
 ): boolean => {
-  if (canary?.kind !== 'counters' || boundary >= startedAt) return false;
+  if (canary?.kind !== 'counters' || boundary >= record.startedAt) return false;
   const readCounterValue = ({ points }: Series, end: Ms): number => points.findLast(([at]) => at <= end)?.[1] ?? 0;
   return canary.failures.some(
     (series) => readCounterValue(series, boundary) > readCounterValue(series, boundary - bucketMs),
@@ -116,10 +120,12 @@ const dropDataBeforeCanaryStart = (
 ): Sample | undefined => {
   const sample = getSample(version);
   if (sample?.kind !== 'counters' || getVersionUnderTest(rollout) === 'stable') return sample;
-  const { plan, steps, startedAt } = rollout;
+  const { plan, record } = rollout;
   const boundary = getTimeBucketStart(
     provider,
-    plan.target.mirrors ? getFirstAnalysedTimeBucketStart(rollout, provider) : (steps[0]?.startedAt ?? startedAt),
+    plan.target.mirrors
+      ? getFirstAnalysedTimeBucketStart(rollout, provider)
+      : (record.steps[0]?.startedAt ?? record.startedAt),
   );
   const since = mayHoldEarlierCanaryFailures(rollout, provider, getSample('canary'), boundary)
     ? boundary + provider.bucketMs
@@ -150,25 +156,28 @@ export const recordDelayedSamples = (
   const isOld =
     subjectSample?.kind === 'value' &&
     (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedTimeBucketEnd(rollout, before));
-  const { metric, dropped } = isOld
-    ? { metric: before, dropped: [] }
+  const { metric, podsWithDrop } = isOld
+    ? { metric: before, podsWithDrop: [] }
     : recordSamples((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));
   const getDataEnd = (version: VersionRole): Ms =>
-    Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(getSample(version)));
-  const toldUntil = { stable: getDataEnd('stable'), canary: getDataEnd('canary') };
+    Math.max(before.bucketsReadUntil?.[version] ?? 0, getNewestSampleTime(getSample(version)));
+  const bucketsReadUntil = { stable: getDataEnd('stable'), canary: getDataEnd('canary') };
   const isEarly =
     completeUntil < firstBucketEnd && getSample('stable')?.kind !== 'error' && getSample('canary')?.kind !== 'error';
   const newestDataAt =
-    subjectSample?.kind === 'value' ? subjectSample.at : Math.max(toldUntil.stable, toldUntil.canary);
+    subjectSample?.kind === 'value' ? subjectSample.at : Math.max(bucketsReadUntil.stable, bucketsReadUntil.canary);
   const isStale = metric.noDataSince === null && completeUntil - newestDataAt >= getStaleDataThresholdMs(provider);
   let analysedMetric = metric;
   if (isEarly) {
-    analysedMetric = { ...metric, noDataSince: null, noDataWhy: null, sampledAt: now };
+    analysedMetric = { ...metric, noDataSince: null, noDataReason: null, sampledAt: now };
   } else if (isStale) {
     const why = `the metrics provider has no data after ${formatTime(newestDataAt)}`;
     analysedMetric = markMetricWithoutData(rollout, { ...metric, noDataSince: before.noDataSince }, why, now);
   }
-  return { metric: { ...analysedMetric, toldUntil, nextAt: getNextBucketCompleteTime(provider, queriedAt) }, dropped };
+  return {
+    metric: { ...analysedMetric, bucketsReadUntil, nextQueryAt: getNextBucketCompleteTime(provider, queriedAt) },
+    podsWithDrop,
+  };
 };
 
 /**
@@ -179,5 +188,7 @@ export const withProviderLagWarning = (rollout: Rollout): Rollout => {
   const provider = findDelayedErrorCountProvider(rollout.plan);
   if (provider === null || rollout.phase !== 'rolling-back') return rollout;
   const text = `The metrics provider lags by ${formatDuration(provider.delayMs)}, so these numbers do not include the canary's last requests and errors`;
-  return rollout.warnings.includes(text) ? rollout : { ...rollout, warnings: [...rollout.warnings, text] };
+  return rollout.record.warnings.includes(text)
+    ? rollout
+    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, text] } });
 };

@@ -31,8 +31,8 @@ export const describeCheckStatusChange = (
     : { text: `is in progress: ${why}` };
 };
 
-const describeCheckEnd = ({ state, why, askedAt, endedAt }: RequestedCheck): CheckUpdate | null => {
-  if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? askedAt) - askedAt)}` };
+const describeCheckEnd = ({ state, why, requestedAt, endedAt }: RequestedCheck): CheckUpdate | null => {
+  if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? requestedAt) - requestedAt)}` };
   if (state !== 'dropped') return null;
   return why === null
     ? { text: 'was cancelled because its result is no longer needed' }

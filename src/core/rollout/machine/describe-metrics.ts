@@ -12,7 +12,7 @@ type PlannedMetric = Rollout['plan']['metrics'][number];
 /** Summarises all metrics at the current weight for one log line. Returns '' if there are no metrics. */
 export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
   [
-    ...rollout.metrics.map((state) => describeMetricState(rollout, state, now)),
+    ...rollout.analysis.metrics.map((state) => describeMetricState(rollout, state, now)),
     describeLoadErrorRates(rollout),
     describeStepLogErrors(rollout),
   ]
@@ -30,7 +30,7 @@ export const describeMetricState = (rollout: Rollout, state: MetricState, now: M
 };
 
 const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: MetricState, now: Ms): string => {
-  if (state.noDataSince !== null) return state.noDataWhy ?? 'no data';
+  if (state.noDataSince !== null) return state.noDataReason ?? 'no data';
   const versions: readonly VersionRole[] =
     getVersionUnderTest(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
   if (spec.kind === 'measured' || hasOnlyMeanLatency(spec, state)) {
@@ -48,7 +48,7 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
   const rates: string[] = [];
   for (const version of versions) {
     const { requests, failures } = state.step[version];
-    const atLeast = state.hasOtherBuckets && version === state.subject ? 'at least ' : '';
+    const atLeast = state.hasOtherBuckets && version === state.versionUnderTest ? 'at least ' : '';
     if (requests > 0) rates.push(`${version} ${atLeast}${formatRate(failures, requests)}${slowSuffix}`);
     else if (isVersionRouted(rollout, version)) rates.push(`${version} ${missingText}`);
   }
@@ -60,10 +60,12 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
  * new pod must first be discovered.
  */
 const describeZeroRequestCount = ({ stage, plan }: Rollout, spec: PlannedMetric, now: Ms): string => {
-  if (spec.kind !== 'measured' && spec.store !== undefined) return 'waiting for the metrics provider';
+  if (spec.kind !== 'measured' && spec.provider !== undefined) return 'waiting for the metrics provider';
   const isEarly = now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
   return isEarly ? 'waiting for the next scrape' : 'request counters have not increased';
 };
 
-const isVersionRouted = ({ traffic: { wanted } }: Rollout, version: VersionRole): boolean =>
-  version === 'stable' ? wanted.canary < ALL_TRAFFIC : wanted.canary > 0 || wanted.mirror > 0 || wanted.cohort !== null;
+const isVersionRouted = ({ traffic: { desired } }: Rollout, version: VersionRole): boolean =>
+  version === 'stable'
+    ? desired.canary < ALL_TRAFFIC
+    : desired.canary > 0 || desired.mirror > 0 || desired.headerRouting !== null;

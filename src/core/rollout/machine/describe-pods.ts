@@ -3,7 +3,7 @@ import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 
 const findCanaryFailureReason = ({ stage, observation }: Rollout): string | null =>
-  hasStageFlag(stage, 'reportsCanaryStartErrors') ? (observation?.canary?.failure ?? null) : null;
+  hasStageFlag(stage, 'reportsCanaryStartErrors') ? (observation?.canary?.startFailure ?? null) : null;
 
 /** Returns why the canary's pods fail to start, or null while they are starting normally. The text is untrusted. */
 export const findCanaryStartError = (rollout: Rollout): string | null =>

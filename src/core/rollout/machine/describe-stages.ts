@@ -9,15 +9,15 @@ import { hasStepPassedWithoutData } from './steps.ts';
 const toStageStart = (rollout: Rollout): StageStart => ({
   plan: rollout.plan,
   step: rollout.plan.steps[rollout.step],
-  traffic: rollout.traffic.wanted,
-  verificationLevel: rollout.traffic.rung,
-  hasHadTraffic: rollout.traffic.firstAt !== null,
+  traffic: rollout.traffic.desired,
+  verificationLevel: rollout.traffic.verificationLevel,
+  hasHadTraffic: rollout.traffic.firstTrafficAt !== null,
   observation: rollout.observation,
-  skipsSteps: rollout.skipsSteps,
-  isUndoing: rollout.undoes,
+  skipsSteps: rollout.control.skipsSteps,
+  isUndoing: rollout.promotion.isUndoing,
   allTrafficText: formatAllTrafficPhrase(rollout),
   endOfStepsText: describeEndOfSteps(rollout),
-  recheckReason: rollout.rechecks?.at(-1)?.reason.text ?? '',
+  recheckReason: rollout.analysis.rechecks?.at(-1)?.reason.text ?? '',
 });
 
 /** Returns the log line for the start of the current stage, or null if the stage has none. */
@@ -25,9 +25,11 @@ export const describeStageStart = (rollout: Rollout): string | null =>
   getStageProperties(rollout.stage).describe?.(toStageStart(rollout)) ?? null;
 
 const describeEndOfSteps = (rollout: Rollout): string => {
-  if (rollout.skipsSteps) return 'Skipping the remaining steps';
-  const count = rollout.steps.filter((step) => hasStepPassedWithoutData(rollout, step)).length;
-  return count === 0 ? 'All steps passed' : `All steps ended, ${count} of ${rollout.steps.length} without analysis`;
+  if (rollout.control.skipsSteps) return 'Skipping the remaining steps';
+  const count = rollout.record.steps.filter((step) => hasStepPassedWithoutData(rollout, step)).length;
+  return count === 0
+    ? 'All steps passed'
+    : `All steps ended, ${count} of ${rollout.record.steps.length} without analysis`;
 };
 
 /** True if the start of the current stage is logged only at `debug` level. */

@@ -78,10 +78,10 @@ const joinSentences = (...parts: readonly string[]): string => parts.filter((par
 // --- heartbeat ----------------------------------------------------------------
 
 /** States the desired weight as a fact only once the router has confirmed it. */
-const describeConfirmedWeight = ({ traffic: { wanted, verified } }: Rollout): string => {
+const describeConfirmedWeight = ({ traffic: { desired, verified } }: Rollout): string => {
   const confirmed = verified?.canary ?? 0;
-  if (confirmed === wanted.canary) return `at ${formatWeight(confirmed)}`;
-  return `last confirmed at ${formatWeight(confirmed)} (target ${formatWeight(wanted.canary)})`;
+  if (confirmed === desired.canary) return `at ${formatWeight(confirmed)}`;
+  return `last confirmed at ${formatWeight(confirmed)} (target ${formatWeight(desired.canary)})`;
 };
 
 /** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
@@ -92,14 +92,19 @@ export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => 
 };
 
 const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
-  const { stage, paused, plan, step } = rollout;
+  const {
+    stage,
+    control: { paused },
+    plan,
+    step,
+  } = rollout;
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
   if (isAwaitingApproval(rollout)) return 'waiting for approval';
   if (isWaitingForGroup(rollout)) return 'waiting for the other Deployments';
   const intervalMs = plan.steps[step]?.intervalMs ?? 0;
   if (hasStageFlag(stage, 'holdsStep') && stage.heldMs < intervalMs)
     return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
-  if (rollout.waits.length > 0) return 'waiting for more data';
+  if (rollout.control.waits.length > 0) return 'waiting for more data';
   return `waiting for ${findStageDefinition(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
 };
 
@@ -111,17 +116,17 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
  */
 const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: Rollout): readonly JournalEntry[] => {
   if (event.kind !== 'sampled') return [];
-  const effect = before.open.find(({ id }) => id === event.effect);
+  const effect = before.effects.pending.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
   // The log lines are grouped under the phase in which the samples were taken, because a verdict on these samples may
   // already have ended that phase.
   const entries: JournalEntry[] = [];
   for (const name of effect.metrics) {
-    const state = recorded.metrics.find((metric) => metric.name === name);
+    const state = recorded.analysis.metrics.find((metric) => metric.name === name);
     if (state === undefined) continue;
     entries.push(createLogEntry(before, event.now, describeMetricState(recorded, state, event.now), 'debug'));
   }
-  for (const state of recorded.metrics) {
+  for (const state of recorded.analysis.metrics) {
     const warning = describeNewSuspectMetric(before, state);
     if (warning !== null) entries.push(createLogEntry(before, event.now, warning, 'warning'));
   }
@@ -132,10 +137,10 @@ const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: R
  * Returns a warning if a metric has started to block the next weight, or if a dry-run metric would have rolled back for
  * the first time. Returns null otherwise.
  */
-const describeNewSuspectMetric = (before: Rollout, { verdict, wouldHave, name }: MetricState): string | null => {
-  const previousState = before.metrics.find((metric) => metric.name === name);
-  if (wouldHave !== null && previousState?.wouldHave === null)
-    return `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`;
+const describeNewSuspectMetric = (before: Rollout, { verdict, dryRunFailure, name }: MetricState): string | null => {
+  const previousState = before.analysis.metrics.find((metric) => metric.name === name);
+  if (dryRunFailure !== null && previousState?.dryRunFailure === null)
+    return `Dry run, would have rolled back. ${name}: ${dryRunFailure.explanation}`;
   const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
   if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'hidesSuspectMetrics'))
     return null;
@@ -144,17 +149,17 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, wouldHave, name }:
 
 /** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
 const describeNewWaitsForMetricData = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
-  after.waits
+  after.control.waits
     .filter((wait) => wait.kind === 'no-data')
-    .filter(({ metric }) => !before.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
+    .filter(({ metric }) => !before.control.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
     .map(({ why }) => createLogEntry(after, event.now, `Waiting for metrics (${why})`, 'warning'));
 
 const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
     return [createLogEntry(before, event.now, joinSentences('Load test passed', describeLoadErrorRates(after)))];
-  const isPassed = ({ steps }: Rollout): boolean => steps[before.step]?.verdict === 'passed';
+  const isPassed = ({ record }: Rollout): boolean => record.steps[before.step]?.verdict === 'passed';
   if (before.phase !== 'progressing' || isPassed(before) || !isPassed(after)) return [];
-  const step = after.steps[before.step];
+  const step = after.record.steps[before.step];
   const outcome =
     step !== undefined && hasStepPassedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
   // The log line shows the metrics from before the next step began, because a new weight resets the request counts.
@@ -170,31 +175,33 @@ const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: 
     if (event.outcome.code === 'migration-failed') return [];
     return [createLogEntry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
   }
-  if (event.kind === 'observe-failed' && before.stage.trouble !== event.reason) {
+  if (event.kind === 'observe-failed' && before.stage.problem !== event.reason) {
     return [createLogEntry(before, event.now, `Could not read from the API server: ${event.reason}`, 'warning')];
   }
   if (event.kind === 'save-failed')
     return [createLogEntry(before, event.now, `Could not save the rollout state: ${event.reason}`, 'warning')];
-  const loadError = after.load?.trouble ?? null;
+  const loadError = after.checks.load?.problem ?? null;
   // With `route: replicas`, the canary has no pod until the `shift` stage has started one. Errors of the requests that
   // `load` generates are expected during that stage, and are not logged.
-  if (loadError !== null && loadError !== before.load?.trouble && !hasStageFlag(after.stage, 'setsStepWeight'))
+  if (loadError !== null && loadError !== before.checks.load?.problem && !hasStageFlag(after.stage, 'setsStepWeight'))
     return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
-  const warnings = after.warnings.slice(before.warnings.length);
+  const warnings = after.record.warnings.slice(before.record.warnings.length);
   const podError = describeNewCanaryStartError(before, event, after);
   if (podError !== null) warnings.unshift(podError);
   return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
 };
 
-const isServiceSelectorFallbackWrite = ({ open }: Rollout, id: number): boolean =>
-  open.some((effect) => effect.id === id && effect.kind === 'write' && effect.intent.kind === 'last-resort');
+const isServiceSelectorFallbackWrite = ({ effects }: Rollout, id: number): boolean =>
+  effects.pending.some((effect) => effect.id === id && effect.kind === 'write' && effect.intent.kind === 'last-resort');
 
 /**
  * Returns the replica count if this effect scales the canary up for the next weight during the current step, and
  * otherwise null.
  */
-const findScaleUpReplicasForNextWeight = ({ stage, open }: Rollout, id: number): number | null => {
-  const effect = hasStageFlag(stage, 'holdsStep') ? open.find((candidate) => candidate.id === id) : undefined;
+const findScaleUpReplicasForNextWeight = ({ stage, effects }: Rollout, id: number): number | null => {
+  const effect = hasStageFlag(stage, 'holdsStep')
+    ? effects.pending.find((candidate) => candidate.id === id)
+    : undefined;
   const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
   return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
 };
@@ -229,7 +236,7 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
     return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
   }
   if (!hasStageFlag(before.stage, 'isFallbackToCanary') && after.stage.name === 'keep-canary') {
-    const isWeightUnchanged = after.traffic.wanted.canary === before.traffic.wanted.canary;
+    const isWeightUnchanged = after.traffic.desired.canary === before.traffic.desired.canary;
     const trafficText = isWeightUnchanged
       ? 'Traffic is unchanged'
       : 'Shifting traffic to the canary, which passed the analysis';
@@ -260,7 +267,7 @@ const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
   const isReturned = hasStageFlag(before.stage, 'precedesDrain');
   return (
     isReturned &&
-    after.traffic.firstAt !== null &&
+    after.traffic.firstTrafficAt !== null &&
     after.stage.name !== 'drain' &&
     hasStageFlag(after.stage, 'isCleanup')
   );
@@ -268,7 +275,7 @@ const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
 
 const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (isTerminalPhase(before.phase) || !isTerminalPhase(after.phase)) return [];
-  const durationText = formatDuration(event.now - after.startedAt);
+  const durationText = formatDuration(event.now - after.record.startedAt);
   const reason = after.reason?.text ?? '';
   switch (after.phase) {
     case 'promoted':
@@ -288,8 +295,8 @@ const describeRolloutEnd = (before: Rollout, event: RolloutEvent, after: Rollout
 };
 
 const describePausedRollout = (rollout: Rollout, now: Ms): string => {
-  const { plan, reason, paused } = rollout;
-  const remainingMs = Math.max(0, (paused?.since ?? now) + plan.conduct.holdMs - now);
+  const { plan, reason, control } = rollout;
+  const remainingMs = Math.max(0, (control.paused?.since ?? now) + plan.policy.holdMs - now);
   return `Paused with the canary ${describeConfirmedWeight(rollout)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
 };
 
@@ -297,12 +304,12 @@ const describePausedRollout = (rollout: Rollout, now: Ms): string => {
 
 const describeCommandResult = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (event.kind !== 'commanded') return [];
-  const recordedCommand = after.asked.at(-1);
-  if (after.asked.length === before.asked.length || recordedCommand === undefined) return [];
+  const recordedCommand = after.control.commands.at(-1);
+  if (after.control.commands.length === before.control.commands.length || recordedCommand === undefined) return [];
   const { command, now } = event;
-  const sender = command.by ?? 'a cluster user';
-  if (recordedCommand.refused !== null) {
-    const text = `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.refused}`;
+  const sender = command.sender ?? 'a cluster user';
+  if (recordedCommand.rejection !== null) {
+    const text = `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.rejection}`;
     return [createLogEntry(before, now, text, 'warning')];
   }
   const text = `Received \`${command.name}\` from ${sender}${describeCommandEffect(before, command, after)}`;
@@ -310,10 +317,10 @@ const describeCommandResult = (before: Rollout, event: RolloutEvent, after: Roll
 };
 
 const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after: Rollout): string => {
-  const weight = formatWeight(after.traffic.wanted.canary);
+  const weight = formatWeight(after.traffic.desired.canary);
   switch (name) {
     case 'pause':
-      return `. Holding at ${weight} for up to ${formatDuration(after.plan.conduct.holdMs)} while the analysis continues`;
+      return `. Holding at ${weight} for up to ${formatDuration(after.plan.policy.holdMs)} while the analysis continues`;
     case 'resume':
       return isAwaitingApproval(before) ? '. Step approved' : '';
     case 'promote':
@@ -325,7 +332,7 @@ const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after:
 
 const describeApprovalRequest = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (!isAwaitingApproval(after) || isAwaitingApproval(before)) return [];
-  const { approvers, timeoutMs } = after.plan.conduct.approval;
+  const { approvers, timeoutMs } = after.plan.policy.approval;
   const approversText = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
   const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
   const text = `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`;
@@ -339,10 +346,10 @@ const describeApprovalRequest = (before: Rollout, event: RolloutEvent, after: Ro
  * causes.
  */
 const describeCheckUpdates = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
-  if (before.workflows === after.workflows) return [];
+  if (before.checks.workflows === after.checks.workflows) return [];
   const entries: JournalEntry[] = [];
-  for (const [index, check] of (after.workflows ?? []).entries()) {
-    const update = describeCheckStatusChange(before.workflows?.[index], check);
+  for (const [index, check] of (after.checks.workflows ?? []).entries()) {
+    const update = describeCheckStatusChange(before.checks.workflows?.[index], check);
     if (update === null) continue;
     const text = `The ${describeCheckKind(check)} ${check.file} ${update.text}`;
     entries.push(createLogEntry(after, event.now, text, update.level));

@@ -3,6 +3,7 @@
 
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 
 /** The canary counts as drained after this long without a request, however few scrapes that covers. */
@@ -29,8 +30,8 @@ export const getIdleScrapesNeededForDrain = (scrapeIntervalMs: Ms): number =>
  */
 export const shouldReadDrainCounters = ({ stage, plan, traffic }: Rollout): boolean =>
   stage.name === 'drain' &&
-  traffic.wanted.canary === 0 &&
-  plan.abilities.unit === 'requests' &&
+  traffic.desired.canary === 0 &&
+  plan.capabilities.splitUnit === 'requests' &&
   plan.metrics.every(({ kind }) => kind === 'measured');
 
 const getDrainStartTime = ({ stage }: Rollout): Ms => stage.verifiedAt ?? stage.since;
@@ -58,17 +59,24 @@ export const recordDrainCounters = (
   names: readonly string[],
   samples: readonly Sample[],
   now: Ms,
-): Rollout => ({
-  ...rollout,
-  metrics: rollout.metrics.map((metric) => {
-    if (!names.includes(metric.name)) return metric;
-    const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.arm === 'canary');
-    const neededScrapes = getIdleScrapesNeededForDrain(getScrapeIntervalMs(rollout));
-    const isDrained =
-      sample?.kind === 'counters' && haveCountersStopped(sample.requests, getDrainStartTime(rollout), neededScrapes);
-    return { ...metric, nextAt: now + getDrainQueryIntervalMs(rollout), quietScrapes: isDrained ? neededScrapes : 0 };
-  }),
-});
+): Rollout =>
+  updateRollout(rollout, {
+    analysis: {
+      metrics: rollout.analysis.metrics.map((metric) => {
+        if (!names.includes(metric.name)) return metric;
+        const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.version === 'canary');
+        const neededScrapes = getIdleScrapesNeededForDrain(getScrapeIntervalMs(rollout));
+        const isDrained =
+          sample?.kind === 'counters' &&
+          haveCountersStopped(sample.requests, getDrainStartTime(rollout), neededScrapes);
+        return {
+          ...metric,
+          nextQueryAt: now + getDrainQueryIntervalMs(rollout),
+          idleScrapes: isDrained ? neededScrapes : 0,
+        };
+      }),
+    },
+  });
 
 type Points = Series['points'];
 

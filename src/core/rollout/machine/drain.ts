@@ -10,19 +10,22 @@ import { getIdleScrapesNeededForDrain, shouldReadDrainCounters } from './drain-c
  */
 export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
   if (now >= getDrainDeadline(rollout)) return null;
-  if (rollout.plan.abilities.unit === 'pods')
+  if (rollout.plan.capabilities.splitUnit === 'pods')
     return rollout.observation?.canary?.ready === 0 ? null : 'the canary pods to terminate';
-  const { counterMs, minWindowMs } = rollout.plan.timings;
+  const { counterIntervalMs, minWindowMs } = rollout.plan.timings;
   const neededScrapes = getIdleScrapesNeededForDrain(minWindowMs / 4);
-  if (shouldReadDrainCounters(rollout) && rollout.metrics.some(({ quietScrapes }) => quietScrapes >= neededScrapes))
+  if (
+    shouldReadDrainCounters(rollout) &&
+    rollout.analysis.metrics.some(({ idleScrapes }) => idleScrapes >= neededScrapes)
+  )
     return null;
-  const countedMetric = rollout.metrics.find(
+  const countedMetric = rollout.analysis.metrics.find(
     (metric) => isRequestCountMetric(rollout, metric.name) && metric.sampledAt !== null,
   );
   const isQuiet =
     countedMetric !== undefined &&
     countedMetric.noDataSince === null &&
-    countedMetric.quietScrapes >= getIdleScrapesNeededForDrain(counterMs);
+    countedMetric.idleScrapes >= getIdleScrapesNeededForDrain(counterIntervalMs);
   // The canary counts as drained only once the metric covers all of its pods. Pods started for the next weight get
   // users at once, but are first scraped later, and their failed requests must be counted too.
   return isQuiet && computeScrapedPodShare(rollout, countedMetric, 'canary') === 1 ? null : 'the canary to drain';
@@ -33,7 +36,7 @@ export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
  * stable counts towards the period.
  */
 export const getDrainDeadline = ({ stage, traffic, plan: { timings } }: Rollout): Ms => {
-  const trafficRemovedAt = traffic.wanted.canary === 0 ? stage.verifiedAt : null;
+  const trafficRemovedAt = traffic.desired.canary === 0 ? stage.verifiedAt : null;
   return (trafficRemovedAt ?? stage.since) + Math.max(timings.drainMs, timings.settleMs);
 };
 
@@ -43,7 +46,7 @@ export const isDrainConfirmed = (rollout: Rollout, now: Ms): boolean =>
 
 /** True if a rollback with `route: replicas` stopped waiting while canary pods were still terminating. */
 const hasLingeringPodsInRollback = ({ phase, plan, observation }: Rollout): boolean =>
-  phase === 'rolling-back' && plan.abilities.unit === 'pods' && (observation?.canaryPods ?? 0) > 0;
+  phase === 'rolling-back' && plan.capabilities.splitUnit === 'pods' && (observation?.canaryPods ?? 0) > 0;
 
 const isRequestCountMetric = (rollout: Rollout, name: string): boolean =>
   rollout.plan.metrics.some((spec) => spec.name === name && spec.kind !== 'measured');

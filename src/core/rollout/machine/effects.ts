@@ -1,6 +1,7 @@
-import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getRecheckDurationMs } from '../../analysis/recheck/doubt.ts';
 import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
@@ -25,12 +26,12 @@ const SAVE_INTERVAL_MS: Ms = 10_000;
 type NewEffect<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind }>, 'id' | 'since'>;
 
 /**
- * Adds the effects that are due to the rollout's `open` list, from which the reconcile loop starts them. Only one poll,
- * one metric query, one save and one timer are open at a time. So are one write that advances the rollout and one
- * rollback write.
+ * Adds the effects that are due to the rollout's `effects.pending` list, from which the reconcile loop starts them.
+ * Only one poll, one metric query, one save and one timer are open at a time. So are one write that advances the
+ * rollout and one rollback write.
  */
 export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
-  if (isTerminalPhase(rollout.phase)) return { ...rollout, open: [] };
+  if (isTerminalPhase(rollout.phase)) return updateRollout(rollout, { effects: { pending: [] } });
   const schedulers = [
     scheduleStateSave,
     scheduleStageWrite,
@@ -53,21 +54,23 @@ const addOpenEffect = (
   rollout: Rollout,
   effect: { [Kind in Effect['kind']]: NewEffect<Kind> }[Effect['kind']],
   now: Ms,
-): Rollout => ({
-  ...rollout,
-  open: [...rollout.open, { ...effect, id: rollout.nextEffect, since: now } as Effect],
-  nextEffect: rollout.nextEffect + 1,
-});
+): Rollout =>
+  updateRollout(rollout, {
+    effects: {
+      pending: [...rollout.effects.pending, { ...effect, id: rollout.effects.nextId, since: now } as Effect],
+      nextId: rollout.effects.nextId + 1,
+    },
+  });
 
 const hasOpenEffect = (rollout: Rollout, kind: Effect['kind']): boolean =>
-  rollout.open.some((effect) => effect.kind === kind);
+  rollout.effects.pending.some((effect) => effect.kind === kind);
 
 /**
  * Returns when the rollout's state must next be saved. Normally a failed save and a failed write share one retry time,
  * so each delays the other. While a rollback returns traffic, the save has its own retry delay, so that it never delays
  * the rollback.
  */
-const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
+const getStateSaveDueTime = ({ stage, effects: { revision, savedRevision, savedAt } }: Rollout): Ms => {
   const dueAt = savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS;
   if (hasStageFlag(stage, 'rollsBackTraffic')) return Math.max(dueAt, savedAt + SAVE_RETRY_MS);
   return stage.retryAt === RETRY_NEVER ? dueAt : Math.max(dueAt, stage.retryAt);
@@ -75,7 +78,7 @@ const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollou
 
 const scheduleStateSave = (rollout: Rollout, now: Ms): Rollout => {
   if (now < getStateSaveDueTime(rollout) || hasOpenEffect(rollout, 'save')) return rollout;
-  return addOpenEffect(rollout, { kind: 'save', revision: rollout.revision }, now);
+  return addOpenEffect(rollout, { kind: 'save', revision: rollout.effects.revision }, now);
 };
 
 export const isRollbackWrite = (intent: WriteIntent): boolean =>
@@ -83,15 +86,16 @@ export const isRollbackWrite = (intent: WriteIntent): boolean =>
 
 const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
   const intent = findStageDefinition(rollout)?.intent(rollout) ?? null;
-  const { stage, open } = rollout;
+  const { stage, effects } = rollout;
   if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
-  const lane = isRollbackWrite(intent) ? 'way-back' : 'forward';
-  if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
+  const lane = isRollbackWrite(intent) ? 'rollback' : 'forward';
+  if (effects.pending.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded)))
+    return rollout;
   // The autoscaler's original `minReplicas` is not restored while a write that raises it is in flight. That write could
   // land later, and leave the minimum raised.
   if (hasStageFlag(stage, 'awaitsAutoscalerResize') && hasOpenEffect(rollout, 'resize')) return rollout;
   // A write that advances the rollout waits until the state is saved. A rollback's write never waits for a save.
-  if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
+  if (lane === 'forward' && rollout.effects.savedRevision < rollout.effects.revision) return rollout;
   return addOpenEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
 };
 
@@ -106,11 +110,12 @@ const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
  */
 const recordWriteSent = (rollout: Rollout, intent: WriteIntent, now: Ms): Rollout => {
   const { traffic } = rollout;
-  if (intent.kind === 'commit') return { ...rollout, committedAt: rollout.committedAt ?? now };
-  if (intent.kind === 'traffic' && doesCanaryServeUsers(rollout, intent.want))
-    return { ...rollout, traffic: { ...traffic, firstAt: traffic.firstAt ?? now } };
+  if (intent.kind === 'commit')
+    return updateRollout(rollout, { promotion: { committedAt: rollout.promotion.committedAt ?? now } });
+  if (intent.kind === 'traffic' && doesCanaryServeUsers(rollout, intent.desired))
+    return { ...rollout, traffic: { ...traffic, firstTrafficAt: traffic.firstTrafficAt ?? now } };
   if (isRollbackWrite(intent))
-    return { ...rollout, traffic: { ...traffic, wayBackSentAt: traffic.wayBackSentAt ?? now } };
+    return { ...rollout, traffic: { ...traffic, rollbackSentAt: traffic.rollbackSentAt ?? now } };
   return rollout;
 };
 
@@ -119,11 +124,19 @@ const recordWriteSent = (rollout: Rollout, intent: WriteIntent, now: Ms): Rollou
  * it twice.
  */
 const scheduleCommandAcknowledgement = (rollout: Rollout, now: Ms): Rollout => {
-  const command = rollout.asked.find(({ acknowledged }) => !acknowledged);
-  if (command === undefined || rollout.savedRevision < rollout.revision || hasOpenEffect(rollout, 'acknowledge'))
+  const command = rollout.control.commands.find(({ isAcknowledged }) => !isAcknowledged);
+  if (
+    command === undefined ||
+    rollout.effects.savedRevision < rollout.effects.revision ||
+    hasOpenEffect(rollout, 'acknowledge')
+  )
     return rollout;
-  const { name, rolloutId, by, id, raw } = command;
-  return addOpenEffect(rollout, { kind: 'acknowledge', command: { name, rolloutId, by, id, raw } }, now);
+  const { name, rolloutId, sender, id, annotationValue } = command;
+  return addOpenEffect(
+    rollout,
+    { kind: 'acknowledge', command: { name, rolloutId, sender, id, annotationValue } },
+    now,
+  );
 };
 
 const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
@@ -131,7 +144,7 @@ const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
     return rollout;
   const depth = selectClusterPollDetailLevel(rollout, now);
   const stage = findStageDefinition(rollout)?.watchedStage(rollout) ?? null;
-  return addOpenEffect(rollout, { kind: 'observe', want: rollout.traffic.wanted, stage, depth }, now);
+  return addOpenEffect(rollout, { kind: 'observe', desired: rollout.traffic.desired, stage, depth }, now);
 };
 
 const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {
@@ -146,7 +159,9 @@ const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {
  */
 const scheduleLoadTestRound = (rollout: Rollout, now: Ms): Rollout => {
   if (!shouldSendLoadTestRequests(rollout))
-    return { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') };
+    return updateRollout(rollout, {
+      effects: { pending: rollout.effects.pending.filter(({ kind }) => kind !== 'load') },
+    });
   if (hasOpenEffect(rollout, 'load')) return rollout;
   return addOpenEffect(rollout, { kind: 'load', share: computeCanaryShareOfLoadTest(rollout) }, now);
 };
@@ -175,29 +190,33 @@ const scheduleLogsRead = (rollout: Rollout, now: Ms): Rollout => {
  * other event.
  */
 const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
-  const { stage, plan, paused, approval } = rollout;
-  const { timings, conduct } = plan;
+  const {
+    stage,
+    plan,
+    control: { paused, approval },
+  } = rollout;
+  const { timings, policy } = plan;
   const stageTimeoutMs = findStageDefinition(rollout)?.deadlineMs(plan) ?? 0;
   const changedAt = getStageChangeTime(stage);
   const verifiedAt = stage.verifiedAt ?? stage.since;
   const times = [
-    rollout.startedAt + rollout.leftMs + timings.timeoutMs,
+    rollout.record.startedAt + rollout.control.pausedBetweenJobsMs + timings.timeoutMs,
     stage.since + stageTimeoutMs,
     changedAt + stageTimeoutMs,
     stage.retryAt,
     stage.since + timings.settleMs,
     changedAt + timings.settleMs,
-    stage.since + timings.standMs,
-    verifiedAt + timings.returnMs,
+    stage.since + timings.revertWaitMs,
+    verifiedAt + timings.finalHoldMs,
     verifiedAt + computeMinStepDuration(plan, 'return'),
-    verifiedAt + getRecheckDurationMs(plan, rollout.rechecks?.at(-1)?.doubt),
+    verifiedAt + getRecheckDurationMs(plan, rollout.analysis.rechecks?.at(-1)?.doubt),
     getDrainDeadline(rollout),
     getAutoscalerResizeDueTime(rollout),
     ...listCheckWakeUpTimes(rollout),
   ];
-  if (paused !== null) times.push(paused.since + conduct.holdMs);
-  if (approval !== null) times.push(approval.since + conduct.approval.timeoutMs);
-  if (rollout.checks) times.push(now + timings.minWindowMs);
+  if (paused !== null) times.push(paused.since + policy.holdMs);
+  if (approval !== null) times.push(approval.since + policy.approval.timeoutMs);
+  if (rollout.control.isSampleOnly) times.push(now + timings.minWindowMs);
 
   if (!hasOpenEffect(rollout, 'save')) times.push(getStateSaveDueTime(rollout));
   if (!hasOpenEffect(rollout, 'observe') && needsClusterPoll(rollout)) times.push(getPollDueTime(rollout, now));
@@ -207,10 +226,10 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
   if (hasStageFlag(stage, 'holdsStep')) {
     // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.
     if (!isStepClockStopped(rollout)) times.push(now + getCurrentPlannedStep(rollout).intervalMs - stage.heldMs);
-    times.push(getEarliestAnalysisTime(rollout) + timings.noDataMs);
+    times.push(getEarliestAnalysisTime(rollout) + timings.noDataTimeoutMs);
   }
-  for (const { noDataSince } of rollout.metrics) {
-    if (noDataSince !== null) times.push(noDataSince + timings.noDataMs, noDataSince + timings.minWindowMs);
+  for (const { noDataSince } of rollout.analysis.metrics) {
+    if (noDataSince !== null) times.push(noDataSince + timings.noDataTimeoutMs, noDataSince + timings.minWindowMs);
   }
   return times;
 };
@@ -218,8 +237,8 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
 const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
   const at = Math.min(...listWakeUpTimes(rollout, now).filter((instant) => instant > now));
   if (!Number.isFinite(at)) return rollout;
-  const isSet = rollout.open.some((effect) => effect.kind === 'wake' && effect.at === at);
-  const keptEffects = rollout.open.filter((effect) => effect.kind !== 'wake' || effect.at === at);
-  if (isSet) return { ...rollout, open: keptEffects };
-  return addOpenEffect({ ...rollout, open: keptEffects }, { kind: 'wake', at }, now);
+  const isSet = rollout.effects.pending.some((effect) => effect.kind === 'wake' && effect.at === at);
+  const keptEffects = rollout.effects.pending.filter((effect) => effect.kind !== 'wake' || effect.at === at);
+  if (isSet) return updateRollout(rollout, { effects: { pending: keptEffects } });
+  return addOpenEffect(updateRollout(rollout, { effects: { pending: keptEffects } }), { kind: 'wake', at }, now);
 };

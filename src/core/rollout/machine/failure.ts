@@ -1,7 +1,7 @@
 // Detects the failures for which a rollout is rolled back or halted.
 
 import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import { type Observation, RETRY_NEVER, type Rollout, type VersionStatus } from '../../../base/model/rollout.ts';
 import { isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
@@ -9,11 +9,11 @@ import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts'
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { getTimeWithoutReleaseProgressMs } from './phases/application.ts';
 import { isCanaryDownAndStableUp, isStableDownWithTraffic } from './phases/in-place.ts';
 import { checkLoadTestFailure } from './phases/load.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
 import { findFreshObservation, type StageDefinition } from './phases/stage-definition.ts';
+import { getTimeWithoutReleaseProgressMs } from './phases/whole-release.ts';
 import { findCheckFailureReason } from './phases/workflows.ts';
 import { checkOomKill, checkPodAnalysis } from './pods.ts';
 import { findStageDefinition } from './stage.ts';
@@ -35,7 +35,7 @@ export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => 
   const definition = findStageDefinition(rollout);
   if (definition === null) return null;
   if (rollout.phase === 'rolling-back') return checkStageFailure(rollout, definition, now);
-  if (rollout.committedAt === null) {
+  if (rollout.promotion.committedAt === null) {
     const interruption =
       checkRolloutTimeout(rollout, now) ??
       checkHoldExpired(rollout, now) ??
@@ -58,7 +58,7 @@ export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => 
 const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
   const { timeoutMs } = rollout.plan.timings;
   // Time spent paused between jobs does not count towards `timeout`, because the `hold` input already limits it.
-  if (now - rollout.startedAt - rollout.leftMs < timeoutMs) return null;
+  if (now - rollout.record.startedAt - rollout.control.pausedBetweenJobsMs < timeoutMs) return null;
   return createFailureReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
 };
 
@@ -119,7 +119,10 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   const driftedImage = findDriftedCanaryImage(rollout, observation);
   if (driftedImage !== null)
     return createFailureReason('image-moved', `A canary pod runs ${driftedImage}, which is not the analysed image`);
-  if (hasStageFlag(rollout.stage, 'needsUnchangedRoute') && findFreshObservation(rollout)?.asWanted === false) {
+  if (
+    hasStageFlag(rollout.stage, 'needsUnchangedRoute') &&
+    findFreshObservation(rollout)?.hasDesiredTraffic === false
+  ) {
     return createFailureReason(
       'route-changed',
       formatRouteChangedMessage(observation.changedBy, observation.trafficProblem),
@@ -137,11 +140,11 @@ const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
  * True if the canary has had ready pods and gets user requests. With `route: replicas`, that is true only while a step
  * holds its weight, because the canary's pods are still starting before then.
  */
-const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
-  committedAt === null &&
-  doesCanaryServeUsers({ plan }, traffic.wanted) &&
+const isCanaryServingUsers = ({ promotion, plan, stage, traffic }: Rollout): boolean =>
+  promotion.committedAt === null &&
+  doesCanaryServeUsers({ plan }, traffic.desired) &&
   hasStageFlag(stage, 'needsReadyCanary') &&
-  (plan.abilities.unit === 'requests' || hasStageFlag(stage, 'holdsStep'));
+  (plan.capabilities.splitUnit === 'requests' || hasStageFlag(stage, 'holdsStep'));
 
 /**
  * Returns a failure if a version has traffic but no ready pods, or if stable runs an image that was not analysed. A
@@ -168,7 +171,7 @@ const checkVersionHealth = (rollout: Rollout): Reason | null => {
   if (hasStageFlag(rollout.stage, 'awaitsUpdatedStable')) {
     if (isStableUpdatedInPlace(rollout.plan) && isStableDownWithTraffic(rollout))
       return createFailureReason('promote-failed', 'Stable lost all ready pods during its update');
-    const driftedImage = findDriftedStableImage(observation, rollout.analysed);
+    const driftedImage = findDriftedStableImage(observation, rollout.analysis.imageDigests);
     if (driftedImage !== null && observation.progress?.kind === 'done') {
       return createFailureReason('image-moved', `Stable runs ${driftedImage}, which is not the analysed image`);
     }
@@ -188,7 +191,8 @@ const checkServiceEndpoints = (
   if (canaryService === null) return null;
   if (canary?.endpoints === 0)
     return createFailureReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
-  if (!hasStageFlag(stage, 'holdsStep') || verification?.kind !== 'pending' || verification.taken !== true) return null;
+  if (!hasStageFlag(stage, 'holdsStep') || verification?.kind !== 'pending' || verification.areWeightsApplied !== true)
+    return null;
   // The routine poll during a step does not read EndpointSlices, so it cannot show which Service has no endpoints. The
   // decision is left to the full poll that follows at once.
   if (canary?.endpoints === null) return null;
@@ -201,12 +205,12 @@ const checkServiceEndpoints = (
 };
 
 const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
-  if (getStageProperties(rollout.stage).metrics !== 'analysed' || rollout.undoes) return null;
-  if (rollout.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
+  if (getStageProperties(rollout.stage).metrics !== 'analysed' || rollout.promotion.isUndoing) return null;
+  if (rollout.promotion.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
   const verdict = findMetricFailure(rollout, now) ?? checkPodAnalysis(rollout);
   if (verdict === null) return null;
   if (hasStageFlag(rollout.stage, 'isFullLoad')) return { ...verdict, text: `At full load, ${verdict.text}` };
-  if (rollout.committedAt === null) return verdict;
+  if (rollout.promotion.committedAt === null) return verdict;
   return {
     ...verdict,
     code: 'promote-failed',
@@ -219,7 +223,9 @@ const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
  * that the canary is not ready.
  */
 const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageDefinition): ReasonCode =>
-  plan.abilities.unit === 'pods' && hasStageFlag(stage, 'setsStepWeight') ? 'canary-not-ready' : definition.code;
+  plan.capabilities.splitUnit === 'pods' && hasStageFlag(stage, 'setsStepWeight')
+    ? 'canary-not-ready'
+    : definition.code;
 
 /**
  * How long a rollback, or a promotion that has begun, waits for an unreachable API server. Replacing a control plane
@@ -233,12 +239,12 @@ const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
  */
 const MAX_TASK_STALL_MS: Ms = 60_000;
 
-const shouldWaitOutApiOutage = ({ phase, committedAt }: Rollout): boolean =>
-  phase === 'rolling-back' || committedAt !== null;
+const shouldWaitOutApiOutage = ({ phase, promotion }: Rollout): boolean =>
+  phase === 'rolling-back' || promotion.committedAt !== null;
 
 const getStageTimeoutMs = (rollout: Rollout, definition: StageDefinition): Ms => {
   const timeoutMs = definition.deadlineMs(rollout.plan);
-  const isClusterUnreachable = rollout.stage.troubleCode === 'cluster-unreachable';
+  const isClusterUnreachable = rollout.stage.problemCode === 'cluster-unreachable';
   return isClusterUnreachable && shouldWaitOutApiOutage(rollout) ? Math.max(timeoutMs, MAX_API_OUTAGE_MS) : timeoutMs;
 };
 
@@ -256,20 +262,20 @@ const checkStageFailure = (rollout: Rollout, definition: StageDefinition, now: M
   const { stage } = rollout;
   if (stage.retryAt === RETRY_NEVER)
     return createFailureReason(
-      stage.troubleCode ?? definition.code,
-      stage.trouble ?? `Stage ${definition.name} was rejected`,
+      stage.problemCode ?? definition.code,
+      stage.problem ?? `Stage ${definition.name} was rejected`,
     );
   const stallLimitMs = shouldWaitOutApiOutage(rollout) ? MAX_API_OUTAGE_MS : MAX_TASK_STALL_MS;
   if (getTimeWithoutReleaseProgressMs(rollout, definition.intent(rollout), now) >= stallLimitMs)
     return createFailureReason(
-      stage.troubleCode ?? 'cluster-unreachable',
-      `No progress for ${formatDuration(stallLimitMs)}: ${stage.trouble ?? stage.name}`,
+      stage.problemCode ?? 'cluster-unreachable',
+      `No progress for ${formatDuration(stallLimitMs)}: ${stage.problem ?? stage.name}`,
     );
   const timeoutMs = getStageTimeoutMs(rollout, definition);
   if (now - getStageTimeoutStart(rollout) < timeoutMs) return null;
   const waitingFor = definition.waitingFor(rollout, now);
   if (waitingFor === null) return null;
   const code =
-    stage.troubleCode === 'cluster-unreachable' ? stage.troubleCode : getStageTimeoutReasonCode(rollout, definition);
+    stage.problemCode === 'cluster-unreachable' ? stage.problemCode : getStageTimeoutReasonCode(rollout, definition);
   return createFailureReason(code, `Timed out after ${formatDuration(timeoutMs)} waiting for ${waitingFor}`);
 };

@@ -25,14 +25,14 @@ const FINAL_QUERY_GRACE_MS: Ms = 15_000;
  * ever. A provider that scrapes only every few minutes may need longer than `no-data-timeout`.
  */
 export const getMaxWaitForMetricsMs = (plan: Plan): Ms => {
-  const { noDataMs, minWindowMs } = plan.timings;
+  const { noDataTimeoutMs, minWindowMs } = plan.timings;
   const minWaitMs = computeMinStepDuration(plan, 'return') + 2 * getMaxMetricsBucketWaitPerStep(plan);
-  return Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
+  return Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataTimeoutMs, Math.max(60_000, 2 * minWindowMs)));
 };
 
-const lacksQueryMeasurement = ({ plan, metrics }: Rollout, name: string): boolean =>
+const lacksQueryMeasurement = ({ plan, analysis }: Rollout, name: string): boolean =>
   plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
-  metrics.some((metric) => metric.name === name && metric.measurements === 0);
+  analysis.metrics.some((metric) => metric.name === name && metric.measurements === 0);
 
 /** Describes a metric that has no data about the version under test at this weight. Returns null if all have data. */
 export const describeMissingData = (rollout: Rollout): string | null =>
@@ -43,25 +43,27 @@ export const describeMissingData = (rollout: Rollout): string | null =>
   describeMissingStableRequests(rollout);
 
 /** True if the requests at full load alone give evidence for some rate of errors or slowness above stable's. */
-const looksWorseAtFullLoad = ({ plan }: Rollout, { subject, streams }: MetricState): boolean =>
-  subject === 'canary' &&
+const looksWorseAtFullLoad = ({ plan }: Rollout, { versionUnderTest, streams }: MetricState): boolean =>
+  versionUnderTest === 'canary' &&
   streams
     .flatMap(({ evidence }) => evidence.starts)
-    .some(({ step, logs }) => step === plan.steps.length && Math.max(...logs) >= Math.log(plan.judgement.holdOdds));
+    .some(
+      ({ step, logRatios }) => step === plan.steps.length && Math.max(...logRatios) >= Math.log(plan.analysis.holdOdds),
+    );
 
 /**
- * True if the version under test has been analysed on enough requests at this weight, in scrapes that reach `returnMs`
- * into it. With little traffic, it is enough that a whole scrape interval has been read since then.
+ * True if the version under test has been analysed on enough requests at this weight, in scrapes that reach
+ * `finalHoldMs` into it. With little traffic, it is enough that a whole scrape interval has been read since then.
  */
 const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: Ms): boolean => {
   const { recent, sampledAt, streams } = metric;
-  const { returnMs, counterMs } = rollout.plan.timings;
-  const dueAt = verifiedAt + returnMs;
+  const { finalHoldMs, counterIntervalMs } = rollout.plan.timings;
+  const dueAt = verifiedAt + finalHoldMs;
   const responses = assessFirstResponsesAtFullLoad(rollout, metric, verifiedAt);
   // The first scrapes still hold requests of the last step, which make a fault look smaller than it is.
   if (looksWorseAtFullLoad(rollout, metric) || responses === 'missing')
-    return (sampledAt ?? 0) >= verifiedAt + 2 * counterMs;
-  if ((sampledAt ?? 0) >= dueAt + counterMs) return true;
+    return (sampledAt ?? 0) >= verifiedAt + 2 * counterIntervalMs;
+  if ((sampledAt ?? 0) >= dueAt + counterIntervalMs) return true;
   if (responses === 'unclear') return false;
   const subject = getVersionUnderTest(rollout);
   const readings = recent?.readings[subject] ?? [];
@@ -75,24 +77,28 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
 };
 
 /** True if a problem stopped in the last recheck, and the canary has not had its weight for long enough since. */
-const mayOverloadReturn = ({ rechecks, skipsSteps }: Rollout, now: Ms): boolean => {
-  const recheck = rechecks?.at(-1);
-  return recheck?.outcome === 'recovered' && !skipsSteps && now - (recheck.restoredAt ?? now) < MAX_OVERLOAD_RETURN_MS;
+const mayOverloadReturn = ({ analysis, control }: Rollout, now: Ms): boolean => {
+  const recheck = analysis.rechecks?.at(-1);
+  return (
+    recheck?.outcome === 'recovered' &&
+    !control.skipsSteps &&
+    now - (recheck.restoredAt ?? now) < MAX_OVERLOAD_RETURN_MS
+  );
 };
 
 /** Describes the wait for metrics that reflect the stage's weight. Returns null once they do, or the time is up. */
 export const describeWaitForMetricsAtWeight = (rollout: Rollout, now: Ms): string | null => {
   const { plan, stage, traffic } = rollout;
   const verifiedAt = stage.verifiedAt ?? now;
-  const isCanaryTested = getVersionUnderTest(rollout) === 'canary' && traffic.wanted.canary === ALL_TRAFFIC;
+  const isCanaryTested = getVersionUnderTest(rollout) === 'canary' && traffic.desired.canary === ALL_TRAFFIC;
   const analysisText = isCanaryTested ? 'the analysis at full load' : 'the analysis of the updated stable';
-  if (now - verifiedAt < plan.timings.returnMs) return analysisText;
+  if (now - verifiedAt < plan.timings.finalHoldMs) return analysisText;
   if (isCanaryTested && mayOverloadReturn(rollout, now)) return 'the problem to return at full load, or to stay away';
   if (now - verifiedAt >= getMaxWaitForMetricsMs(plan)) return null;
   const isScrapeMissing = listMetricsThatCanFailRollout(rollout).some(
-    ([{ kind, store }, metric]) =>
+    ([{ kind, provider }, metric]) =>
       kind !== 'measured' &&
-      store === undefined &&
+      provider === undefined &&
       metric.noDataSince === null &&
       !wasScrapedAtWeight(rollout, metric, verifiedAt),
   );

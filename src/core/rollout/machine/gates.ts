@@ -13,7 +13,7 @@ export const formatUntilGate = (until: Until): string =>
 
 /** True if the rollout was paused at an `until` gate, or is waiting for the user's deploy step. */
 export const isAtUntilGate = (rollout: Rollout): boolean =>
-  (rollout.phase === 'left' && rollout.untilReached) ||
+  (rollout.phase === 'left' && rollout.control.isUntilReached) ||
   (isStableDeployedByUser(rollout) && hasStageFlag(rollout.stage, 'awaitsUserDeploy'));
 
 const joinWithAnd = (names: readonly string[]): string =>
@@ -23,12 +23,12 @@ const findUntilPromotionProblem = (plan: Rollout['plan']): string | null =>
   isStableUpdatedInPlace(plan) ? '`until: promotion` is not available with `promote-at: last-step`' : null;
 
 /** Returns why a resumed rollout cannot stop at the job's `until`. Returns null if it can, or if `until` is not set. */
-export const findUntilGateProblem = (until: Until | null, { plan, step, committedAt }: Rollout): string | null => {
+export const findUntilGateProblem = (until: Until | null, { plan, step, promotion }: Rollout): string | null => {
   if (until === null) return null;
-  if (committedAt !== null)
+  if (promotion.committedAt !== null)
     return `it is too late for \`until\`, because ${isStableUpdatedUnderTraffic(plan) ? 'stable is already being updated' : 'the canary already has all traffic'}`;
   if (until.kind === 'promotion') return findUntilPromotionProblem(plan);
-  const remainingWeights = plan.steps.slice(step + 1).map(({ asked }) => asked);
+  const remainingWeights = plan.steps.slice(step + 1).map(({ configuredWeight }) => configuredWeight);
   if (remainingWeights.includes(until.weight)) return null;
   const choices = remainingWeights.map(formatWeight);
   if (findUntilPromotionProblem(plan) === null) choices.push('`promotion`');

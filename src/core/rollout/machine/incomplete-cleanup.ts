@@ -12,8 +12,8 @@ export const describeIncompleteCleanup = ({ stage, plan: { target } }: Rollout, 
   const text = `Cleanup is incomplete (${stage.name}). ${reason.text}`;
   if (stage.name === 'release-autoscaler' && target.autoscaler !== null)
     return `${text}. ${describePinnedAutoscaler(target.autoscaler)}`;
-  if (stage.name === 'give-back' && target.pair !== null)
-    return `${text}. ${describeOriginalCanaryDeployment(target, target.pair)}`;
+  if (stage.name === 'give-back' && target.existingCanary !== null)
+    return `${text}. ${describeOriginalCanaryDeployment(target, target.existingCanary)}`;
   return text;
 };
 
@@ -22,9 +22,9 @@ const getJsonPointerLastKey = (path: string): string =>
 
 /** Describes the autoscaler fields that the user must restore by hand if the rollout could not. */
 const describePinnedAutoscaler = (autoscaler: PinnedAutoscaler): string => {
-  const values = autoscaler.fields.map(({ path, was, held }) => {
+  const values = autoscaler.fields.map(({ path, originalValue: was, pinnedValue }) => {
     const originalValue = was === null ? 'absent' : JSON.stringify(was);
-    return `${getJsonPointerLastKey(path)} set to ${JSON.stringify(held)} (${originalValue} before the rollout)`;
+    return `${getJsonPointerLastKey(path)} set to ${JSON.stringify(pinnedValue)} (${originalValue} before the rollout)`;
   });
   return `${formatObjectRef(autoscaler.ref)} may still have ${values.join(', and ')}`;
 };

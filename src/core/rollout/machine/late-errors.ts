@@ -9,10 +9,10 @@ const MIN_ERROR_RATE_RISE = 0.1;
 const MIN_FAILURES = 20;
 
 /** Returns a warning if the error rate at the current weight is far above the canary's in its last step, or null. */
-export const describeLateErrors = ({ plan, metrics, steps }: Rollout): string | null => {
-  for (const { name, step } of metrics) {
+export const describeLateErrors = ({ plan, analysis, record }: Rollout): string | null => {
+  for (const { name, step } of analysis.metrics) {
     if (!plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted')) continue;
-    const before = steps.at(-1)?.metrics.find((metric) => metric.name === name)?.canary ?? null;
+    const before = record.steps.at(-1)?.metrics.find((metric) => metric.name === name)?.canary ?? null;
     const counts = addRequestCounts(step.canary, step.stable);
     if (before === null || counts.failures < MIN_FAILURES) continue;
     if (computeFailureRatio(counts) < before + MIN_ERROR_RATE_RISE) continue;

@@ -5,6 +5,7 @@ import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { MetricVerdict, Rollout, StepMetric, Wait } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import {
   addLogsReading,
@@ -26,29 +27,30 @@ export const canCompareLogsAtWeight = ({ weight }: Pick<PlannedStep, 'weight'>):
 
 /** Logs are read only while a step holds its weight, so the errors of scaling and shifting traffic are left out. */
 const isComparingLogs = ({ plan, phase, stage, traffic }: Rollout): boolean =>
-  plan.judgement.logs !== undefined &&
+  plan.analysis.logs !== undefined &&
   phase === 'progressing' &&
   hasStageFlag(stage, 'holdsStep') &&
-  canCompareLogsAtWeight({ weight: traffic.wanted.canary });
+  canCompareLogsAtWeight({ weight: traffic.desired.canary });
 
 const canLogsAffectRollout = (rollout: Rollout): boolean =>
-  isComparingLogs(rollout) && rollout.plan.judgement.logs?.dryRun === false;
+  isComparingLogs(rollout) && rollout.plan.analysis.logs?.dryRun === false;
 
-const buildLogsContext = ({ plan, step, traffic, suspectedMs }: Rollout): LogsContext => ({
+const buildLogsContext = ({ plan, step, traffic, analysis }: Rollout): LogsContext => ({
   step,
   steps: plan.steps.filter(canCompareLogsAtWeight).length,
-  trafficShare: plan.abilities.unit === 'pods' ? null : traffic.wanted.canary / ALL_TRAFFIC,
-  rollbackOdds: plan.judgement.rollbackOdds,
-  isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
+  trafficShare: plan.capabilities.splitUnit === 'pods' ? null : traffic.desired.canary / ALL_TRAFFIC,
+  rollbackOdds: plan.analysis.rollbackOdds,
+  isHeldLongEnough: analysis.suspectedMs >= plan.timings.noDataTimeoutMs,
 });
 
 const getLogsVerdict = (rollout: Rollout): MetricVerdict =>
-  computeLogsVerdict(rollout.logs ?? INITIAL_LOGS_STATE, buildLogsContext(rollout));
+  computeLogsVerdict(rollout.analysis.logs ?? INITIAL_LOGS_STATE, buildLogsContext(rollout));
 
 const isStepOver = ({ plan, step, stage }: Rollout): boolean => stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
 
 /** Returns the start of the next read's period. A resumed rollout restarts its stage, so it counts nothing twice. */
-export const getLogsPeriodStart = ({ logs, stage }: Rollout): Ms => Math.max(logs?.readAt ?? 0, stage.since);
+export const getLogsPeriodStart = ({ analysis, stage }: Rollout): Ms =>
+  Math.max(analysis.logs?.readAt ?? 0, stage.since);
 
 /** True if the step's interval is over, and its last seconds have not been read yet. */
 export const needsFinalLogsRead = (rollout: Rollout): boolean =>
@@ -66,10 +68,13 @@ export const getLogsReadDueTime = (rollout: Rollout): Ms => {
 export const recordLogsReading = (rollout: Rollout, reading: LogsReading, now: Ms): Rollout => {
   if (!isComparingLogs(rollout) || reading.from < rollout.stage.since) return rollout;
   const context = buildLogsContext(rollout);
-  const logs = addLogsReading(rollout.logs ?? INITIAL_LOGS_STATE, reading, context);
+  const logs = addLogsReading(rollout.analysis.logs ?? INITIAL_LOGS_STATE, reading, context);
   const { kind, explanation } = computeLogsVerdict(logs, context);
-  if (kind !== 'failed' || canLogsAffectRollout(rollout) || logs.wouldHave !== null) return { ...rollout, logs };
-  return { ...rollout, logs: { ...logs, wouldHave: { at: now, step: rollout.step, explanation } } };
+  if (kind !== 'failed' || canLogsAffectRollout(rollout) || logs.dryRunFailure !== null)
+    return updateRollout(rollout, { analysis: { logs } });
+  return updateRollout(rollout, {
+    analysis: { logs: { ...logs, dryRunFailure: { at: now, step: rollout.step, explanation } } },
+  });
 };
 
 export const areLogsSuspect = (rollout: Rollout): boolean =>
@@ -78,11 +83,15 @@ export const areLogsSuspect = (rollout: Rollout): boolean =>
 /** Returns why the logs keep the current step from ending, or null if they do not. */
 export const findLogsWait = (rollout: Rollout): Extract<Wait, { metric: string }> | null => {
   if (!canLogsAffectRollout(rollout)) return null;
-  const { logs, stage, plan } = rollout;
+  const {
+    analysis: { logs },
+    stage,
+    plan,
+  } = rollout;
   const { kind, explanation } = getLogsVerdict(rollout);
   const wait = { metric: LOGS_METRIC_NAME, why: `${LOGS_METRIC_NAME}: ${explanation}` };
   if (kind === 'held') return { kind: 'evidence', ...wait };
-  if (kind !== 'pending' || plan.judgement.logs?.onNoData === 'ignore') return null;
+  if (kind !== 'pending' || plan.analysis.logs?.onNoData === 'ignore') return null;
   if (logs?.noData == null) return { kind: 'evidence', ...wait };
   return { kind: 'no-data', since: Math.max(logs.noData.since, stage.since), ...wait };
 };
@@ -96,23 +105,27 @@ export const findLogsFailure = (rollout: Rollout): Reason | null => {
 
 const NOT_COMPARED_VERDICT: MetricVerdict = {
   kind: 'ignored',
-  odds: null,
+  evidenceScore: null,
   explanation: 'only one version gets traffic at this weight',
 };
 
 /** Returns the entry of `preset: logs` in the current step's record. The list is empty without that preset. */
 export const listLogsStepMetrics = (rollout: Rollout): readonly StepMetric[] => {
-  const { plan, step, logs = INITIAL_LOGS_STATE } = rollout;
-  if (plan.judgement.logs === undefined) return [];
+  const {
+    plan,
+    step,
+    analysis: { logs = INITIAL_LOGS_STATE },
+  } = rollout;
+  if (plan.analysis.logs === undefined) return [];
   const isCompared = canCompareLogsAtWeight(plan.steps[step] ?? { weight: 0 });
-  const { kind, odds, explanation } = isCompared ? getLogsVerdict(rollout) : NOT_COMPARED_VERDICT;
+  const { kind, evidenceScore, explanation } = isCompared ? getLogsVerdict(rollout) : NOT_COMPARED_VERDICT;
   const { canary, stable } = getStepLogCounts(logs, step);
   const rates = { canary: computeErrorsPerPodMinute(canary), stable: computeErrorsPerPodMinute(stable) };
   return [
     {
       name: LOGS_METRIC_NAME,
       verdict: kind,
-      odds,
+      odds: evidenceScore,
       explanation,
       ...rates,
       unit: '/min',
@@ -123,7 +136,7 @@ export const listLogsStepMetrics = (rollout: Rollout): readonly StepMetric[] => 
 };
 
 /** Summarises the current step's log errors for the action's own log. Returns '' if there is nothing to report. */
-export const describeStepLogErrors = ({ logs, step }: Rollout): string => {
+export const describeStepLogErrors = ({ analysis: { logs }, step }: Rollout): string => {
   if (logs === undefined) return '';
   if (logs.noData !== null) return `${LOGS_METRIC_NAME}: ${logs.noData.why}`;
   return logs.stepIndex === step ? `${LOGS_METRIC_NAME}: ${formatLogErrorRates(logs.step)}` : '';

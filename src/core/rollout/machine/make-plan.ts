@@ -35,18 +35,18 @@ import { getLoadStageDurationMs } from './phases/load.ts';
 export interface PlanInputs {
   readonly target: Target;
   readonly run: RunInfo;
-  readonly abilities: RouterCapabilities;
+  readonly capabilities: RouterCapabilities;
   /** True if Helm will overwrite the route or the autoscaler. */
-  readonly yieldsToHelm?: boolean;
+  readonly helmOwnsRoute?: boolean;
   readonly settleMs: Ms;
   /** How long a controller that owns the route may take to revert a change. It is 0 if no such controller is known. */
-  readonly revertMs: Ms;
+  readonly revertWaitMs: Ms;
   readonly stableReplicas: number;
-  readonly stableTemplate: string;
+  readonly stableTemplateHash: string;
   readonly fromImages: Plan['fromImages'];
   readonly uids: Plan['uids'];
   readonly fieldOwners?: Plan['fieldOwners'];
-  readonly original: Json;
+  readonly originalRoutes: Json;
   /**
    * The scrape interval of the metrics provider. It is null if there are no metrics, or if it could not be determined.
    */
@@ -57,18 +57,18 @@ export interface PlanInputs {
    */
   readonly counterIntervalMs: Ms | null;
   /** The minimum time between two counter queries to the metrics provider. */
-  readonly paceMs: Ms;
-  readonly ahead?: Plan['ahead'] | undefined;
+  readonly minPollIntervalMs: Ms;
+  readonly directScrape?: Plan['directScrape'] | undefined;
   /** The configured metrics, with presets expanded. */
   readonly metrics: readonly MetricSpec[];
   /** The calibration from stable's history, for each metric that uses the sequential test. */
-  readonly calibrations: Readonly<Record<string, Omit<Calibration, 'part'>>>;
+  readonly calibrations: Readonly<Record<string, Omit<Calibration, 'evidenceShare'>>>;
   /** The number of objects that one routine poll of the cluster reads during a step. */
   readonly readsPerPoll: number;
   /** The user's smoke tests, with their ports resolved. */
   readonly smoke: readonly PlannedCheck[];
   readonly load?: Plan['load'] | undefined;
-  readonly profile?: Plan['profile'] | undefined;
+  readonly serviceProfile?: Plan['serviceProfile'] | undefined;
 }
 
 /**
@@ -108,25 +108,25 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
   const plan: Plan = {
     target: inputs.target,
     run: inputs.run,
-    abilities: inputs.abilities,
+    capabilities: inputs.capabilities,
     steps: steps.value,
     metrics: inputs.metrics,
     fromImages: inputs.fromImages,
     stableReplicas: inputs.stableReplicas,
-    stableTemplate: inputs.stableTemplate,
+    stableTemplateHash: inputs.stableTemplateHash,
     uids: inputs.uids,
     ...(inputs.fieldOwners !== undefined && { fieldOwners: inputs.fieldOwners }),
-    original: inputs.original,
+    originalRoutes: inputs.originalRoutes,
     timings: computePlanTimings(spec, inputs),
-    judgement: buildPlannedAnalysis(spec.judgement, inputs),
-    conduct: spec.conduct,
+    analysis: buildPlannedAnalysis(spec.analysis, inputs),
+    policy: spec.policy,
     watchdog: spec.watchdog,
-    promoteAt: spec.surroundings.promoteAt,
-    beside: [],
-    ...(inputs.yieldsToHelm === true && { yieldsToHelm: true }),
-    ...(inputs.ahead === undefined ? {} : { ahead: inputs.ahead }),
+    promoteAt: spec.clusterOptions.promoteAt,
+    bypassingObjects: [],
+    ...(inputs.helmOwnsRoute === true && { helmOwnsRoute: true }),
+    ...(inputs.directScrape === undefined ? {} : { directScrape: inputs.directScrape }),
     ...(inputs.load === undefined ? {} : { load: inputs.load }),
-    ...(inputs.profile === undefined ? {} : { profile: inputs.profile }),
+    ...(inputs.serviceProfile === undefined ? {} : { serviceProfile: inputs.serviceProfile }),
     ...(inputs.smoke.length === 0 ? {} : { smoke: inputs.smoke }),
   };
   const timeoutFinding = checkTimeoutCoversProviderDelay(plan);
@@ -191,34 +191,34 @@ export const roundToRouterWeight = (weight: BasisPoints, granularity: BasisPoint
 type StepsResult = Result<readonly PlannedStep[], Finding>;
 
 const planRolloutSteps = (spec: Spec, inputs: PlanInputs, report: ReportFinding): StepsResult => {
-  if (inputs.abilities.unit === 'pods') return planReplicaSteps(spec, inputs, report);
+  if (inputs.capabilities.splitUnit === 'pods') return planReplicaSteps(spec, inputs, report);
   return ok(planWeightedSteps(spec, inputs).map((step) => withConfiguredCanarySize(step, spec)));
 };
 
-const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs): readonly PlannedStep[] => {
+const planWeightedSteps = (spec: Spec, { stableReplicas, capabilities }: PlanInputs): readonly PlannedStep[] => {
   const countPodsForShare = (share: BasisPoints): number =>
     Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
-  const hasCohort = spec.match !== undefined;
+  const hasHeaderRouting = spec.match !== undefined;
   // The share of the requests that `match` selects is unknown, so the canary starts with enough pods for its highest
   // weight in this rollout.
-  const maxWeight = spec.surroundings.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
+  const maxWeight = spec.clusterOptions.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
   const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, approval }): PlannedStep => {
-    const weight = roundToRouterWeight(configuredWeight, abilities.granularity);
+    const weight = roundToRouterWeight(configuredWeight, capabilities.granularity);
     const step = {
-      asked: configuredWeight,
+      configuredWeight,
       weight,
       intervalMs,
-      canaryReplicas: countPodsForShare(hasCohort ? Math.max(maxWeight, weight) : weight),
+      canaryReplicas: countPodsForShare(hasHeaderRouting ? Math.max(maxWeight, weight) : weight),
       approval,
     };
-    return hasCohort && weight === 0 ? { ...step, match: true } : step;
+    return hasHeaderRouting && weight === 0 ? { ...step, match: true } : step;
   });
   const { mirror } = spec;
   if (mirror === undefined) return steps;
   const firstWeightedIndex = steps.findIndex(({ weight }) => weight > 0);
   const { intervalMs } = steps[firstWeightedIndex] ?? { intervalMs: MIN_POLL_INTERVAL_MS };
-  return steps.toSpliced(hasCohort ? 0 : firstWeightedIndex, 0, {
-    asked: 0,
+  return steps.toSpliced(hasHeaderRouting ? 0 : firstWeightedIndex, 0, {
+    configuredWeight: 0,
     weight: 0,
     intervalMs,
     canaryReplicas: countPodsForShare(mirror),
@@ -266,44 +266,44 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs, report: Re
       createFinding('weights-need-more-replicas', { where: 'weights', message: replicaSteps.problem, advice }),
     );
   }
-  const steps = replicaSteps.value.map(({ asked: configuredWeight, weight, canaryReplicas, merged }) => {
+  const steps = replicaSteps.value.map(({ configuredWeight, weight, canaryReplicas, mergedWeights }) => {
     const step = configuredSteps.find((candidate) => candidate.weight === configuredWeight);
     const intervalMs = step?.intervalMs ?? 60_000;
     // If several configured weights were merged into one step, that step needs approval if any of them did.
     const approval = configuredSteps.some(
-      (candidate) => candidate.approval && [configuredWeight, ...merged].includes(candidate.weight),
+      (candidate) => candidate.approval && [configuredWeight, ...mergedWeights].includes(candidate.weight),
     );
-    return { asked: configuredWeight, weight, intervalMs, canaryReplicas, approval };
+    return { configuredWeight, weight, intervalMs, canaryReplicas, approval };
   });
   for (const step of replicaSteps.value) {
-    if (step.merged.length === 0) continue;
-    const message = `Weights ${[...step.merged, step.asked].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
+    if (step.mergedWeights.length === 0) continue;
+    const message = `Weights ${[...step.mergedWeights, step.configuredWeight].map(formatWeight).join(' and ')} need the same number of canary pods (${step.canaryReplicas}), so they are merged into one step of ${formatWeight(step.weight)}`;
     report('weights-merged', { where: 'weights', message });
   }
   return ok(steps);
 };
 
-const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: PlanInputs, report: ReportFinding): void => {
+const checkScrapeInterval = ({ scrapeIntervalMs, directScrape, metrics }: PlanInputs, report: ReportFinding): void => {
   // The measured scrape interval is rounded to seconds, because scrapes come a few milliseconds late, and an interval
   // of 15s must not count as longer than 15s.
   const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
-  if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return;
+  if (directScrape?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return;
   const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
   report('scrape-interval-slow', { where: 'metrics', message, advice: 'Use a scrape interval of 15s or less' });
 };
 
 const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: PlanInputs): PlannedAnalysis => {
-  const { odds, requireEvidence, ignoreFirstMs, minRequests, mode } = spec;
+  const { sensitivity, requireEvidence, ignoreFirstMs, minRequests, mode } = spec;
   const parts = computeMetricWeights(metrics);
   const byName = Object.entries(calibrations).map(([name, calibration]) => [
     name,
-    { ...calibration, part: parts[name] ?? 0 },
+    { ...calibration, evidenceShare: parts[name] ?? 0 },
   ]);
   return {
-    ...ODDS_THRESHOLDS[odds],
+    ...ODDS_THRESHOLDS[sensitivity],
     minFailures: MIN_FAILURES_FOR_ROLLBACK,
     minRequests,
-    ...(spec.isPerStep !== true && { carriesOver: true }),
+    ...(spec.isPerStep !== true && { carriesRequestsOver: true }),
     requireEvidence,
     ignoreFirstMs,
     mode,
@@ -315,22 +315,25 @@ const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Pla
 
 const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
   const scrapeMs = inputs.scrapeIntervalMs ?? (spec.metrics.length === 0 ? 1_000 : DEFAULT_SCRAPE_INTERVAL_MS);
-  const counterMs = inputs.counterIntervalMs ?? scrapeMs;
+  const counterIntervalMs = inputs.counterIntervalMs ?? scrapeMs;
   const shortestIntervalMs = Math.min(...spec.steps.map(({ intervalMs }) => intervalMs));
   return {
     timeoutMs: spec.timeoutMs,
-    readyMs: spec.readyTimeoutMs,
+    readyTimeoutMs: spec.readyTimeoutMs,
     drainMs: spec.drainMs,
-    noDataMs: spec.noDataTimeoutMs,
-    verifyMs: Math.max(60_000, 4 * inputs.settleMs),
+    noDataTimeoutMs: spec.noDataTimeoutMs,
+    verifyTimeoutMs: Math.max(60_000, 4 * inputs.settleMs),
     settleMs: inputs.settleMs,
-    standMs: Math.max(inputs.settleMs, inputs.revertMs),
-    observeMs: Math.max(MIN_POLL_INTERVAL_MS, Math.ceil((inputs.readsPerPoll * 60_000) / MAX_POLL_REQUESTS_PER_MINUTE)),
-    counterMs,
-    sampleMs: Math.max(inputs.paceMs, Math.min(counterMs, DEFAULT_SCRAPE_INTERVAL_MS)),
+    revertWaitMs: Math.max(inputs.settleMs, inputs.revertWaitMs),
+    pollIntervalMs: Math.max(
+      MIN_POLL_INTERVAL_MS,
+      Math.ceil((inputs.readsPerPoll * 60_000) / MAX_POLL_REQUESTS_PER_MINUTE),
+    ),
+    counterIntervalMs,
+    queryIntervalMs: Math.max(inputs.minPollIntervalMs, Math.min(counterIntervalMs, DEFAULT_SCRAPE_INTERVAL_MS)),
     minWindowMs: 4 * scrapeMs,
     // Each stage after the last step also waits until the metrics reflect its weight.
-    returnMs: Math.max(2_000, Math.min(shortestIntervalMs / 4, MAX_RETURN_MS)),
+    finalHoldMs: Math.max(2_000, Math.min(shortestIntervalMs / 4, MAX_RETURN_MS)),
   };
 };
 
@@ -340,6 +343,6 @@ export const estimateMinRolloutDuration = (plan: Plan): Ms => {
     (total, _, index) => total + computeMinStepDuration(plan, index),
     getLoadStageDurationMs(plan),
   );
-  const laterStages = (plan.abilities.allTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
-  return stepsMs + plan.timings.standMs + laterStages * computeMinStepDuration(plan, 'return');
+  const laterStages = (plan.capabilities.supportsAllTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
+  return stepsMs + plan.timings.revertWaitMs + laterStages * computeMinStepDuration(plan, 'return');
 };

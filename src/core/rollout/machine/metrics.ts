@@ -1,13 +1,14 @@
-import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Observation, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { isBaselineStep, withBaselineVerdict } from '../../analysis/comparison/baseline.ts';
-import { analyseCohort } from '../../analysis/comparison/cohort.ts';
 import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparison/comparing.ts';
+import { analyseMatchStep } from '../../analysis/comparison/match-step.ts';
 import { buildMetricInput } from '../../analysis/comparison/metric-input.ts';
 import { applyPresetChecksToVerdict } from '../../analysis/comparison/preset-verdicts.ts';
 import {
@@ -49,47 +50,49 @@ export const recordMetricSamples = (
   queriedAt: Ms = now,
 ): Rollout => {
   const ownPodSamples = samples.map((sample) => withoutOtherVersionPods(sample, rollout.plan.target));
-  const results = rollout.metrics.map((metric): MetricUpdate => {
+  const results = rollout.analysis.metrics.map((metric): MetricUpdate => {
     const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
-    if (spec === undefined || !names.includes(metric.name)) return { metric, dropped: [] };
+    if (spec === undefined || !names.includes(metric.name)) return { metric, podsWithDrop: [] };
     const { metric: current, answers: getSample } = excludeEarlierCanarySamples(rollout, metric, spec, (version) =>
-      ownPodSamples.find((sample) => sample.metric === metric.name && sample.arm === version),
+      ownPodSamples.find((sample) => sample.metric === metric.name && sample.version === version),
     );
     const rescheduledMetric: MetricState = {
       ...current,
-      nextAt: computeNextQueryTime(getQueryIntervalMs(rollout, spec, now), queriedAt, now),
+      nextQueryAt: computeNextQueryTime(getQueryIntervalMs(rollout, spec, now), queriedAt, now),
     };
     const recordSamples = (getSample: SampleLookup): MetricUpdate =>
       spec.kind === 'measured'
-        ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), dropped: [] }
+        ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), podsWithDrop: [] }
         : updateCounterMetric(rollout, rescheduledMetric, spec, getSample, now);
-    if (spec.store !== undefined)
-      return recordDelayedSamples(rollout, rescheduledMetric, spec.store, {
+    if (spec.provider !== undefined)
+      return recordDelayedSamples(rollout, rescheduledMetric, spec.provider, {
         getSample,
         queriedAt,
         now,
         recordSamples,
       });
-    const { metric: next, dropped } = recordSamples(getSample);
+    const { metric: next, podsWithDrop } = recordSamples(getSample);
     return {
       metric: {
         ...trackUncountedServerErrors(rollout, next, spec, getSample),
-        nextAt: Math.max(next.nextAt, now + getRetryAfterMs(samples)),
+        nextQueryAt: Math.max(next.nextQueryAt, now + getRetryAfterMs(samples)),
       },
-      dropped,
+      podsWithDrop,
     };
   });
 
   let updatedRollout = withQueryAssumptionWarnings(withProviderLagWarning(rollout), samples, now);
-  updatedRollout = { ...updatedRollout, metrics: results.map(({ metric }) => metric) };
+  updatedRollout = updateRollout(updatedRollout, { analysis: { metrics: results.map(({ metric }) => metric) } });
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
-  const podsWithDecreasedCounters = results.flatMap(({ dropped }) => dropped);
+  const podsWithDecreasedCounters = results.flatMap(({ podsWithDrop }) => podsWithDrop);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
   if (rollout.phase !== 'rolling-back') updatedRollout = withoutExpiredRecheckBaselines(updatedRollout);
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );
-  return withMeasuredServiceProfile(withLargeFailureBurstWarnings({ ...updatedRollout, metrics }));
+  return withMeasuredServiceProfile(
+    withLargeFailureBurstWarnings(updateRollout(updatedRollout, { analysis: { metrics } })),
+  );
 };
 
 /**
@@ -106,17 +109,19 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
   // While stable is tested, the bursts are the canary's, and no step is left to lengthen.
   if (getVersionUnderTest(rollout) === 'stable') return rollout;
   const newWarnings: string[] = [];
-  for (const { name, streams } of rollout.metrics) {
+  for (const { name, streams } of rollout.analysis.metrics) {
     const errors = streams.find(({ bound }) => bound === null);
     if (errors === undefined) continue;
-    const { phi } = withLearnedDispersion(getMetricCalibration(rollout.plan.judgement, name), errors);
+    const { dispersion } = withLearnedDispersion(getMetricCalibration(rollout.plan.analysis, name), errors);
     const subject = `Metric "${name}": stable's failures come in bursts`;
-    if (phi < MIN_LARGE_BURST_SIZE || rollout.warnings.some((text) => text.startsWith(subject))) continue;
+    if (dispersion < MIN_LARGE_BURST_SIZE || rollout.record.warnings.some((text) => text.startsWith(subject))) continue;
     newWarnings.push(
-      `${subject} of about ${formatCount(phi)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,
+      `${subject} of about ${formatCount(dispersion)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,
     );
   }
-  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
+  return newWarnings.length === 0
+    ? rollout
+    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, ...newWarnings] } });
 };
 
 const SHORTENED_RANGE_NOTE =
@@ -124,15 +129,15 @@ const SHORTENED_RANGE_NOTE =
 const PRORATED_MIN_NOTE = 'the canary has had traffic for only part of the `rate` range, so `min` is prorated';
 
 const listAssumptionsBehindQueryValue = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
-  const usedSample = sample.arm === 'canary' ? preferShortenedRangeSample(sample) : sample;
+  const usedSample = sample.version === 'canary' ? preferShortenedRangeSample(sample) : sample;
   if (usedSample?.kind !== 'value') return [];
   const isRangeShortened = usedSample !== sample;
   const assumptions: string[] = [];
   if (isRangeShortened) assumptions.push(SHORTENED_RANGE_NOTE);
-  if (usedSample.assumed !== undefined) assumptions.push(usedSample.assumed);
+  if (usedSample.assumption !== undefined) assumptions.push(usedSample.assumption);
   const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
   const isMinProrated =
-    sample.arm === 'canary' &&
+    sample.version === 'canary' &&
     spec?.kind === 'measured' &&
     meetsProratedMinimum(rollout, spec, usedSample.value, isRangeShortened, now);
   if (isMinProrated) assumptions.push(PRORATED_MIN_NOTE);
@@ -144,12 +149,14 @@ const listAssumptionsBehindQueryValue = (rollout: Rollout, sample: Sample, now: 
  */
 const withQueryAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const texts = samples
-    .filter(({ arm }) => arm === getVersionUnderTest(rollout))
+    .filter(({ version }) => version === getVersionUnderTest(rollout))
     .flatMap((sample) =>
       listAssumptionsBehindQueryValue(rollout, sample, now).map((text) => `Metric "${sample.metric}": ${text}`),
     );
-  const newWarnings = texts.filter((text) => !rollout.warnings.includes(text));
-  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
+  const newWarnings = texts.filter((text) => !rollout.record.warnings.includes(text));
+  return newWarnings.length === 0
+    ? rollout
+    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, ...newWarnings] } });
 };
 
 /**
@@ -157,10 +164,13 @@ const withQueryAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[
  * repeat it.
  */
 const withCounterDecreaseWarning = (rollout: Rollout, [pod]: readonly string[]): Rollout => {
-  if (pod === undefined || rollout.countersFell) return rollout;
+  if (pod === undefined || rollout.analysis.hasWarnedOfCounterDrop) return rollout;
   const sourceText = POD_NAME_PATTERN.test(pod) ? `pod ${pod}` : 'series without a known pod';
   const text = `Counters decreased without a container restart (${sourceText}). Several worker processes may share one metrics port, two Prometheus replicas may disagree, or a process in the pod restarted. Only increases above the highest value are analysed, so the counts are too low`;
-  return { ...rollout, countersFell: true, warnings: [...rollout.warnings, text] };
+  return updateRollout(rollout, {
+    analysis: { hasWarnedOfCounterDrop: true },
+    record: { warnings: [...rollout.record.warnings, text] },
+  });
 };
 
 /** Uses a poll of the pods to detect which of them restarted and so reset their counters. */
@@ -170,9 +180,9 @@ export const recordPodRestarts = (
 ): readonly MetricState[] =>
   metrics.map((metric) =>
     recordObservedContainerInstances(
-      recordObservedContainerInstances(metric, 'stable', stable?.lives ?? null),
+      recordObservedContainerInstances(metric, 'stable', stable?.restartFingerprints ?? null),
       'canary',
-      canary?.lives ?? null,
+      canary?.restartFingerprints ?? null,
     ),
   );
 
@@ -196,13 +206,13 @@ const MAX_QUERY_INTERVAL_MS: Ms = 5_000;
 const MAX_QUERY_INTERVAL_FOR_SCRAPE_MS: Ms = 2_000;
 
 const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
-  if (spec.kind === 'measured') return spec.everyMs;
-  const { counterMs } = rollout.plan.timings;
-  const sampleMs = Math.min(rollout.plan.timings.sampleMs, MAX_QUERY_INTERVAL_MS);
+  if (spec.kind === 'measured') return spec.intervalMs;
+  const { counterIntervalMs } = rollout.plan.timings;
+  const sampleMs = Math.min(rollout.plan.timings.queryIntervalMs, MAX_QUERY_INTERVAL_MS);
   const isNew = isWeightRecentlySet(rollout, now);
   if (hasStageFlag(rollout.stage, 'awaitsScrape'))
-    return Math.min(sampleMs, MAX_QUERY_INTERVAL_FOR_SCRAPE_MS, Math.max(500, counterMs / 2));
-  return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
+    return Math.min(sampleMs, MAX_QUERY_INTERVAL_FOR_SCRAPE_MS, Math.max(500, counterIntervalMs / 2));
+  return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterIntervalMs));
 };
 
 /**
@@ -210,21 +220,21 @@ const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => 
  * the plan, because pods may stop responding, and a later job may have other RBAC permissions.
  */
 const withFasterDirectScrapes = (rollout: Rollout, samples: readonly Sample[], queriedAt: Ms, now: Ms): Rollout => {
-  const names = samples.filter(({ isAhead }) => isAhead === true).map(({ metric }) => metric);
+  const names = samples.filter(({ hasDirectScrape }) => hasDirectScrape === true).map(({ metric }) => metric);
   if (names.length === 0 || getRetryAfterMs(samples) > 0) return rollout;
   const nextQueryAt = computeNextQueryTime(
     getDirectScrapeInterval(rollout, isWeightRecentlySet(rollout, now)),
     queriedAt,
     now,
   );
-  const metrics = rollout.metrics.map((metric) =>
-    names.includes(metric.name) ? { ...metric, nextAt: Math.min(metric.nextAt, nextQueryAt) } : metric,
+  const metrics = rollout.analysis.metrics.map((metric) =>
+    names.includes(metric.name) ? { ...metric, nextQueryAt: Math.min(metric.nextQueryAt, nextQueryAt) } : metric,
   );
-  return { ...rollout, metrics };
+  return updateRollout(rollout, { analysis: { metrics } });
 };
 
-const isWeightRecentlySet = ({ steps }: Rollout, now: Ms): boolean =>
-  now - (steps.at(-1)?.startedAt ?? 0) < NEW_WEIGHT_PERIOD_MS;
+const isWeightRecentlySet = ({ record }: Rollout, now: Ms): boolean =>
+  now - (record.steps.at(-1)?.startedAt ?? 0) < NEW_WEIGHT_PERIOD_MS;
 
 /** Returns the longest delay that a rate-limited metrics provider requested in these samples, or 0. */
 const getRetryAfterMs = (samples: readonly Sample[]): Ms =>
@@ -232,27 +242,32 @@ const getRetryAfterMs = (samples: readonly Sample[]): Ms =>
 
 /** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
 const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
-  const { plan, metrics, suspectedMs, step } = rollout;
+  const {
+    plan,
+    analysis: { metrics, suspectedMs },
+    step,
+  } = rollout;
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
-  if (isCountingMatchedUserTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
+  if (isCountingMatchedUserTraffic(rollout))
+    return metrics.map((state) => analyseMatchStep(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
-  const subject = getVersionUnderTest(rollout);
+  const versionUnderTest = getVersionUnderTest(rollout);
   const inputs: MetricInput[] = [];
   for (const state of metrics) {
     const spec = findMetricSpec(state);
-    if (spec === undefined || spec.kind === 'measured' || state.subject !== subject) continue;
+    if (spec === undefined || spec.kind === 'measured' || state.versionUnderTest !== versionUnderTest) continue;
     inputs.push(buildMetricInput(rollout, spec, state));
   }
   const verdicts = analyseMetrics(inputs, {
-    judgement: plan.judgement,
-    subject,
-    steps: countAnalysedSteps(rollout, subject),
-    step: getEvidenceStepIndex(rollout, subject),
-    isHeldLongEnough: suspectedMs >= plan.timings.noDataMs,
+    analysis: plan.analysis,
+    versionUnderTest,
+    steps: countAnalysedSteps(rollout, versionUnderTest),
+    step: getEvidenceStepIndex(rollout, versionUnderTest),
+    isHeldLongEnough: suspectedMs >= plan.timings.noDataTimeoutMs,
     fullLoadStep: plan.steps.length,
-    isLast: step === plan.steps.length - 1,
+    isLastStep: step === plan.steps.length - 1,
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
   });
   const byName = new Map(inputs.map(({ spec }, index) => [spec.name, verdicts[index]]));
@@ -268,9 +283,9 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
 /** Records the first time that a dry-run metric would have rolled the release back. */
 const recordDryRunFailure = (rollout: Rollout, metric: MetricState, now: Ms): MetricState => {
   const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
-  const isDryRun = spec?.dryRun === true || rollout.plan.judgement.mode === 'dry-run';
-  if (!isDryRun || metric.wouldHave !== null || metric.verdict.kind !== 'failed') return metric;
-  return { ...metric, wouldHave: { at: now, step: rollout.step, explanation: metric.verdict.explanation } };
+  const isDryRun = spec?.dryRun === true || rollout.plan.analysis.mode === 'dry-run';
+  if (!isDryRun || metric.dryRunFailure !== null || metric.verdict.kind !== 'failed') return metric;
+  return { ...metric, dryRunFailure: { at: now, step: rollout.step, explanation: metric.verdict.explanation } };
 };
 
 /**
@@ -285,7 +300,7 @@ const selectSampleToAnalyse = (
   sample: Sample | undefined,
   reference: number | null,
 ): Sample | undefined => {
-  const isStableValue = sample?.arm === 'stable' && sample.kind === 'value';
+  const isStableValue = sample?.version === 'stable' && sample.kind === 'value';
   if (isStableValue && checkValueAgainstThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
   return preferShortenedRangeSample(sample);
 };
@@ -297,50 +312,52 @@ const recordQueryMeasurement = (
   getSample: SampleLookup,
   now: Ms,
 ): MetricState => {
-  const subject = getVersionUnderTest(rollout);
-  const reference = preferShortenedRangeSample(getSample(getOtherVersion(subject)));
+  const versionUnderTest = getVersionUnderTest(rollout);
+  const reference = preferShortenedRangeSample(getSample(getOtherVersion(versionUnderTest)));
   // At full load, stable's value only reflects its health probes, so relative thresholds do not apply.
   const isFullLoad = hasStageFlag(rollout.stage, 'isFullLoad');
   const referenceValue = reference?.kind === 'value' && !isFullLoad ? reference.value : null;
-  const sample = selectSampleToAnalyse(spec, getSample(subject), referenceValue);
-  const noDataReason = describeUnusableSample(sample, subject);
+  const sample = selectSampleToAnalyse(spec, getSample(versionUnderTest), referenceValue);
+  const noDataReason = describeUnusableSample(sample, versionUnderTest);
   if (noDataReason !== null || sample?.kind !== 'value')
-    return markMetricWithoutData(rollout, metric, noDataReason ?? `no value for ${subject}`, now);
-  const isRangeShortened = sample !== getSample(subject);
+    return markMetricWithoutData(rollout, metric, noDataReason ?? `no value for ${versionUnderTest}`, now);
+  const isRangeShortened = sample !== getSample(versionUnderTest);
   const limits = meetsProratedMinimum(rollout, spec, sample.value, isRangeShortened, now)
     ? { ...spec, min: null }
     : spec;
-  const result = checkValueAgainstThresholds(limits, sample.value, referenceValue, subject);
-  const value = { [subject]: sample.value, [getOtherVersion(subject)]: referenceValue } as Record<
+  const result = checkValueAgainstThresholds(limits, sample.value, referenceValue, versionUnderTest);
+  const value = { [versionUnderTest]: sample.value, [getOtherVersion(versionUnderTest)]: referenceValue } as Record<
     VersionRole,
     number | null
   >;
   // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
-  if (result.kind === 'unknown' && subject === 'canary' && !isFullLoad)
+  if (result.kind === 'unknown' && versionUnderTest === 'canary' && !isFullLoad)
     return markMetricWithoutData(
       rollout,
       { ...metric, value },
       spec.maxDecrease === undefined
-        ? `\`max-increase\` needs a value above zero for ${getOtherVersion(subject)}; add \`max\``
-        : `\`max-decrease\` needs a value above zero for ${getOtherVersion(subject)}`,
+        ? `\`max-increase\` needs a value above zero for ${getOtherVersion(versionUnderTest)}; add \`max\``
+        : `\`max-decrease\` needs a value above zero for ${getOtherVersion(versionUnderTest)}`,
       now,
     );
   const isFailed = result.kind === 'failed';
   const inheritedFailure =
-    isFailed && subject === 'stable' && !isRangeShortened ? explainBreachCausedByOldVersion(rollout, spec, now) : null;
+    isFailed && versionUnderTest === 'stable' && !isRangeShortened
+      ? explainBreachCausedByOldVersion(rollout, spec, now)
+      : null;
   if (inheritedFailure !== null) return markMetricWithoutData(rollout, { ...metric, value }, inheritedFailure, now);
   const newFailures = Number(isFailed);
   const measurements = metric.measurements + 1;
-  const failed = metric.failed + newFailures;
-  const failedInAll = metric.failedInAll + newFailures;
+  const failedInStep = metric.failedInStep + newFailures;
+  const failedInRollout = metric.failedInRollout + newFailures;
   const verdict = analyseThresholdMetric(spec, {
     measurements,
-    failed,
-    failedInAll,
+    failedInStep,
+    failedInRollout,
     why: isFailed ? result.why : null,
-    subject,
+    versionUnderTest,
   });
-  const counts = { value, measurements, failed, failedInAll, verdict };
+  const counts = { value, measurements, failedInStep, failedInRollout, verdict };
   const timeline = addMeasurementToTimeline(spec, metric, value, now);
-  return { ...metric, ...counts, timeline, noDataSince: null, noDataWhy: null, sampledAt: now };
+  return { ...metric, ...counts, timeline, noDataSince: null, noDataReason: null, sampledAt: now };
 };

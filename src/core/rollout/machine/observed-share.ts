@@ -1,6 +1,6 @@
 // Computes the canary's observed share of the traffic, and checks it against the weight.
 
-import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -16,9 +16,9 @@ import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts'
 export const MIN_MEANINGFUL_REQUESTS = 20;
 
 /** Returns the first metric that counts requests. The canary's traffic share is measured with it. */
-const findTrafficShareMetric = ({ plan, metrics }: Rollout): MetricState | undefined => {
+const findTrafficShareMetric = ({ plan, analysis }: Rollout): MetricState | undefined => {
   const countedSpec = plan.metrics.find(({ kind }) => kind !== 'measured');
-  return metrics.find(({ name }) => name === countedSpec?.name);
+  return analysis.metrics.find(({ name }) => name === countedSpec?.name);
 };
 
 /**
@@ -99,7 +99,7 @@ const estimateStickyClientShare = (state: MetricState): number =>
 export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const observed = estimateTrafficShare(rollout);
   const state = findTrafficShareMetric(rollout);
-  const { steps, abilities, target } = rollout.plan;
+  const { steps, capabilities, target } = rollout.plan;
   if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingMatchedUserTraffic(rollout) || state === undefined)
     return null;
   // With sticky sessions, the router splits clients and not requests. A few busy clients can give the canary any share.
@@ -108,8 +108,8 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   // share cannot be checked.
   if (
     observed === null ||
-    abilities.unit === 'pods' ||
-    (target.preview?.own === null && !routesUsersByHeaderOrCookie(target))
+    capabilities.splitUnit === 'pods' ||
+    (target.preview?.pod === null && !routesUsersByHeaderOrCookie(target))
   )
     return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
@@ -117,26 +117,26 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   // A metric that sees only some of the requests gives no reliable traffic share. That happens when several worker
   // processes share one metrics port.
   if (isPreset && state.isPartial === true) return null;
-  const expectedShare = rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  const expectedShare = rollout.traffic.desired.canary / ALL_TRAFFIC;
   const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / observed.requests);
   const minTolerance = isPreset ? estimateStickyClientShare(state) : 0.03;
   const tolerance =
     Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
   const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
   // A recheck has shown that the router obeys the weight, and that a client's requests stay on the canary.
-  const hasStickyClient = rollout.rechecks?.some(
+  const hasStickyClient = rollout.analysis.rechecks?.some(
     ({ outcome, doubt }) => outcome === 'continued' && doubt.signal !== 'overload' && doubt.signal !== 'unanswered',
   );
   if (!hasStickyClient && computeCanaryShareLowerBound(rollout, state) > expectedShare + tolerance) {
     return buildUnconfirmedReason(
-      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(computeObservedShare(rollout) ?? observed.share)} of ${formatCount(observed.requests)} requests`,
+      `The canary weight is ${formatWeight(rollout.traffic.desired.canary)}, but the canary received ${formatWeight(computeObservedShare(rollout) ?? observed.share)} of ${formatCount(observed.requests)} requests`,
     );
   }
   // A canary without requests is not reported here if the metric comes from a preset. Presets have their own check for
   // that, and its message also lists the other possible causes.
   if (!isPreset && observed.canary === 0 && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
     return buildUnconfirmedReason(
-      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,
+      `The canary weight is ${formatWeight(rollout.traffic.desired.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,
     );
   }
   return null;

@@ -4,6 +4,7 @@ import type { Reason } from '../../../base/model/reason.ts';
 import type { Observation, Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeOomKill, findCanaryOnlyOomKill, recordOomKills } from '../../analysis/pods/oom-kills.ts';
 import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods/pods.ts';
@@ -15,18 +16,20 @@ import { CANARY_FAILURE_CODES } from './held-canary.ts';
  */
 const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
 
-const isPodAnalysisActive = ({ plan, phase, committedAt }: Rollout): boolean =>
-  plan.judgement.pods !== undefined && phase !== 'rolling-back' && committedAt === null;
+const isPodAnalysisActive = ({ plan, phase, promotion }: Rollout): boolean =>
+  plan.analysis.pods !== undefined && phase !== 'rolling-back' && promotion.committedAt === null;
 
 export const withPodPollDue = (rollout: Rollout): Rollout =>
-  rollout.pods === undefined ? rollout : { ...rollout, pods: { ...rollout.pods, isDue: true } };
+  rollout.analysis.pods === undefined
+    ? rollout
+    : updateRollout(rollout, { analysis: { pods: { ...rollout.analysis.pods, needsRead: true } } });
 
 /**
  * True while the canary is rolled back for a failure that an OOM kill could explain. Failed requests and a Deployment
  * without ready pods can be seen before the pod's status is.
  */
 const mayOomKillExplainRollback = ({ plan, phase, reason }: Rollout): boolean =>
-  plan.judgement.pods !== undefined &&
+  plan.analysis.pods !== undefined &&
   phase === 'rolling-back' &&
   reason !== null &&
   reason.cause !== 'oom-killed' &&
@@ -41,18 +44,21 @@ const buildOomKillReason = (kill: OomKill, code: Reason['code']): Reason => ({
 
 type PodsByVersion = NonNullable<Observation['health']>;
 
-const withOomKills = ({ startedAt, steps }: Rollout, pods: PodsState, health: PodsByVersion): PodsState =>
-  recordOomKills(pods, health, { startedAt, firstStepAt: steps[0]?.startedAt ?? null });
+const withOomKills = ({ record }: Rollout, pods: PodsState, health: PodsByVersion): PodsState =>
+  recordOomKills(pods, health, { startedAt: record.startedAt, firstStepAt: record.steps[0]?.startedAt ?? null });
 
 /** Makes an OOM kill the reason of a rollback that has already begun, if the canary still had traffic at the kill. */
 const recordOomKillDuringRollback = (rollout: Rollout, health: PodsByVersion, at: Ms): Rollout => {
   const { plan, reason, stage } = rollout;
-  const pods = { ...withOomKills(rollout, rollout.pods ?? INITIAL_PODS_STATE, health), at, isDue: false };
-  const kill = plan.judgement.pods === 'decide' ? findCanaryOnlyOomKill(pods) : null;
-  if (kill === null || reason === null || kill.at > stage.since) return { ...rollout, pods };
+  const pods = { ...withOomKills(rollout, rollout.analysis.pods ?? INITIAL_PODS_STATE, health), at, needsRead: false };
+  const kill = plan.analysis.pods === 'decide' ? findCanaryOnlyOomKill(pods) : null;
+  if (kill === null || reason === null || kill.at > stage.since) return updateRollout(rollout, { analysis: { pods } });
   // The reason code stays, because it has already been logged and sent in notifications.
   const oomReason = buildOomKillReason(kill, reason.code);
-  return { ...rollout, pods, reason: { ...oomReason, text: `${oomReason.text}. First symptom: ${reason.text}` } };
+  return updateRollout(rollout, {
+    analysis: { pods },
+    reason: { ...oomReason, text: `${oomReason.text}. First symptom: ${reason.text}` },
+  });
 };
 
 /** Stores a poll's result, and adds its pods' restarts and readiness failures to the counts. */
@@ -65,9 +71,9 @@ export const recordObservedPods = (rollout: Rollout, { health, ...observation }:
     const hasReadyCountChanged = observation.canary?.ready !== rollout.observation?.canary?.ready;
     return hasReadyCountChanged ? withPodPollDue(updatedRollout) : updatedRollout;
   }
-  const share = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  const pods = updatePodHealthEvidence(rollout.pods ?? INITIAL_PODS_STATE, health, share, observation.at);
-  return { ...updatedRollout, pods: withOomKills(rollout, pods, health) };
+  const share = rollout.traffic.desired.canary / ALL_TRAFFIC;
+  const pods = updatePodHealthEvidence(rollout.analysis.pods ?? INITIAL_PODS_STATE, health, share, observation.at);
+  return updateRollout(updatedRollout, { analysis: { pods: withOomKills(rollout, pods, health) } });
 };
 
 /**
@@ -75,11 +81,16 @@ export const recordObservedPods = (rollout: Rollout, { health, ...observation }:
  * reads them before the promotion begins.
  */
 export const needsFinalPodPoll = (rollout: Rollout): boolean => {
-  const { pods, plan, step, stage } = rollout;
+  const {
+    analysis: { pods },
+    plan,
+    step,
+    stage,
+  } = rollout;
   if (
     pods === undefined ||
     !hasStageFlag(stage, 'holdsStep') ||
-    stage.trouble !== null ||
+    stage.problem !== null ||
     !isPodAnalysisActive(rollout)
   )
     return false;
@@ -89,17 +100,20 @@ export const needsFinalPodPoll = (rollout: Rollout): boolean => {
 
 /** True if the next poll must also read the pods. */
 export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
-  const { pods, stage } = rollout;
+  const {
+    analysis: { pods },
+    stage,
+  } = rollout;
   if (pods === undefined) return false;
   // A rollback reads the pods only after the traffic has returned, so that it is not delayed.
-  if (mayOomKillExplainRollback(rollout)) return stage.name === 'drain' && (pods.isDue || pods.at < stage.since);
+  if (mayOomKillExplainRollback(rollout)) return stage.name === 'drain' && (pods.needsRead || pods.at < stage.since);
   if (getStageProperties(stage).metrics !== 'analysed' || !isPodAnalysisActive(rollout)) return false;
   // Any poll after the last step may be the last one before automatic rollback ends.
   if (hasStageFlag(stage, 'followsLastStep')) return true;
-  if (!hasStageFlag(stage, 'holdsStep')) return pods.isDue;
+  if (!hasStageFlag(stage, 'holdsStep')) return pods.needsRead;
   const hasUnreadyPod = pods.canary.pods.some(({ isReady }) => !isReady);
   return (
-    pods.isDue ||
+    pods.needsRead ||
     needsFinalPodPoll(rollout) ||
     now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'someUnready' : 'allReady']
   );
@@ -107,15 +121,22 @@ export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
 
 /** Returns a failure if a canary container was OOM-killed and stable's was not. This applies from the pod's start. */
 export const checkOomKill = (rollout: Rollout): Reason | null => {
-  const { pods, plan, phase } = rollout;
-  if (pods === undefined || !isPodAnalysisActive(rollout) || plan.judgement.pods !== 'decide') return null;
+  const {
+    analysis: { pods },
+    plan,
+    phase,
+  } = rollout;
+  if (pods === undefined || !isPodAnalysisActive(rollout) || plan.analysis.pods !== 'decide') return null;
   const kill = findCanaryOnlyOomKill(pods);
   return kill === null ? null : buildOomKillReason(kill, phase === 'preparing' ? 'canary-not-ready' : 'metric-failed');
 };
 
 export const checkPodAnalysis = (rollout: Rollout): Reason | null => {
-  const { pods, plan } = rollout;
-  const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.judgement.pods === 'decide';
-  const why = canFailRollout ? findPodHealthRollbackReason(pods, plan.judgement) : null;
+  const {
+    analysis: { pods },
+    plan,
+  } = rollout;
+  const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.analysis.pods === 'decide';
+  const why = canFailRollout ? findPodHealthRollbackReason(pods, plan.analysis) : null;
   return why === null ? null : { code: 'metric-failed', metric: PODS_METRIC_NAME, text: `${PODS_METRIC_NAME}: ${why}` };
 };

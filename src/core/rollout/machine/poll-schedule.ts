@@ -21,12 +21,12 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
   const { stage } = rollout;
   if (needsEndpointSlicePollForBackendError(rollout)) return 200;
   if (hasSuspectedCounterReset(rollout)) return 1_000;
-  if (isWaitingForGroup(rollout)) return rollout.plan.timings.observeMs;
+  if (isWaitingForGroup(rollout)) return rollout.plan.timings.pollIntervalMs;
   if (stage.name === 'settle' || isRouteChangeSettling(rollout, now))
     return getPollIntervalWhileRouteSettlesMs(rollout);
   if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))
-    return rollout.plan.timings.observeMs;
-  if (hasStageFlag(stage, 'isRecheck') && stage.verifiedAt !== null) return rollout.plan.timings.observeMs;
+    return rollout.plan.timings.pollIntervalMs;
+  if (hasStageFlag(stage, 'isRecheck') && stage.verifiedAt !== null) return rollout.plan.timings.pollIntervalMs;
   const age = now - stage.since;
   if (age < 30_000 && hasStageFlag(stage, 'isTrafficReturn') && stage.verifiedAt !== null) return 500;
   if (age < 1_000 && hasStageFlag(stage, 'pollsQuicklyAtStart')) return 100;
@@ -40,10 +40,10 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
  * routers. No poll can shorten this wait. One poll comes early, because a controller that reverts the change usually
  * does so soon. Another falls in the last second, so that the next stage starts from fresh data.
  */
-const getPollIntervalWhileRouteSettlesMs = ({ stage, lookedAt, plan: { timings } }: Rollout): Ms => {
+const getPollIntervalWhileRouteSettlesMs = ({ stage, effects: { polledAt }, plan: { timings } }: Rollout): Ms => {
   const from = getStageChangeTime(stage);
-  const leftMs = from + (stage.name === 'settle' ? timings.standMs : timings.settleMs) - lookedAt;
-  return lookedAt - from < 1_000 ? 1_000 : Math.max(1_000, Math.min(timings.observeMs, leftMs - 900));
+  const leftMs = from + (stage.name === 'settle' ? timings.revertWaitMs : timings.settleMs) - polledAt;
+  return polledAt - from < 1_000 ? 1_000 : Math.max(1_000, Math.min(timings.pollIntervalMs, leftMs - 900));
 };
 
 /**
@@ -53,22 +53,24 @@ const getPollIntervalWhileRouteSettlesMs = ({ stage, lookedAt, plan: { timings }
 const needsEndpointSlicePollForBackendError = ({ stage, observation }: Rollout): boolean =>
   hasStageFlag(stage, 'holdsStep') &&
   observation?.verification?.kind === 'pending' &&
-  observation.verification.taken === true &&
+  observation.verification.areWeightsApplied === true &&
   observation.canary?.endpoints === null;
 
 /** True if a counter decreased, and a poll must check whether its pod restarted. */
-const hasSuspectedCounterReset = ({ metrics }: Rollout): boolean => metrics.some(({ doubts }) => doubts.length > 0);
+const hasSuspectedCounterReset = ({ analysis }: Rollout): boolean =>
+  analysis.metrics.some(({ suspectedResets }) => suspectedResets.length > 0);
 
 export const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
   const changedAt = getStageChangeTime(rollout.stage);
   const isChangeExpected = !hasStageFlag(rollout.stage, 'holdsStep') || rollout.stage.write.kind === 'done';
   const isFirstPollAfterChange =
-    findFreshObservation(rollout) === null && rollout.lookedAt <= changedAt && isChangeExpected;
-  const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
+    findFreshObservation(rollout) === null && rollout.effects.polledAt <= changedAt && isChangeExpected;
+  const settledAt = rollout.stage.since + rollout.plan.timings.revertWaitMs;
   // The `settle` stage ends with the first poll after its wait, so that poll is sent at once.
-  const isFinalSettlePoll = rollout.stage.name === 'settle' && now >= settledAt && rollout.lookedAt <= settledAt;
+  const isFinalSettlePoll =
+    rollout.stage.name === 'settle' && now >= settledAt && rollout.effects.polledAt <= settledAt;
   if (isFirstPollAfterChange || isFinalSettlePoll || needsFinalPodPoll(rollout)) return now;
-  return rollout.lookedAt + getPollIntervalMs(rollout, now);
+  return rollout.effects.polledAt + getPollIntervalMs(rollout, now);
 };
 
 export const selectClusterPollDetailLevel = (
@@ -80,7 +82,7 @@ export const selectClusterPollDetailLevel = (
     hasSuspectedCounterReset(rollout) ||
     isPodPollDue(rollout, now) ||
     hasStageFlag(stage, 'readsPods') ||
-    (hasStageFlag(stage, 'readsPodsIfSplitByPods') && rollout.plan.abilities.unit === 'pods');
+    (hasStageFlag(stage, 'readsPodsIfSplitByPods') && rollout.plan.capabilities.splitUnit === 'pods');
   if (needsPods) return 'pods';
   return hasStageFlag(stage, 'holdsStep') && !needsEndpointSlicePollForBackendError(rollout) ? 'light' : 'full';
 };

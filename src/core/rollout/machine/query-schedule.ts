@@ -30,11 +30,13 @@ interface MetricDueTime {
 
 const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
   if (spec.kind !== 'measured')
-    return lacksEndOfStepSample(rollout, state) ? Math.min(state.nextAt, rollout.stage.countedUntil) : state.nextAt;
-  if (shouldReadDrainCounters(rollout)) return Math.max(state.nextAt, getDrainQueryDueTime(rollout));
+    return lacksEndOfStepSample(rollout, state)
+      ? Math.min(state.nextQueryAt, rollout.stage.countedUntil)
+      : state.nextQueryAt;
+  if (shouldReadDrainCounters(rollout)) return Math.max(state.nextQueryAt, getDrainQueryDueTime(rollout));
   const { verifiedAt } = rollout.stage;
   if (verifiedAt === null || !hasStageFlag(rollout.stage, 'hasConstantWeight')) return Number.POSITIVE_INFINITY;
-  return Math.max(state.nextAt, getMeasurementDueTime(rollout, spec, state, verifiedAt));
+  return Math.max(state.nextQueryAt, getMeasurementDueTime(rollout, spec, state, verifiedAt));
 };
 
 /** Returns, for each `query` metric, when to check which pods the provider has scraped at the new weight. */
@@ -44,7 +46,7 @@ const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly MetricDueTime[]
   if (isBaselineStep(rollout) || listMetricsForBypassTrafficQuery(rollout).length > 0) return [];
   const dueTimes: MetricDueTime[] = [];
   for (const spec of rollout.plan.metrics) {
-    const state = rollout.metrics.find(({ name }) => name === spec.name);
+    const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (spec.kind !== 'measured' || state === undefined) continue;
     dueTimes.push({ name: spec.name, dueAt: getScrapeTimeQueryDueTime(rollout, spec, state, stage.verifiedAt) });
   }
@@ -55,18 +57,18 @@ const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
   // No metric is queried until a poll of the cluster has listed the pods, which the queries need. Right after a
   // takeover, there has been no such poll.
   if (rollout.observation === null) return [];
-  const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
+  const hasHadRequests = rollout.traffic.firstTrafficAt !== null || rollout.traffic.desired.mirror > 0;
   if (!hasHadRequests && !isBaselineStep(rollout)) return [];
   const bypassMetrics = listMetricsForBypassTrafficQuery(rollout);
   if (bypassMetrics.length === 0 && getStageProperties(rollout.stage).metrics === 'off') return [];
 
   const dueTimes: MetricDueTime[] = [];
   for (const spec of rollout.plan.metrics) {
-    const state = rollout.metrics.find(({ name }) => name === spec.name);
+    const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (state === undefined || (isBaselineStep(rollout) && !usesStableBaseline(rollout, spec))) continue;
     if (bypassMetrics.length === 0) dueTimes.push({ name: spec.name, dueAt: getMetricDueTime(rollout, spec, state) });
     else if (bypassMetrics.includes(spec.name))
-      dueTimes.push({ name: spec.name, dueAt: Math.max(state.nextAt, getBypassTrafficQueryDueTime(rollout)) });
+      dueTimes.push({ name: spec.name, dueAt: Math.max(state.nextQueryAt, getBypassTrafficQueryDueTime(rollout)) });
   }
   return dueTimes;
 };
@@ -82,7 +84,7 @@ const findDueScrapeTimeQuery = (rollout: Rollout, now: Ms): SampleRequest | null
   const metrics = selectDueMetrics(listScrapeTimeQueryDueTimes(rollout), now);
   if (metrics.length === 0) return null;
   const { minWindowMs } = rollout.plan.timings;
-  return { metrics, windowMs: minWindowMs, from: getScrapeTimeQueryRangeStart(rollout, now), points: true };
+  return { metrics, windowMs: minWindowMs, from: getScrapeTimeQueryRangeStart(rollout, now), readsScrapeTimes: true };
 };
 
 /** Returns the query to send now, or null if none is due. A metric's values take priority over its scrape times. */
@@ -102,7 +104,7 @@ export const findDueMetricsQuery = (rollout: Rollout, now: Ms): SampleRequest | 
   );
   const shortestWindowMs = needsCurrentWeightOnly ? 0 : getMinRateWindowMs(rollout.plan);
   const windowMs = Math.min(Math.max(weightAgeMs, shortestWindowMs), Math.max(interval, minWindowMs));
-  const sampleTimes = rollout.metrics
+  const sampleTimes = rollout.analysis.metrics
     .filter(({ name }) => metrics.includes(name))
     .flatMap(({ sampledAt, uncountedSince }) => [
       sampledAt ?? rollout.stage.since,

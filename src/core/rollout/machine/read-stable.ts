@@ -4,6 +4,7 @@
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Observation, Rollout } from '../../../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../../../base/model/serving.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
 import { findFreshObservation } from './phases/stage-definition.ts';
@@ -22,17 +23,17 @@ export const finishOrUndoPromotionByStableVersion = (rollout: Rollout, now: Ms):
  * True if the updated stable failed the analysis or runs a different build. It must then get no traffic again unless a
  * user requests that.
  */
-const wasUpdatedStableRejected = ({ haltedBy }: Rollout): boolean =>
-  haltedBy !== undefined && (haltedBy.metric !== null || haltedBy.code === 'image-moved');
+const wasUpdatedStableRejected = ({ promotion: { haltReason } }: Rollout): boolean =>
+  haltReason !== undefined && (haltReason.metric !== null || haltReason.code === 'image-moved');
 
 /**
  * Decides how a halted promotion continues. `abort` undoes the promotion. A newer release finishes it if the updated
  * stable is ready, or if only a cancellation interrupted its update. Otherwise the newer release undoes it.
  */
 const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
-  const { reason, haltedBy } = rollout;
+  const { reason, promotion } = rollout;
   if (reason === null) return finishPromotion(rollout, now);
-  const wasInterrupted = observation.stable?.isReleased === true && haltedBy?.code === 'cancelled';
+  const wasInterrupted = observation.stable?.isReleased === true && promotion.haltReason?.code === 'cancelled';
   const canFinish = (observation.progress?.kind === 'done' || wasInterrupted) && !wasUpdatedStableRejected(rollout);
   if (reason.code === 'superseded' && canFinish) return finishPromotion(rollout, now);
   return undoPromotion(rollout, reason, now);
@@ -44,20 +45,23 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
  * be synced. Only a revert, `abort`, an expired `hold` or a halt ends that wait.
  */
 const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
-  const { reason, haltedBy } = rollout;
+  const {
+    reason,
+    promotion: { haltReason },
+  } = rollout;
   if (observation.progress?.kind === 'done' && (reason === null || !wasUpdatedStableRejected(rollout)))
     return finishPromotion(rollout, now);
   const { stable } = observation;
   const runsOtherVersion = stable !== null && stable.isReleased !== true;
   if (reason?.isRevert === true && runsOtherVersion) return undoPromotion(rollout, reason, now);
-  const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
+  const waitsForSync = reason?.code === 'superseded' && haltReason === undefined;
   const stopReason = (waitsForSync ? null : reason) ?? checkHoldExpired(rollout, now);
   if (stopReason === null) return waitForDeployStep(rollout, now);
   // If stable runs neither the old version nor the analysed one, the rollout halts first. Stable gets the traffic back
   // only if a user then asks again to undo the promotion.
-  if (runsOtherVersion && (isStableOnOldVersion(rollout.plan, stable) || haltedBy !== undefined))
+  if (runsOtherVersion && (isStableOnOldVersion(rollout.plan, stable) || haltReason !== undefined))
     return undoPromotion(rollout, stopReason, now);
-  if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks)
+  if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.control.isSampleOnly)
     return waitForDeployStep(rollout, now);
   const text = runsOtherVersion
     ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'
@@ -71,19 +75,23 @@ const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observa
 };
 
 const finishPromotion = (rollout: Rollout, now: Ms): Rollout =>
-  enterStageByName({ ...rollout, paused: null, reason: null }, 'stable-ready', now);
+  enterStageByName(updateRollout(rollout, { control: { paused: null }, reason: null }), 'stable-ready', now);
 
 export const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
-  enterStageByName({ ...rollout, reason, paused: null, undoes: true }, 'revert-stable', now);
+  enterStageByName(
+    updateRollout(rollout, { reason, control: { paused: null }, promotion: { isUndoing: true } }),
+    'revert-stable',
+    now,
+  );
 
 /**
  * Waits for the user's deploy step, which may still update stable. `sweep` leaves the rollout paused, and any other
  * command waits for stable.
  */
 const waitForDeployStep = (rollout: Rollout, now: Ms): Rollout => {
-  if (rollout.checks && rollout.paused !== null) {
+  if (rollout.control.isSampleOnly && rollout.control.paused !== null) {
     const text = 'Waiting for the deploy step after `until: promotion` to update stable';
-    return endJobWithRolloutPaused(rollout, rollout.paused.by, { code: 'paused', text, metric: null }, now);
+    return endJobWithRolloutPaused(rollout, rollout.control.paused.by, { code: 'paused', text, metric: null }, now);
   }
-  return enterStageByName({ ...rollout, paused: null, reason: null }, 'await-stable', now);
+  return enterStageByName(updateRollout(rollout, { control: { paused: null }, reason: null }), 'await-stable', now);
 };

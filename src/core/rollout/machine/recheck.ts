@@ -5,6 +5,7 @@ import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
 import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { resetMetricForNewStep, withoutEvidence } from '../../analysis/metric-state.ts';
 import { canRecheck } from '../../analysis/recheck/doubt.ts';
@@ -19,25 +20,29 @@ export const findDoubtToRecheck = (rollout: Rollout, reason: Reason): Doubt | nu
   if (isStableUnableToTakeTraffic(rollout, rollout.observation)) return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === reason.metric);
   // A provider that reports in time buckets would show the result of a recheck only minutes later.
-  if (spec === undefined || spec.store !== undefined) return null;
-  return rollout.metrics.find(({ name }) => name === spec.name)?.verdict.doubt ?? null;
+  if (spec === undefined || spec.provider !== undefined) return null;
+  return rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.doubt ?? null;
 };
 
 export const startRecheck = (rollout: Rollout, doubt: Doubt, reason: Reason, now: Ms): Rollout => {
   const recheck: Recheck = { doubt, reason, since: now, outcome: null, restoredAt: null, baseline: null };
-  const rechecks = [...(rollout.rechecks ?? []), recheck];
+  const rechecks = [...(rollout.analysis.rechecks ?? []), recheck];
   // While the canary scales up for the promotion, it still has the last step's weight. That step is then repeated.
-  const phase = rollout.traffic.wanted.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
-  return enterStageByName(dropCancellableEffects({ ...rollout, phase, rechecks }), 'recheck', now);
+  const phase = rollout.traffic.desired.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
+  return enterStageByName(
+    dropCancellableEffects(updateRollout(rollout, { phase, analysis: { rechecks } })),
+    'recheck',
+    now,
+  );
 };
 
 /**
  * Returns the finding of a recheck that cannot take the canary's traffic away, or null. The rollback then starts at
  * once, because its write does not wait for the state to be saved, and has a last resort.
  */
-export const findBlockedRecheckReason = ({ stage, rechecks }: Rollout): Reason | null => {
-  const isBlocked = hasStageFlag(stage, 'isRecheck') && stage.write.kind === 'none' && stage.trouble !== null;
-  return isBlocked ? (rechecks?.at(-1)?.reason ?? null) : null;
+export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason | null => {
+  const isBlocked = hasStageFlag(stage, 'isRecheck') && stage.write.kind === 'none' && stage.problem !== null;
+  return isBlocked ? (analysis.rechecks?.at(-1)?.reason ?? null) : null;
 };
 
 /**
@@ -47,16 +52,16 @@ export const findBlockedRecheckReason = ({ stage, rechecks }: Rollout): Reason |
 const isNewVersionAtFault = ({ plan }: Rollout, recheck: Recheck, previous: Recheck | undefined): boolean => {
   if (recheck.outcome === 'stopped') return true;
   if (recheck.outcome !== 'recovered' || previous?.outcome !== 'recovered') return false;
-  return recheck.since - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterMs;
+  return recheck.since - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterIntervalMs;
 };
 
 /** Returns the rollout at the start of the last step that had its weight, even if the next was about to begin. */
 const restartLatestStep = (rollout: Rollout): Rollout => {
-  const step = rollout.steps.length - 1;
-  const steps = rollout.steps.map((record, index) =>
+  const step = rollout.record.steps.length - 1;
+  const steps = rollout.record.steps.map((record, index) =>
     index === step ? { ...record, heldMs: 0, endedAt: null, verdict: 'running' as const } : record,
   );
-  return { ...rollout, step, steps };
+  return updateRollout(rollout, { step, record: { steps } });
 };
 
 const describeConfirmedFinding = ({ outcome, reason }: Recheck): string =>
@@ -73,8 +78,8 @@ const describeDismissedFinding = ({ outcome, reason }: Recheck): string =>
 export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   const recheck = findFinishedRecheck(rollout, now);
   if (recheck === null) return rollout;
-  const earlierRechecks = rollout.rechecks?.slice(0, -1) ?? [];
-  const finished = { ...rollout, rechecks: [...earlierRechecks, recheck] };
+  const earlierRechecks = rollout.analysis.rechecks?.slice(0, -1) ?? [];
+  const finished = updateRollout(rollout, { analysis: { rechecks: [...earlierRechecks, recheck] } });
   if (recheck.outcome === 'no-data') {
     const text = `${recheck.reason.text}. A recheck at weight 0 got no data, so another cause is possible`;
     return rollBackOrHalt(finished, { ...recheck.reason, text }, now);
@@ -85,13 +90,16 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   // At full load, the problem counted against the canary alone. Only new evidence can show that it has returned.
   const isEvidenceStale = recheck.outcome === 'recovered' && rollout.phase === 'promoting';
   const metrics = isEvidenceStale
-    ? rollout.metrics.map((metric) => ({ ...withoutEvidence(metric), warmUp: metric.warmUp, traffic: metric.traffic }))
-    : rollout.metrics;
-  const restarted: Rollout = {
-    ...finished,
-    warnings: [...rollout.warnings, describeDismissedFinding(recheck)],
-    metrics: metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })),
-  };
+    ? rollout.analysis.metrics.map((metric) => ({
+        ...withoutEvidence(metric),
+        warmUp: metric.warmUp,
+        traffic: metric.traffic,
+      }))
+    : rollout.analysis.metrics;
+  const restarted: Rollout = updateRollout(finished, {
+    record: { warnings: [...rollout.record.warnings, describeDismissedFinding(recheck)] },
+    analysis: { metrics: metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })) },
+  });
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
   return enterStageByName(restartLatestStep(restarted), isTrafficSplitByRouter(rollout) ? 'scale' : 'shift', now);
 };

@@ -1,13 +1,13 @@
 // Records events in the rollout's state, without making any decisions.
 
 import type { SmokeOutcome } from '../../../base/model/checks.ts';
-import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import { type Effect, type Observation, RETRY_NEVER, type Rollout, type Stage } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { addWeightChange } from '../../../base/model/timeline.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { recordApplicationProgress } from './application.ts';
 import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
 import { recordLogsReading } from './logs.ts';
@@ -28,6 +28,7 @@ import { recordAutoscalerResize, withMinReplicasForLoad } from './sizing.ts';
 import { findStageDefinition, markWriteSuperseded } from './stage.ts';
 import { addGapToEndedStep } from './steps.ts';
 import { recordAnalysedDigests } from './tag-drift.ts';
+import { recordWholeReleaseProgress } from './whole-release.ts';
 
 /** The delays between attempts of a rejected or failed write. */
 const WRITE_RETRY_DELAYS_MS: readonly Ms[] = [200, 500, 1_000, 2_000, 5_000];
@@ -42,12 +43,14 @@ type EffectResultEvent = Extract<RolloutEvent, { effect: number }>;
 
 /** Records an event in the rollout's state. The result of an effect that is not open any more is ignored. */
 export const recordRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollout => {
-  if (event.kind === 'cancel-requested') return event.wayBackSent ? recordRollbackSent(rollout, event.now) : rollout;
+  if (event.kind === 'cancel-requested') return event.rollbackSent ? recordRollbackSent(rollout, event.now) : rollout;
   if (event.kind === 'pods-lost') return forceImmediatePoll(withPodPollDue(rollout));
   if (!('effect' in event)) return rollout;
-  const effect = rollout.open.find(({ id }) => id === event.effect);
+  const effect = rollout.effects.pending.find(({ id }) => id === event.effect);
   if (effect === undefined) return rollout;
-  const withoutEffect = { ...rollout, open: rollout.open.filter(({ id }) => id !== effect.id) };
+  const withoutEffect = updateRollout(rollout, {
+    effects: { pending: rollout.effects.pending.filter(({ id }) => id !== effect.id) },
+  });
   return recordTrafficVerified(recordEffectResult(withoutEffect, effect, event), event.now);
 };
 
@@ -56,41 +59,41 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
     case 'observed':
       return recordClusterPoll(rollout, event.observation, event.now);
     case 'observe-failed':
-      return {
-        ...rollout,
-        lookedAt: event.now,
-        stage: { ...rollout.stage, trouble: event.reason, troubleCode: event.code },
-      };
+      return updateRollout(rollout, {
+        effects: { polledAt: event.now },
+        stage: { ...rollout.stage, problem: event.reason, problemCode: event.code },
+      });
     case 'written':
       if (effect.kind === 'resize') return recordAutoscalerResize(rollout, effect.replicas, event.outcome, event.now);
       return effect.kind === 'write' ? recordWriteOutcome(rollout, effect, event.outcome, event.now) : rollout;
     case 'acknowledged':
       if (effect.kind !== 'acknowledge' || !event.done) return rollout;
-      return markCommandAcknowledged(rollout, effect.command.raw);
+      return markCommandAcknowledged(rollout, effect.command.annotationValue);
     case 'saved':
-      return { ...rollout, savedRevision: Math.max(rollout.savedRevision, event.revision), savedAt: event.now };
+      return updateRollout(rollout, {
+        effects: { savedRevision: Math.max(rollout.effects.savedRevision, event.revision), savedAt: event.now },
+      });
     case 'save-failed':
-      return {
-        ...rollout,
-        savedAt: event.now,
+      return updateRollout(rollout, {
+        effects: { savedAt: event.now },
         stage: {
           ...rollout.stage,
-          trouble: `could not save the rollout state: ${event.reason}`,
-          troubleCode: event.code ?? null,
+          problem: `could not save the rollout state: ${event.reason}`,
+          problemCode: event.code ?? null,
           // A failed save must not delay the rollback's write.
           retryAt: hasStageFlag(rollout.stage, 'rollsBackTraffic') ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
         },
-      };
+      });
     case 'sampled':
       if (listMetricsForBypassTrafficQuery(rollout).length > 0)
         return recordBypassTraffic(rollout, event.samples, event.now);
       if (effect.kind !== 'query') return rollout;
-      if (effect.points === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
+      if (effect.readsScrapeTimes === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
       if (shouldReadDrainCounters(rollout))
         return recordDrainCounters(rollout, effect.metrics, event.samples, event.now);
       return addGapToEndedStep(
         recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since),
-        rollout.metrics,
+        rollout.analysis.metrics,
       );
     case 'logs-read':
       return recordLogsReading(rollout, event.reading, event.now);
@@ -108,9 +111,11 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
 const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms): Rollout => {
   const { stage } = rollout;
   if (outcome.kind !== 'unasked')
-    return { ...rollout, smoked: { at: now, why: outcome.kind === 'failed' ? outcome.why : null } };
+    return updateRollout(rollout, {
+      checks: { smoke: { at: now, why: outcome.kind === 'failed' ? outcome.why : null } },
+    });
   const { why, code } = outcome;
-  return { ...rollout, stage: { ...stage, trouble: why, troubleCode: code, retryAt: now + SMOKE_RETRY_MS } };
+  return { ...rollout, stage: { ...stage, problem: why, problemCode: code, retryAt: now + SMOKE_RETRY_MS } };
 };
 
 /**
@@ -118,17 +123,18 @@ const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms
  * before the canary's pods changed.
  */
 const forceImmediatePoll = (rollout: Rollout): Rollout => {
-  if (!doesCanaryServeUsers(rollout, rollout.traffic.wanted)) return rollout;
-  return { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
+  if (!doesCanaryServeUsers(rollout, rollout.traffic.desired)) return rollout;
+  return updateRollout(rollout, {
+    effects: { polledAt: 0, pending: rollout.effects.pending.filter(({ kind }) => kind !== 'observe') },
+  });
 };
 
 const recordClusterPoll = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
-  let current: Rollout = {
-    ...recordObservedPods(recordAnalysedDigests(rollout, observation), observation),
-    stage: { ...rollout.stage, isSeen: true },
-    lookedAt: now,
-    metrics: recordPodRestarts(rollout.metrics, observation),
-  };
+  let current: Rollout = updateRollout(recordObservedPods(recordAnalysedDigests(rollout, observation), observation), {
+    stage: { ...rollout.stage, wasPolled: true },
+    effects: { polledAt: now },
+    analysis: { metrics: recordPodRestarts(rollout.analysis.metrics, observation) },
+  });
   current = withMinReplicasForLoad(current, now);
   current = clearPollError(current);
   current = repeatWriteIfUndone(current, now);
@@ -137,14 +143,18 @@ const recordClusterPoll = (rollout: Rollout, observation: Observation, now: Ms):
 
 const withLingeringPodsWarning = (rollout: Rollout): Rollout => {
   const text = describeLingeringPodsWarning(rollout);
-  if (text === null || rollout.warnings.includes(text)) return rollout;
-  return { ...rollout, warnings: [...rollout.warnings, text] };
+  if (text === null || rollout.record.warnings.includes(text)) return rollout;
+  return updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, text] } });
 };
 
-const markCommandAcknowledged = (rollout: Rollout, raw: string): Rollout => ({
-  ...rollout,
-  asked: rollout.asked.map((command) => (command.raw === raw ? { ...command, acknowledged: true } : command)),
-});
+const markCommandAcknowledged = (rollout: Rollout, raw: string): Rollout =>
+  updateRollout(rollout, {
+    control: {
+      commands: rollout.control.commands.map((command) =>
+        command.annotationValue === raw ? { ...command, isAcknowledged: true } : command,
+      ),
+    },
+  });
 
 type WriteEffect = Extract<Effect, { kind: 'write' }>;
 
@@ -153,33 +163,36 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
   // again whatever the write's result, because the write may have overwritten it.
   if (effect.superseded) return repeatRollbackWrite(rollout, now);
   if (outcome.kind === 'done' && outcome.advanced !== undefined)
-    return recordApplicationProgress(rollout, outcome.advanced, outcome.notes, now);
+    return recordWholeReleaseProgress(rollout, outcome.advanced, outcome.notes, now);
   const { stage } = rollout;
   if (outcome.kind === 'done') {
     const write = { kind: 'done', at: now } as const;
-    const updatedStage: Stage = { ...stage, write, isSeen: false, trouble: null, troubleCode: null };
+    const updatedStage: Stage = { ...stage, write, wasPolled: false, problem: null, problemCode: null };
     // A poll that is in flight started before this write, so it is dropped.
-    const open = rollout.open.filter(({ kind }) => kind !== 'observe');
-    const updatedRollout = { ...rollout, stage: updatedStage, open, warnings: [...rollout.warnings, ...outcome.notes] };
+    const pending = rollout.effects.pending.filter(({ kind }) => kind !== 'observe');
+    const updatedRollout = updateRollout(rollout, {
+      stage: updatedStage,
+      effects: { pending },
+      record: { warnings: [...rollout.record.warnings, ...outcome.notes] },
+    });
     if (effect.lane === 'forward') return updatedRollout;
-    return { ...updatedRollout, traffic: { ...updatedRollout.traffic, wayBackDoneAt: now } };
+    return { ...updatedRollout, traffic: { ...updatedRollout.traffic, rollbackDoneAt: now } };
   }
   const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
   // If the last check before the promotion finds that stable cannot be updated, stable has not been changed yet, and
   // the rollout can still roll back.
   const wasCommitAborted = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';
-  return {
-    ...rollout,
-    committedAt: wasCommitAborted ? null : rollout.committedAt,
+  return updateRollout(rollout, {
+    promotion: { committedAt: wasCommitAborted ? null : rollout.promotion.committedAt },
     stage: {
       ...stage,
-      trouble: outcome.reason,
-      troubleCode: outcome.code,
+      problem: outcome.reason,
+      problemCode: outcome.code,
       attempts: stage.attempts + 1,
       retryAt: isPermanentRejection(rollout, outcome) ? RETRY_NEVER : now + getWriteRetryDelayMs(stage),
     },
-    traffic: { ...rollout.traffic, wayBackRefusals: rollout.traffic.wayBackRefusals + refusals },
-  };
+    traffic: { rollbackRejections: rollout.traffic.rollbackRejections + refusals },
+  });
 };
 
 /**
@@ -198,18 +211,17 @@ const getWriteRetryDelayMs = ({ attempts }: Stage): Ms =>
  */
 const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout => {
   if (!hasStageFlag(rollout.stage, 'rollsBackTraffic')) return rollout;
-  return {
-    ...rollout,
+  return updateRollout(rollout, {
     stage: { ...rollout.stage, write: { kind: 'none' }, verifiedAt: null, retryAt: now },
-    open: rollout.open.map(markWriteSuperseded),
-  };
+    effects: { pending: rollout.effects.pending.map(markWriteSuperseded) },
+  });
 };
 
 /** Clears a read error after a successful poll. The error of a write that is still pending stays. */
 const clearPollError = (rollout: Rollout): Rollout => {
   const { stage } = rollout;
   const isWritePending = stage.write.kind === 'none' && findStageDefinition(rollout)?.intent(rollout) !== null;
-  return isWritePending ? rollout : { ...rollout, stage: { ...stage, trouble: null, troubleCode: null } };
+  return isWritePending ? rollout : { ...rollout, stage: { ...stage, problem: null, problemCode: null } };
 };
 
 /**
@@ -223,8 +235,8 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const observation = findFreshObservation(rollout);
   if (stage.write.kind === 'none' || observation === null || needsRollbackByServiceSelector(rollout)) return rollout;
   const isHealthy = hasStageFlag(stage, 'rollsBackTraffic') || (observation.canary?.ready ?? 0) > 0;
-  const isUndone = hasStageFlag(stage, 'repeatsUndoneShift') && !observation.asWanted && isHealthy;
-  const isRouteUnrestored = stage.name === 'restore-route' && !observation.restored;
+  const isUndone = hasStageFlag(stage, 'repeatsUndoneShift') && !observation.hasDesiredTraffic && isHealthy;
+  const isRouteUnrestored = stage.name === 'restore-route' && !observation.isRouteRestored;
   const isCanaryUndersized = (observation.canary?.replicas ?? 0) < getStageCanaryReplicas(rollout);
   if (!isUndone && !isRouteUnrestored && !isCanaryUndersized) return rollout;
   const retryStage: Stage = {
@@ -245,7 +257,7 @@ const getStageCanaryReplicas = (rollout: Rollout): number => {
 
 const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
   ...rollout,
-  traffic: { ...rollout.traffic, wayBackSentAt: rollout.traffic.wayBackSentAt ?? now },
+  traffic: { ...rollout.traffic, rollbackSentAt: rollout.traffic.rollbackSentAt ?? now },
 });
 
 /** Marks the desired traffic split as verified, the first time that it is confirmed. */
@@ -255,21 +267,21 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
   if (!shiftsTraffic || rollout.stage.verifiedAt !== null || describeWeightVerificationWait(rollout, now) !== null)
     return rollout;
   const verification = rollout.observation?.verification;
-  const rung = verification?.kind === 'reached' ? verification.rung : rollout.traffic.rung;
+  const verificationLevel = verification?.kind === 'reached' ? verification.level : rollout.traffic.verificationLevel;
   // With `route: replicas`, traffic is back on stable when the canary's pods are gone, not when the write was accepted.
   const isRollbackDone = hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isTrafficSplitByRouter(rollout);
-  const wayBackDoneAt = isRollbackDone ? now : rollout.traffic.wayBackDoneAt;
-  return {
-    ...rollout,
+  const rollbackDoneAt = isRollbackDone ? now : rollout.traffic.rollbackDoneAt;
+  const { desired } = rollout.traffic;
+  return updateRollout(rollout, {
     stage: { ...rollout.stage, verifiedAt: now },
-    traffic: { ...rollout.traffic, verified: rollout.traffic.wanted, rung, wayBackDoneAt },
-    weightChanges: addWeightChange(rollout.weightChanges, rollout.traffic.wanted.canary, now),
-    ...markRechecksRestored(rollout, now),
-    ...(rollout.traffic.wanted.canary === ALL_TRAFFIC && { hadAllTraffic: true }),
-  };
+    traffic: { verified: desired, verificationLevel, rollbackDoneAt },
+    analysis: markRechecksRestored(rollout, now),
+    promotion: desired.canary === ALL_TRAFFIC ? { hadAllTraffic: true } : {},
+    record: { weightChanges: addWeightChange(rollout.record.weightChanges, desired.canary, now) },
+  });
 };
 
-const markRechecksRestored = ({ rechecks, traffic }: Rollout, now: Ms): Pick<Rollout, 'rechecks'> => {
-  if (rechecks === undefined || traffic.wanted.canary === 0) return {};
+const markRechecksRestored = ({ analysis: { rechecks }, traffic }: Rollout, now: Ms): Partial<Rollout['analysis']> => {
+  if (rechecks === undefined || traffic.desired.canary === 0) return {};
   return { rechecks: rechecks.map((recheck) => ({ ...recheck, restoredAt: recheck.restoredAt ?? now })) };
 };

@@ -1,7 +1,9 @@
-import { doesCanaryServeUsers } from '../../../base/model/cohort.ts';
+import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../../base/model/rollout.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { withImageDigests } from '../../../base/stored/earlier-versions.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { withoutRecentScrapes } from '../../analysis/comparison/comparing.ts';
 import { withUncountedGap } from '../../analysis/counting/gap.ts';
@@ -11,7 +13,6 @@ import { isStableDeployedByUser } from './phases/in-place.ts';
 import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { extendCheckDeadlines } from './phases/workflows.ts';
 import { createStageState, enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
-import { restoreAnalysedDigests } from './tag-drift.ts';
 
 /**
  * Prepares a saved rollout to run again. No effects are open, and the stage restarts with a new poll of the cluster.
@@ -23,63 +24,58 @@ import { restoreAnalysedDigests } from './tag-drift.ts';
 export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   const phase = findPhaseToResume(saved);
   if (phase === null) return saved;
-  const rollout: Rollout = {
-    ...withHaltReason(saved),
-    ...restoreAnalysedDigests(saved),
-    ...(phase === 'rolling-back' && disableKeepingFailedCanary(saved)),
+  const { analysis, control, effects, record, traffic } = saved;
+  const pausedMs = saved.phase === 'left' ? Math.max(0, now - (record.finishedAt ?? now)) : 0;
+  const metrics = analysis.metrics.map((metric) => ({
+    ...withUncountedGap(saved, withoutRecentScrapes(metric)),
+    cursors: {},
+    nextQueryAt: now,
+  }));
+  let rollout = updateRollout(withHaltReason(withImageDigests(saved)), {
     phase,
-    reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,
-    reopensAs: null,
-    finishedAt: null,
-    leftMs: saved.leftMs + (saved.phase === 'left' ? Math.max(0, now - (saved.finishedAt ?? now)) : 0),
-    unwatched: [...saved.unwatched, ...findUnanalysedPeriod(saved, now)],
     stage: createStageState(saved.stage.name, now),
-    metrics: saved.metrics.map((metric) => ({
-      ...withUncountedGap(saved, withoutRecentScrapes(metric)),
-      cursors: {},
-      nextAt: now,
-    })),
+    reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,
     // The state is saved before a weight is written, so it may not record yet that the canary has had traffic. If the
     // saved desired split gives the canary users, it is assumed to have had them.
-    traffic: {
-      ...saved.traffic,
-      firstAt: saved.traffic.firstAt ?? (doesCanaryServeUsers(saved, saved.traffic.wanted) ? now : null),
-    },
+    traffic: { firstTrafficAt: traffic.firstTrafficAt ?? (doesCanaryServeUsers(saved, traffic.desired) ? now : null) },
     observation: null,
-    lookedAt: 0,
-    waits: [],
-    open: [],
-    ...extendCheckDeadlines(saved, Math.max(0, now - saved.savedAt), now),
-    savedRevision: saved.revision - 1,
-    savedAt: now,
-  };
+    analysis: { metrics, unanalysedPeriods: [...analysis.unanalysedPeriods, ...findUnanalysedPeriod(saved, now)] },
+    control: { reopensAs: null, pausedBetweenJobsMs: control.pausedBetweenJobsMs + pausedMs, waits: [] },
+    record: { finishedAt: null },
+    effects: { polledAt: 0, pending: [], savedRevision: effects.revision - 1, savedAt: now },
+  });
+  rollout = extendCheckDeadlines(rollout, Math.max(0, now - effects.savedAt), now);
+  if (phase === 'rolling-back') rollout = disableKeepingFailedCanary(rollout);
   const isForward =
-    phase !== 'rolling-back' && saved.committedAt === null && !hasStageFlag(saved.stage, 'isPointOfNoReturn');
+    phase !== 'rolling-back' && saved.promotion.committedAt === null && !hasStageFlag(saved.stage, 'isPointOfNoReturn');
   if (!isForward) return resumePromotionOrRollback(rollout, stopReason, now);
-  if (stopReason !== null) return enterPhase({ ...rollout, reason: stopReason, paused: null }, 'rolling-back', now);
+  if (stopReason !== null)
+    return enterPhase(updateRollout(rollout, { reason: stopReason, control: { paused: null } }), 'rolling-back', now);
   return resumeRolloutBeforePromotion(rollout, now);
 };
 
-const withHaltReason = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
-  saved.phase === 'halted' && saved.committedAt !== null && saved.reason !== null
-    ? { ...saved, haltedBy: saved.reason }
-    : saved;
+const withHaltReason = (saved: Rollout): Rollout => {
+  const { phase, reason } = saved;
+  const { haltReason: _earlier, ...promotion } = saved.promotion;
+  const hasHalted = phase === 'halted' && promotion.committedAt !== null && reason !== null;
+  return { ...saved, promotion: hasHalted ? { ...promotion, haltReason: reason } : promotion };
+};
 
 /**
  * True if the rollout is still rolling back, being undone or falling back to the canary, so that its saved reason still
  * applies. A rollout that moves forward again starts without a reason.
  */
-const shouldKeepSavedReason = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
-  phase === 'rolling-back' || undoes || hasStageFlag(stage, 'isFallbackToCanary');
+const shouldKeepSavedReason = ({ promotion, stage }: Rollout, phase: OpenPhase): boolean =>
+  phase === 'rolling-back' || promotion.isUndoing || hasStageFlag(stage, 'isFallbackToCanary');
 
-const findPhaseToResume = ({ phase, reopensAs }: Rollout): OpenPhase | null =>
-  isTerminalPhase(phase) ? reopensAs : phase;
+const findPhaseToResume = ({ phase, control }: Rollout): OpenPhase | null =>
+  isTerminalPhase(phase) ? control.reopensAs : phase;
 
 /** Returns the period since the last save, in which no job analysed the metrics, so that the report can show it. */
-const findUnanalysedPeriod = ({ savedAt, finishedAt, steps, held }: Rollout, now: Ms): readonly UnanalysedPeriod[] => {
-  if (held != null) return [];
-  const from = Math.max(savedAt, finishedAt ?? 0);
-  return steps.length > 0 && now - from > MAX_IGNORED_GAP_MS ? [{ from, to: now }] : [];
+const findUnanalysedPeriod = ({ effects, record, control }: Rollout, now: Ms): readonly UnanalysedPeriod[] => {
+  if (control.keptCanary != null) return [];
+  const from = Math.max(effects.savedAt, record.finishedAt ?? 0);
+  return record.steps.length > 0 && now - from > MAX_IGNORED_GAP_MS ? [{ from, to: now }] : [];
 };
 
 /** The state is saved every ten seconds, so a gap of up to two save intervals is not reported as unanalysed. */
@@ -111,15 +107,15 @@ const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, 
   // The stage that moves all traffic to the only version with ready pods runs again, because its saved weight may not
   // have been written yet.
   if (hasStageFlag(rollout.stage, 'isFailover')) {
-    const willReadStable = isStableDeployedByUser(rollout) || rollout.haltedBy !== undefined;
+    const willReadStable = isStableDeployedByUser(rollout) || rollout.promotion.haltReason !== undefined;
     return { ...rollout, reason: rollout.reason ?? (willReadStable ? stopReason : null) };
   }
-  if (rollout.undoes && canUndoPromotion(rollout)) return enterStageByName(rollout, 'revert-stable', now);
-  const mayUndo = rollout.haltedBy !== undefined && stopReason !== null && canUndoPromotion(rollout);
-  if (mayUndo || (rollout.committedAt !== null && isAwaitingUserDeploy(rollout)))
+  if (rollout.promotion.isUndoing && canUndoPromotion(rollout)) return enterStageByName(rollout, 'revert-stable', now);
+  const mayUndo = rollout.promotion.haltReason !== undefined && stopReason !== null && canUndoPromotion(rollout);
+  if (mayUndo || (rollout.promotion.committedAt !== null && isAwaitingUserDeploy(rollout)))
     return enterStageByName({ ...rollout, reason: stopReason }, 'read-stable', now);
   // Stable's readiness is checked again before it gets more traffic.
-  if (rollout.committedAt !== null && hasStageFlag(rollout.stage, 'isTrafficReturn'))
+  if (rollout.promotion.committedAt !== null && hasStageFlag(rollout.stage, 'isTrafficReturn'))
     return enterStageByName(rollout, 'stable-ready', now);
   // The return of traffic to the updated stable is tried again unless a metric failed. Other causes, such as a
   // cancellation, a timeout or a rejected write, say nothing about the new version.
@@ -127,6 +123,7 @@ const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, 
     return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
   // A run that died during the `commit` stage may already have begun the promotion, which rules out an automatic
   // rollback.
-  if (hasStageFlag(rollout.stage, 'isPointOfNoReturn')) return { ...rollout, committedAt: rollout.committedAt ?? now };
+  if (hasStageFlag(rollout.stage, 'isPointOfNoReturn'))
+    return updateRollout(rollout, { promotion: { committedAt: rollout.promotion.committedAt ?? now } });
   return rollout;
 };

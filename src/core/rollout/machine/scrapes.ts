@@ -3,6 +3,7 @@ import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.t
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import {
@@ -67,20 +68,22 @@ export const recordScrapeTimes = (
   names: readonly string[],
   samples: readonly Sample[],
   now: Ms,
-): Rollout => ({
-  ...rollout,
-  metrics: rollout.metrics.map((metric) => {
-    if (!names.includes(metric.name)) return metric;
-    const cursors: Record<string, ScrapeTimes> = {};
-    for (const version of ['stable', 'canary'] as const) {
-      const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.arm === version);
-      for (const [pod, scrapeTimes] of readScrapeTimesByPod(sample, getScrapeIntervalMs(rollout)))
-        cursors[`${SCRAPE_CURSOR_PREFIX}${version}|${pod}`] = scrapeTimes;
-    }
-    cursors[LAST_QUERY_CURSOR] = [now, 0];
-    return { ...metric, cursors };
-  }),
-});
+): Rollout =>
+  updateRollout(rollout, {
+    analysis: {
+      metrics: rollout.analysis.metrics.map((metric) => {
+        if (!names.includes(metric.name)) return metric;
+        const cursors: Record<string, ScrapeTimes> = {};
+        for (const version of ['stable', 'canary'] as const) {
+          const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.version === version);
+          for (const [pod, scrapeTimes] of readScrapeTimesByPod(sample, getScrapeIntervalMs(rollout)))
+            cursors[`${SCRAPE_CURSOR_PREFIX}${version}|${pod}`] = scrapeTimes;
+        }
+        cursors[LAST_QUERY_CURSOR] = [now, 0];
+        return { ...metric, cursors };
+      }),
+    },
+  });
 
 /** Returns how many pods of a version must have been scraped: those that had traffic when the weight was set. */
 const countPodsThatMustBeScraped = (rollout: Rollout, version: VersionRole): number => {
@@ -90,7 +93,7 @@ const countPodsThatMustBeScraped = (rollout: Rollout, version: VersionRole): num
 };
 
 const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): boolean =>
-  version === 'canary' ? traffic.wanted.canary > 0 : traffic.wanted.canary < ALL_TRAFFIC;
+  version === 'canary' ? traffic.desired.canary > 0 : traffic.desired.canary < ALL_TRAFFIC;
 
 interface StepScrapeRequirement {
   readonly needed: ScrapeRequirement;
@@ -103,7 +106,7 @@ interface StepScrapeRequirement {
  * sample, that sample needs time to reflect the weight. If the query reads two, the first only has to be later than the
  * change.
  */
-const getScrapeMarginMs = ({ points }: ScrapeRequirement): Ms => (points === 1 ? 1_000 : 200);
+const getScrapeMarginMs = ({ pointsPerPod }: ScrapeRequirement): Ms => (pointsPerPod === 1 ? 1_000 : 200);
 
 /**
  * Returns the scrapes that a `query` metric needs before it reflects the weight set at `verifiedAt`. Returns null if
@@ -116,7 +119,7 @@ const findStepScrapeRequirement = (
 ): StepScrapeRequirement | null => {
   const { plan } = rollout;
   const hold = getStepIndexOrTrafficReturnStage(rollout);
-  const intervalMs = hold === 'return' ? plan.timings.returnMs : getCurrentPlannedStep(rollout).intervalMs;
+  const intervalMs = hold === 'return' ? plan.timings.finalHoldMs : getCurrentPlannedStep(rollout).intervalMs;
   if (computeFirstQueryDelay(plan, hold, spec.query) <= intervalMs) return null;
   const needed = findScrapeRequirement(plan, hold, spec.query);
   if (needed === null) return null;
@@ -128,7 +131,7 @@ const findStepScrapeRequirement = (
 };
 
 const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { needed, since }: StepScrapeRequirement): boolean =>
-  (needed.points === 1 ? last : before) >= since;
+  (needed.pointsPerPod === 1 ? last : before) >= since;
 
 const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: StepScrapeRequirement): boolean =>
   requirement.versions.every(
@@ -152,7 +155,7 @@ const estimateLastScrapeTime = (
       const first =
         [before, last].find((at) => at >= since) ??
         last + Math.ceil((since - last) / scrapeIntervalMs) * scrapeIntervalMs;
-      return first + (needed.points - 1) * scrapeIntervalMs;
+      return first + (needed.pointsPerPod - 1) * scrapeIntervalMs;
     });
     return dueTimes.toSorted((a, b) => a - b)[countPodsThatMustBeScraped(rollout, version) - 1] ?? Number.NaN;
   });
@@ -174,7 +177,7 @@ export const getMeasurementDueTime = (
   metric: MetricState,
   verifiedAt: Ms,
 ): Ms => {
-  if (spec.store !== undefined) return getFirstFullTimeBucketEnd(spec.store, verifiedAt) + spec.store.delayMs;
+  if (spec.provider !== undefined) return getFirstFullTimeBucketEnd(spec.provider, verifiedAt) + spec.provider.delayMs;
   if (metric.measurements > 0) return verifiedAt;
   const latest =
     verifiedAt + computeFirstQueryDelay(rollout.plan, getStepIndexOrTrafficReturnStage(rollout), spec.query);
@@ -190,7 +193,7 @@ export const getScrapeTimeQueryDueTime = (
   metric: MetricState,
   verifiedAt: Ms,
 ): Ms => {
-  if (metric.measurements > 0 || spec.store !== undefined) return Number.POSITIVE_INFINITY;
+  if (metric.measurements > 0 || spec.provider !== undefined) return Number.POSITIVE_INFINITY;
   const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || wereAllPodsScraped(rollout, metric, requirement)) return Number.POSITIVE_INFINITY;
   const expectedAt = estimateLastScrapeTime(rollout, metric, requirement);

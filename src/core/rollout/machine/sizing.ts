@@ -1,20 +1,22 @@
 // Autoscalers size each version for its own share of the traffic. Before a version gets all traffic, it needs enough
 // pods for the whole load. The `minReplicas` of stable's HorizontalPodAutoscaler is therefore raised to that size, and
 // the canary is scaled to it before it gets all traffic.
+
 import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 
 export const MIN_REPLICAS_PATH = '/spec/minReplicas';
 
 /** Returns the spec of the canary's copy of the HorizontalPodAutoscaler, or null if the canary has none. */
-const findCanaryAutoscalerSpec = ({ companions }: Target): UnknownRecord | null => {
-  const copy = companions.find(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
+const findCanaryAutoscalerSpec = ({ copiedResources }: Target): UnknownRecord | null => {
+  const copy = copiedResources.find(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
   return copy === undefined ? null : asRecord(asRecord(copy.body)['spec']);
 };
 
@@ -30,7 +32,7 @@ const findPinnedMinReplicas = ({ autoscaler }: Target): PinnedAutoscaler['fields
 
 /** Returns the most pods that serving all traffic has needed during this rollout. */
 export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number =>
-  Math.max(stableReplicas, asCount(findPinnedMinReplicas(target)?.held) ?? 0);
+  Math.max(stableReplicas, asCount(findPinnedMinReplicas(target)?.pinnedValue) ?? 0);
 
 /**
  * Estimates from the last poll how many pods are needed to serve all traffic. Stable's pod count is used only once its
@@ -39,7 +41,7 @@ export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number
 const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: UnknownRecord): number => {
   const stable = observation?.stable?.replicas ?? 0;
   const canary = observation?.canary?.replicas ?? 0;
-  const weight = traffic.wanted.canary;
+  const weight = traffic.desired.canary;
   const hasGrown = stable > Math.max(getReplicasForFullLoad(plan), plan.target.hpa?.minimum ?? 0);
   if (!hasGrown || weight === ALL_TRAFFIC || !usesOnlyPerPodMetrics(spec)) return canary;
   return stable + Math.min(canary, Math.ceil((stable * weight) / (ALL_TRAFFIC - weight)));
@@ -53,11 +55,14 @@ const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>
 const pinAutoscalerMinimum = (target: Target, replicas: number): PinnedAutoscaler | null => {
   const field = findPinnedMinReplicas(target);
   if (target.autoscaler !== null && field !== undefined) {
-    const earlier = [...(field.earlier ?? []), Number(field.held)];
-    return { ref: target.autoscaler.ref, fields: [{ ...field, held: replicas, earlier }] };
+    const earlierValues = [...(field.earlierValues ?? []), Number(field.pinnedValue)];
+    return { ref: target.autoscaler.ref, fields: [{ ...field, pinnedValue: replicas, earlierValues }] };
   }
   if (target.hpa === undefined || (target.hpa.minimum ?? 1) >= replicas) return null;
-  return { ref: target.hpa.ref, fields: [{ path: MIN_REPLICAS_PATH, was: target.hpa.minimum, held: replicas }] };
+  return {
+    ref: target.hpa.ref,
+    fields: [{ path: MIN_REPLICAS_PATH, originalValue: target.hpa.minimum, pinnedValue: replicas }],
+  };
 };
 
 /**
@@ -73,7 +78,10 @@ export const withMinReplicasForLoad = (rollout: Rollout, now: Ms): Rollout => {
   const autoscaler = pinAutoscalerMinimum(plan.target, neededReplicas);
   if (autoscaler === null) return rollout;
   const target = { ...plan.target, autoscaler };
-  return { ...rollout, plan: { ...plan, target }, resizeAt: now, revision: rollout.revision + 1 };
+  return updateRollout(rollout, {
+    plan: { ...plan, target },
+    effects: { autoscalerResizeAt: now, revision: rollout.effects.revision + 1 },
+  });
 };
 
 /**
@@ -81,8 +89,10 @@ export const withMinReplicasForLoad = (rollout: Rollout, now: Ms): Rollout => {
  * restore the original value.
  */
 export const getAutoscalerResizeDueTime = (rollout: Rollout): Ms =>
-  rollout.resizeAt !== undefined && canRaiseMinReplicas(rollout) && rollout.savedRevision >= rollout.revision
-    ? rollout.resizeAt
+  rollout.effects.autoscalerResizeAt !== undefined &&
+  canRaiseMinReplicas(rollout) &&
+  rollout.effects.savedRevision >= rollout.effects.revision
+    ? rollout.effects.autoscalerResizeAt
     : Number.POSITIVE_INFINITY;
 
 const RESIZE_RETRY_MS: Ms = 5_000;
@@ -93,12 +103,14 @@ const RESIZE_RETRY_MS: Ms = 5_000;
  */
 export const recordAutoscalerResize = (rollout: Rollout, replicas: number, outcome: WriteOutcome, now: Ms): Rollout => {
   if (replicas < getReplicasForFullLoad(rollout.plan)) return rollout;
-  const { resizeAt: _due, ...updatedRollout } = rollout;
+  const { autoscalerResizeAt: _due, ...effects } = rollout.effects;
+  const updatedRollout = { ...rollout, effects };
   if (outcome.kind === 'done') return updatedRollout;
-  if (outcome.kind === 'failed' || !outcome.final) return { ...rollout, resizeAt: now + RESIZE_RETRY_MS };
+  if (outcome.kind === 'failed' || !outcome.final)
+    return updateRollout(rollout, { effects: { autoscalerResizeAt: now + RESIZE_RETRY_MS } });
   const ref = rollout.plan.target.autoscaler?.ref;
   const warning = `The load needs ${replicas} pods, but minReplicas of ${ref === undefined ? 'the autoscaler' : formatObjectRef(ref)} could not be raised: ${outcome.reason}`;
-  return { ...updatedRollout, warnings: [...rollout.warnings, warning] };
+  return updateRollout(updatedRollout, { record: { warnings: [...rollout.record.warnings, warning] } });
 };
 
 /**
@@ -114,7 +126,7 @@ const MAX_AUTOSCALER_WAIT_MS: Ms = 60_000;
 export const describeStableAutoscalerWait = ({ plan, observation, stage }: Rollout, now: Ms): string | null => {
   const replicas = observation?.stable?.replicas ?? 0;
   const neededReplicas = getReplicasForFullLoad(plan);
-  const isWithinTimeout = now - stage.since < Math.min(MAX_AUTOSCALER_WAIT_MS, plan.timings.readyMs / 2);
+  const isWithinTimeout = now - stage.since < Math.min(MAX_AUTOSCALER_WAIT_MS, plan.timings.readyTimeoutMs / 2);
   const isRaised = neededReplicas > plan.stableReplicas;
   return isRaised && replicas < neededReplicas && isWithinTimeout
     ? `the autoscaler to scale stable to ${neededReplicas} pods`

@@ -1,4 +1,4 @@
-import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
+import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
 import type {
   Effect,
   Phase,
@@ -9,6 +9,7 @@ import type {
   TerminalPhase,
 } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
   createMetricState,
@@ -47,10 +48,10 @@ export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null
   name,
   since: now,
   write: { kind: 'none' },
-  isSeen: false,
+  wasPolled: false,
   attempts: 0,
-  trouble: null,
-  troubleCode: null,
+  problem: null,
+  problemCode: null,
   retryAt: now,
   verifiedAt,
   heldMs: 0,
@@ -72,53 +73,58 @@ export const markWriteSuperseded = (effect: Effect): Effect =>
  * to be saved before the stage writes to the cluster.
  */
 export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
-  const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.wanted;
+  const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.desired;
   const keepsVerified = hasStageFlag(definition, 'keepsVerifiedWeight');
   const isStepStage = hasStageFlag(definition, 'setsStepWeight') || hasStageFlag(definition, 'holdsStep');
   const runningRecord = isStepStage ? findRunningStepRecord(rollout) : null;
   const stage = createStageState(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
   const resetsMetrics = hasStageFlag(definition, 'resetsStepCounts') && runningRecord === null;
-  const updatedRollout: Rollout = {
-    ...rollout,
+  const updatedRollout: Rollout = updateRollout(rollout, {
     // A resumed step continues where its clock stopped, and keeps its counts.
     stage: hasStageFlag(definition, 'holdsStep') ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
-    traffic: { ...rollout.traffic, wanted: desiredTraffic },
-    metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : rollout.metrics,
-    revision: rollout.revision + 1,
-    // A poll that started before this stage is dropped, because its result would be stale and it would delay the next
-    // poll.
-    open: rollout.open.filter(({ kind }) => kind !== 'observe').map(markWriteSuperseded),
-  };
+    traffic: { desired: desiredTraffic },
+    analysis: { metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : rollout.analysis.metrics },
+    effects: {
+      revision: rollout.effects.revision + 1,
+      // A poll that started before this stage is dropped, because its result would be stale and it would delay the next
+      // poll.
+      pending: rollout.effects.pending.filter(({ kind }) => kind !== 'observe').map(markWriteSuperseded),
+    },
+  });
   if (shouldReadDrainCounters(updatedRollout))
-    return { ...updatedRollout, metrics: updatedRollout.metrics.map((metric) => ({ ...metric, nextAt: now })) };
+    return updateRollout(updatedRollout, {
+      analysis: { metrics: updatedRollout.analysis.metrics.map((metric) => ({ ...metric, nextQueryAt: now })) },
+    });
   if (!hasStageFlag(definition, 'setsStepWeight') || runningRecord !== null) return updatedRollout;
-  return { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] };
+  return updateRollout(updatedRollout, {
+    record: { steps: [...updatedRollout.record.steps, createStepRecord(updatedRollout, now)] },
+  });
 };
 
-const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
-  const { plan, metrics, traffic } = rollout;
+const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['analysis']['metrics'] => {
+  const { plan, analysis, traffic } = rollout;
   // All metrics start afresh after a mirroring step. Failures of mirrored requests harm no user, and are no evidence
   // against the canary, because a request may fail just for being a duplicate.
-  if (traffic.wanted.mirror > 0)
+  if (traffic.desired.mirror > 0)
     return plan.metrics.map((spec) => ({
-      ...createMetricState(spec.name, listAnalysedLatencyBounds(spec, plan.judgement)),
-      nextAt: now,
+      ...createMetricState(spec.name, listAnalysedLatencyBounds(spec, plan.analysis)),
+      nextQueryAt: now,
     }));
-  const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
+  const resetMetrics = analysis.metrics.map((metric) => resetMetricForNewStep(metric, now));
   if (!isCountingMatchedUserTraffic(rollout)) return resetMetrics;
   // Failed requests of the `match` step stay in the count of harm to users. They are dropped from the evidence on which
   // the canary is compared with stable.
   return resetMetrics.map((metric) => ({
     ...metric,
     ...NO_COMPARISON_STATE,
-    failedInAll: 0,
+    failedInRollout: 0,
     failuresByPod: {},
     streams: metric.streams.map(({ bound }) => createSequentialTestState(bound)),
   }));
 };
 
 /** Returns the current step's record if the step has started and not ended, and otherwise null. */
-const findRunningStepRecord = ({ steps, step }: Rollout): StepRecord | null => {
+const findRunningStepRecord = ({ record: { steps }, step }: Rollout): StepRecord | null => {
   const record = steps[step];
   return record?.endedAt === null ? record : null;
 };

@@ -2,6 +2,7 @@
 
 import type { Rollout, Wait } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { isTerminalPhase } from './stage.ts';
@@ -26,7 +27,9 @@ const listMetricWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
 /** Lists the reasons why the rollout is waiting at the moment, for the log and the reports. */
 export const listActiveWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
   if (isTerminalPhase(rollout.phase)) return [];
-  const { paused, approval } = rollout;
+  const {
+    control: { paused, approval },
+  } = rollout;
   const waits = [...listMetricWaits(rollout, now)];
   if (paused !== null) waits.push({ kind: 'paused', ...paused });
   if (approval !== null && isAwaitingApproval(rollout)) waits.push({ kind: 'approval', since: approval.since });
@@ -46,11 +49,10 @@ export const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
   if (hasStepIntervalElapsed(rollout)) return addTimeHeldBySuspectMetric(rollout, now);
   const elapsedMs = isStepClockStopped(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
   const heldMs = Math.min(getCurrentPlannedStep(rollout).intervalMs, stage.heldMs + elapsedMs);
-  return {
-    ...rollout,
-    suspectedUntil: now,
+  return updateRollout(rollout, {
+    analysis: { suspectedUntil: now },
     stage: { ...stage, heldMs, countedUntil: Math.max(now, stage.countedUntil) },
-  };
+  });
 };
 
 /**
@@ -59,8 +61,8 @@ export const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
  */
 export const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
   hasStageFlag(rollout.stage, 'blocksOnSuspectMetric') &&
-  !rollout.skipsSteps &&
-  rollout.traffic.wanted.canary > 0 &&
+  !rollout.control.skipsSteps &&
+  rollout.traffic.desired.canary > 0 &&
   hasSuspectMetric(rollout);
 
 /**
@@ -69,7 +71,9 @@ export const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
  */
 const addTimeHeldBySuspectMetric = (rollout: Rollout, now: Ms): Rollout => {
   // Time in which no job was running does not count, because no evidence was collected then.
-  const since = Math.max(rollout.suspectedUntil, rollout.stage.since);
-  const blockedMs = hasSuspectMetric(rollout) && rollout.paused === null ? Math.max(0, now - since) : 0;
-  return { ...rollout, suspectedMs: rollout.suspectedMs + blockedMs, suspectedUntil: now };
+  const since = Math.max(rollout.analysis.suspectedUntil, rollout.stage.since);
+  const blockedMs = hasSuspectMetric(rollout) && rollout.control.paused === null ? Math.max(0, now - since) : 0;
+  return updateRollout(rollout, {
+    analysis: { suspectedMs: rollout.analysis.suspectedMs + blockedMs, suspectedUntil: now },
+  });
 };

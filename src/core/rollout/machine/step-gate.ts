@@ -1,5 +1,5 @@
-import { isCountingMatchedUserTraffic } from '../../../base/model/cohort.ts';
 import { LOGS_METRIC_NAME } from '../../../base/model/logs.ts';
+import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
@@ -33,11 +33,11 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
 export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
-  if (rollout.plan.judgement.mode === 'dry-run') return [];
+  if (rollout.plan.analysis.mode === 'dry-run') return [];
   if (isZeroWeightStep(rollout) && !isCountingMatchedUserTraffic(rollout)) return [];
   const metrics: [MetricSpec, MetricState][] = [];
   for (const spec of rollout.plan.metrics) {
-    const state = rollout.metrics.find(({ name }) => name === spec.name);
+    const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (state !== undefined && !spec.dryRun) metrics.push([spec, state]);
   }
   return metrics;
@@ -49,7 +49,7 @@ export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (reado
  * they are healthy.
  */
 export const describeMissingStableRequests = (rollout: Rollout): string | null => {
-  const expectedShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
+  const expectedShare = 1 - rollout.traffic.desired.canary / ALL_TRAFFIC;
   for (const [{ name, kind, onNoData }, { step }] of listMetricsThatCanFailRollout(rollout)) {
     if (kind === 'measured' || onNoData === 'ignore') continue;
     const expectedRequests = (step.canary.requests + step.stable.requests) * expectedShare;
@@ -80,10 +80,10 @@ export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[]
 /** Returns why one metric keeps the step from ending, or null if it does not. */
 const findMetricWait = (rollout: Rollout, spec: MetricSpec, state: MetricState): MetricWait | null => {
   const { name, onNoData } = spec;
-  const { verdict, noDataSince, noDataWhy } = state;
+  const { verdict, noDataSince, noDataReason } = state;
   if (noDataSince !== null) {
     if (onNoData === 'ignore') return null;
-    return { kind: 'no-data', metric: name, since: noDataSince, why: `${name}: ${noDataWhy ?? 'no data'}` };
+    return { kind: 'no-data', metric: name, since: noDataSince, why: `${name}: ${noDataReason ?? 'no data'}` };
   }
   const missingData = verdict.kind === 'held' ? null : describeMissingProviderData(rollout, spec, state);
   if (missingData !== null) return { kind: 'evidence', metric: name, why: missingData };
@@ -155,7 +155,7 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
     )
   )
     return false;
-  const scrapedAt = (stage.verifiedAt ?? stage.since) + plan.timings.counterMs;
+  const scrapedAt = (stage.verifiedAt ?? stage.since) + plan.timings.counterIntervalMs;
   return listMetricsThatCanFailRollout(rollout).every(
     ([{ kind, onNoData }, { sampledAt, share }]) =>
       onNoData === 'ignore' ||
@@ -167,7 +167,7 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
 
 const isMetricSuspect = (rollout: Rollout, metric: string): boolean =>
   (metric === LOGS_METRIC_NAME && areLogsSuspect(rollout)) ||
-  rollout.metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
+  rollout.analysis.metrics.some(({ name, verdict }) => name === metric && verdict.kind === 'held');
 
 /** Returns the waits caused by suspicious metrics. They block every stage that would raise the weight. */
 export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] =>
@@ -185,10 +185,10 @@ export const hasSuspectMetric = (rollout: Rollout): boolean =>
 /**
  * True if the step's clock is stopped, because the rollout is paused or a metric has no data. A metric that looks worse
  * on the canary, or too few requests, holds the step only once its interval is over. Most such suspicions fade before
- * then, so they do not delay a good release (test/bench/judgement).
+ * then, so they do not delay a good release (test/bench/analysis).
  */
 export const isStepClockStopped = (rollout: Rollout): boolean =>
-  rollout.paused !== null ||
+  rollout.control.paused !== null ||
   listReasonsStepMustWait(rollout).some(
     ({ kind, metric }) => kind === 'no-data' && !isAwaitingFirstScrape(rollout, metric),
   );
@@ -197,9 +197,9 @@ export const isStepClockStopped = (rollout: Rollout): boolean =>
  * True while a new canary cannot have been scraped yet. Its first scrape covers its requests until then, so the step's
  * clock runs.
  */
-const isAwaitingFirstScrape = ({ metrics, stage, plan }: Rollout, name: string): boolean =>
-  metrics.some((metric) => metric.name === name && metric.streams.length > 0 && metric.sampledAt === null) &&
-  stage.countedUntil < (stage.verifiedAt ?? stage.since) + 2 * plan.timings.counterMs;
+const isAwaitingFirstScrape = ({ analysis, stage, plan }: Rollout, name: string): boolean =>
+  analysis.metrics.some((metric) => metric.name === name && metric.streams.length > 0 && metric.sampledAt === null) &&
+  stage.countedUntil < (stage.verifiedAt ?? stage.since) + 2 * plan.timings.counterIntervalMs;
 
 /**
  * Returns why the metrics fail the release, or null. The causes are a failed metric, data that is missing for too long,
@@ -247,11 +247,11 @@ export const getEarliestAnalysisTime = (rollout: Rollout): Ms => {
 };
 
 const checkNoDataTimeout = (rollout: Rollout, now: Ms): Reason | null => {
-  const { noDataMs } = rollout.plan.timings;
+  const { noDataTimeoutMs } = rollout.plan.timings;
   for (const wait of listReasonsStepMustWait(rollout)) {
     if (wait.kind === 'no-data') {
       const spec = rollout.plan.metrics.find(({ name }) => name === wait.metric);
-      const timeoutMs = spec?.onNoData === 'fail' ? rollout.plan.timings.minWindowMs : noDataMs;
+      const timeoutMs = spec?.onNoData === 'fail' ? rollout.plan.timings.minWindowMs : noDataTimeoutMs;
       if (now - wait.since >= timeoutMs)
         return withLikelyNoDataCauses(rollout, buildNoDataReason(wait.metric, wait.why, now - wait.since));
     }
@@ -262,7 +262,7 @@ const checkNoDataTimeout = (rollout: Rollout, now: Ms): Reason | null => {
       wait.kind === 'evidence' &&
       !isMetricSuspect(rollout, wait.metric) &&
       isStepIntervalOver(rollout) &&
-      now - since >= noDataMs
+      now - since >= noDataTimeoutMs
     ) {
       return buildNoDataReason(wait.metric, wait.why, now - since);
     }

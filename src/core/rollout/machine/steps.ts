@@ -2,6 +2,7 @@ import type { CountsByVersion } from '../../../base/model/metric.ts';
 import type { MetricState, RequestCounts, Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { VerificationLevel } from '../../../base/model/traffic.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatTime } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { addRequestCounts, computeFailureRatio, sanitiseCounts } from '../../analysis/comparison/evidence.ts';
@@ -13,16 +14,18 @@ import { computeObservedShare, estimateTrafficShare } from './observed-share.ts'
 
 /** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */
 export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
-  const record = rollout.steps.at(-1);
+  const record = rollout.record.steps.at(-1);
   if (record === undefined || record.endedAt !== null || getVersionUnderTest(rollout) === 'stable') return rollout;
   // During a recheck, the record keeps the numbers from when the canary had its weight.
   if (hasStageFlag(rollout.stage, 'isRecheck')) {
     const endedAt = verdict === 'running' ? null : now;
-    return { ...rollout, steps: [...rollout.steps.slice(0, -1), { ...record, verdict, endedAt }] };
+    return updateRollout(rollout, {
+      record: { steps: [...rollout.record.steps.slice(0, -1), { ...record, verdict, endedAt }] },
+    });
   }
   // The canary's traffic share is not recorded while requests are mirrored, because those copies are not a share of the
   // users' traffic.
-  const isMirrored = rollout.traffic.wanted.mirror > 0;
+  const isMirrored = rollout.traffic.desired.mirror > 0;
   const isSeenInMetrics = !isMirrored && record.verifiedAt !== null && estimateTrafficShare(rollout) !== null;
   // After a resume or a recheck, a step keeps its earlier share until it has measured a new one.
   const earlierShare = rollout.stage.verifiedAt === record.verifiedAt ? null : record.observedShare;
@@ -34,9 +37,12 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
     observedShare: isMirrored ? null : (computeObservedShare(rollout) ?? earlierShare),
     verdict,
     endedAt: verdict === 'running' ? null : now,
-    metrics: [...rollout.metrics.map((metric) => toStepMetric(rollout, metric)), ...listLogsStepMetrics(rollout)],
+    metrics: [
+      ...rollout.analysis.metrics.map((metric) => toStepMetric(rollout, metric)),
+      ...listLogsStepMetrics(rollout),
+    ],
   };
-  return { ...rollout, steps: [...rollout.steps.slice(0, -1), updatedRecord] };
+  return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), updatedRecord] } });
 };
 
 /**
@@ -44,21 +50,21 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
  * saved verdict is `passed`, because the rollout continued, but no report may show it as passed. A step with `load`
  * counts as analysed.
  */
-export const hasStepPassedWithoutData = ({ load }: Rollout, { verdict, metrics }: StepRecord): boolean =>
-  verdict === 'passed' && load?.answeredAt == null && metrics.length > 0 && !metrics.some(hasConclusiveVerdict);
+export const hasStepPassedWithoutData = ({ checks }: Rollout, { verdict, metrics }: StepRecord): boolean =>
+  verdict === 'passed' && checks.load?.answeredAt == null && metrics.length > 0 && !metrics.some(hasConclusiveVerdict);
 
 const hasConclusiveVerdict = ({ verdict, requests }: StepMetric): boolean =>
   verdict !== 'pending' && verdict !== 'ignored' && requests?.canary !== 0;
 
 const getStepVerificationLevel = (rollout: Rollout, record: StepRecord): VerificationLevel | null =>
-  rollout.stage.verifiedAt === null ? record.verification : rollout.traffic.rung;
+  rollout.stage.verifiedAt === null ? record.verification : rollout.traffic.verificationLevel;
 
 export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric => {
   const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
   const common = {
     name: metric.name,
     verdict: metric.verdict.kind,
-    odds: metric.verdict.odds,
+    odds: metric.verdict.evidenceScore,
     explanation: metric.verdict.explanation,
   };
   if (spec === undefined || spec.kind === 'measured') {
@@ -75,8 +81,8 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     const means = compareMeanLatency(metric.latency?.recent ?? {});
     const unitMs = getMsPerHistogramUnit(spec);
     const values = means && {
-      [metric.subject]: means.subject * (unitMs ?? 1),
-      [getOtherVersion(metric.subject)]: means.reference * (unitMs ?? 1),
+      [metric.versionUnderTest]: means.subject * (unitMs ?? 1),
+      [getOtherVersion(metric.versionUnderTest)]: means.reference * (unitMs ?? 1),
     };
     const unit = unitMs === null ? spec.unit : 'ms';
     return { ...common, canary: null, stable: null, ...values, unit, requests: null, failures: null };
@@ -102,12 +108,12 @@ const toStepCounts = (counts: CountsByVersion): Pick<StepMetric, 'canary' | 'sta
  * ends that step before its first query. `before` holds the metrics before the latest query.
  */
 export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState[]): Rollout => {
-  const record = rollout.steps.at(-1);
+  const record = rollout.record.steps.at(-1);
   if (rollout.phase !== 'rolling-back' || record === undefined || record.verdict === 'passed') return rollout;
   // A step that the earlier job ended does not span the period.
-  if ((record.endedAt ?? 0) < (rollout.unwatched.at(-1)?.to ?? Infinity)) return rollout;
+  if ((record.endedAt ?? 0) < (rollout.analysis.unanalysedPeriods.at(-1)?.to ?? Infinity)) return rollout;
   const metrics = record.metrics.map((stepMetric): StepMetric => {
-    const [earlier, current] = [before, rollout.metrics].map((list) =>
+    const [earlier, current] = [before, rollout.analysis.metrics].map((list) =>
       list.find(({ name }) => name === stepMetric.name),
     );
     const { requests, failures } = stepMetric;
@@ -125,8 +131,12 @@ export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState
       });
     };
     const since = earlier.uncountedSince?.canary ?? earlier.uncountedSince?.stable ?? 0;
-    const verdict = { verdict: 'ignored', odds: null, explanation: `not analysed after ${formatTime(since)}` } as const;
+    const verdict = {
+      verdict: 'ignored',
+      odds: null,
+      explanation: `not analysed after ${formatTime(since)}`,
+    } as const;
     return { ...stepMetric, ...verdict, ...toStepCounts({ canary: addGap('canary'), stable: addGap('stable') }) };
   });
-  return { ...rollout, steps: [...rollout.steps.slice(0, -1), { ...record, metrics }] };
+  return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), { ...record, metrics }] } });
 };

@@ -12,10 +12,12 @@ import { isBaselineStep, usesStableBaseline } from '../../analysis/comparison/ba
  * and metrics that ignore missing data are left out.
  */
 const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] => {
-  if (rollout.plan.judgement.mode === 'dry-run') return [];
+  if (rollout.plan.analysis.mode === 'dry-run') return [];
   return rollout.plan.metrics
     .filter((spec) => usesStableBaseline(rollout, spec) && !spec.dryRun && spec.onNoData !== 'ignore')
-    .flatMap((spec) => rollout.metrics.filter(({ name, streams }) => name === spec.name && streams.length > 0));
+    .flatMap((spec) =>
+      rollout.analysis.metrics.filter(({ name, streams }) => name === spec.name && streams.length > 0),
+    );
 };
 
 type EvidenceWait = Extract<Wait, { kind: 'evidence' }>;
@@ -26,13 +28,13 @@ type EvidenceWait = Extract<Wait, { kind: 'evidence' }>;
  */
 export const listWaitsForStableBaseline = (rollout: Rollout): readonly EvidenceWait[] => {
   if (!isBaselineStep(rollout)) return [];
-  const { minRequests } = rollout.plan.judgement;
+  const { minRequests } = rollout.plan.analysis;
   const waits: EvidenceWait[] = [];
-  for (const { name, streams, noDataWhy } of listMetricsNeedingBaseline(rollout)) {
+  for (const { name, streams, noDataReason } of listMetricsNeedingBaseline(rollout)) {
     const stableRequests = streams[0]?.total.stable.requests ?? 0;
     if (stableRequests >= minRequests) continue;
     const shortfallText = `stable had ${formatCount(stableRequests)} of the ${formatCount(minRequests)} requests that the baseline needs`;
-    waits.push({ kind: 'evidence', metric: name, why: `${name}: ${noDataWhy ?? shortfallText}` });
+    waits.push({ kind: 'evidence', metric: name, why: `${name}: ${noDataReason ?? shortfallText}` });
   }
   return waits;
 };
@@ -51,12 +53,12 @@ const MAX_STRAY_REQUEST_RATIO = 0.03;
  * no requests, and would otherwise keep all users for `keep-stable` plus `no-data-timeout`.
  */
 export const checkCanaryIdleAfterSwitch = (rollout: Rollout): Reason | null => {
-  const { plan, steps, stage } = rollout;
-  const [baselineStep] = steps;
+  const { plan, record, stage } = rollout;
+  const [baselineStep] = record.steps;
   if (baselineStep?.weight !== 0 || baselineStep.endedAt === null || stage.verifiedAt === null) return null;
   for (const { name, streams, step, sampledAt } of listMetricsNeedingBaseline(rollout)) {
     // Metrics from a provider with time buckets are skipped. It reports minutes late, so a busy canary would look idle.
-    if (plan.metrics.some((spec) => spec.name === name && spec.store !== undefined)) continue;
+    if (plan.metrics.some((spec) => spec.name === name && spec.provider !== undefined)) continue;
     const elapsedMs = (sampledAt ?? 0) - stage.verifiedAt;
     const expectedRequests =
       ((streams[0]?.total.stable.requests ?? 0) * elapsedMs) / (baselineStep.endedAt - baselineStep.startedAt);

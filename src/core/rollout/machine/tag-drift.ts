@@ -1,9 +1,11 @@
 // Detects an image tag that is pushed again during a rollout. The image digests of the first canary pods are recorded,
 // and every later pod of either version is compared with them.
+
 import { isSameDigestType, isSameImageId } from '../../../base/kube/objects/image-id.ts';
 import type { ImageDigests, Observation, VersionStatus } from '../../../base/model/observation.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 
 /** Returns the platforms on which an image ran. The list is empty if they are unknown. */
 const listImagePlatforms = ({ platforms = [] }: ImageDigests, id: string): readonly string[] =>
@@ -47,7 +49,9 @@ interface UnanalysedImage {
  */
 const withDigestAliases = (pinned: ImageDigests, { stable, canary }: Observation): ImageDigests => {
   const isPinned = (id: string): boolean => pinned.imageIds.some((imageId) => isSameImageId(imageId, id));
-  const aliases = [...(stable?.aliases ?? []), ...(canary?.aliases ?? [])].filter((ids) => ids.some(isPinned)).flat();
+  const aliases = [...(stable?.imageIdAliases ?? []), ...(canary?.imageIdAliases ?? [])]
+    .filter((ids) => ids.some(isPinned))
+    .flat();
   return {
     imageIds: [...new Set([...pinned.imageIds, ...aliases])],
     platforms: [...(pinned.platforms ?? []), ...(canary?.platforms ?? [])],
@@ -85,11 +89,11 @@ export const findDriftedStableImage = (observation: Observation, pinned?: ImageD
  * began. Returns null if there is none.
  */
 export const findDriftedCanaryImage = (
-  { analysed }: Pick<Rollout, 'analysed'>,
+  { analysis: { imageDigests } }: Pick<Rollout, 'analysis'>,
   observation: Observation,
 ): string | null => {
-  if (analysed === undefined) return null;
-  return findFirstDriftedImage(listUnanalysedImages(observation.canary, observation, analysed));
+  if (imageDigests === undefined) return null;
+  return findFirstDriftedImage(listUnanalysedImages(observation.canary, observation, imageDigests));
 };
 
 const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests => ({
@@ -98,34 +102,37 @@ const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests =
 });
 
 /**
- * Returns the digests of the analysed images from a saved rollout. A state saved by the action at commit 8f64e29 has
- * none, so the canary's digests from its last poll are used.
- */
-export const restoreAnalysedDigests = ({ analysed, observation, phase }: Rollout): Pick<Rollout, 'analysed'> => {
-  if (analysed !== undefined) return { analysed };
-  const canary = observation?.canary;
-  if (phase === 'preparing' || canary == null || canary.ready === 0 || canary.imageIds.length === 0) return {};
-  return { analysed: pickImageDigests(canary) };
-};
-
-/**
  * Records the image digests of the first ready canary pods as the analysed ones. Digests of later pods are added if
  * they are the same build or cannot be compared. Later polls then need not read the nodes again to check them.
  */
 export const recordAnalysedDigests = (rollout: Rollout, observation: Observation): Rollout => {
-  const { analysed, phase, stage, committedAt } = rollout;
+  const {
+    analysis: { imageDigests },
+    phase,
+    stage,
+    promotion,
+  } = rollout;
   const { canary, health, progress } = observation;
   // No digests are recorded until the `canary` stage is done, because until then the user's own canary Deployment has
   // pods of its old version.
   const hasNewVersionPods = phase !== 'preparing' || (stage.name === 'canary' && progress?.kind === 'done');
   const isReady = health?.canary.some((pod) => pod.isReady) === true;
-  if (canary === null || canary.imageIds.length === 0 || !hasNewVersionPods || !isReady || committedAt !== null)
+  if (
+    canary === null ||
+    canary.imageIds.length === 0 ||
+    !hasNewVersionPods ||
+    !isReady ||
+    promotion.committedAt !== null
+  )
     return rollout;
-  if (analysed === undefined) return { ...rollout, analysed: pickImageDigests(canary) };
-  const isKnown = canary.imageIds.every((id) => analysed.imageIds.includes(id));
+  if (imageDigests === undefined)
+    return updateRollout(rollout, { analysis: { imageDigests: pickImageDigests(canary) } });
+  const isKnown = canary.imageIds.every((id) => imageDigests.imageIds.includes(id));
   if (isKnown || findDriftedCanaryImage(rollout, observation) !== null) return rollout;
-  const imageIds = [...new Set([...analysed.imageIds, ...canary.imageIds])];
-  return { ...rollout, analysed: pickImageDigests({ imageIds, platforms: canary.platforms ?? analysed.platforms }) };
+  const imageIds = [...new Set([...imageDigests.imageIds, ...canary.imageIds])];
+  return updateRollout(rollout, {
+    analysis: { imageDigests: pickImageDigests({ imageIds, platforms: canary.platforms ?? imageDigests.platforms }) },
+  });
 };
 
 const formatImageWithPlatforms = ({ stable }: Observation, id: string): string => {
@@ -150,9 +157,13 @@ const INCOMPARABLE_REASON_TEXT: Readonly<Record<IncomparableReason, string>> = {
  * reason.
  */
 export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
-  const { stage, observation, warnings } = rollout;
+  const {
+    stage,
+    observation,
+    record: { warnings },
+  } = rollout;
   if (!hasStageFlag(stage, 'awaitsUpdatedStable') || observation === null) return rollout;
-  const images = listUnanalysedImages(observation.stable, observation, rollout.analysed);
+  const images = listUnanalysedImages(observation.stable, observation, rollout.analysis.imageDigests);
   const newWarnings: string[] = [];
   for (const why of ['platform', 'kind'] as const) {
     const imageTexts = images
@@ -162,5 +173,7 @@ export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
     const text = `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatTruncatedList(imageTexts)}`;
     if (!warnings.includes(text)) newWarnings.push(text);
   }
-  return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...warnings, ...newWarnings] };
+  return newWarnings.length === 0
+    ? rollout
+    : updateRollout(rollout, { record: { warnings: [...warnings, ...newWarnings] } });
 };

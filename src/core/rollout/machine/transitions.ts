@@ -2,11 +2,12 @@ import type { Reason } from '../../../base/model/reason.ts';
 import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../../../base/model/rollout.ts';
 import { findRouterNeedForReadyStablePod, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { isHelmUpgradeInProgress } from './phases/application.ts';
 import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isUpdatedStableAtFault } from './phases/in-place.ts';
 import { hasHaltedAfterCleanup } from './phases/verify-stable.ts';
+import { isHelmUpgradeInProgress } from './phases/whole-release.ts';
 import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
 import { updateStepRecord } from './steps.ts';
 
@@ -19,17 +20,16 @@ const mustAwaitEffect = ({ kind }: Effect): boolean =>
   ['write', 'resize', 'save', 'acknowledge', 'workflow'].includes(kind);
 
 /** Drops the reads and timers of a stage that is being abandoned. */
-export const dropCancellableEffects = (rollout: Rollout): Rollout => ({
-  ...rollout,
-  open: rollout.open.filter(mustAwaitEffect),
-});
+export const dropCancellableEffects = (rollout: Rollout): Rollout =>
+  updateRollout(rollout, { effects: { pending: rollout.effects.pending.filter(mustAwaitEffect) } });
 
 /**
  * Handles a failure by rolling back. Once the promotion has begun, or during a rollback, the rollout halts instead,
  * with traffic on the healthy version.
  */
 export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
-  if (rollout.phase === 'rolling-back' || rollout.committedAt !== null) return haltRollout(rollout, reason, now);
+  if (rollout.phase === 'rolling-back' || rollout.promotion.committedAt !== null)
+    return haltRollout(rollout, reason, now);
   return startRollback(rollout, reason, now);
 };
 
@@ -44,7 +44,7 @@ export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollou
     return enterTerminalPhase(rollout, 'halted', withCanaryKeepsServingNote(rollout, reason), now);
   const withClosedStep = updateStepRecord(rollout, now, isAbort ? 'aborted' : 'failed');
   return enterPhase(
-    dropCancellableEffects({ ...withClosedStep, reason, paused: null, approval: null }),
+    dropCancellableEffects(updateRollout(withClosedStep, { reason, control: { paused: null, approval: null } })),
     'rolling-back',
     now,
   );
@@ -64,7 +64,7 @@ export const isStableUnableToTakeTraffic = (
   observation !== null &&
   findRouterNeedForReadyStablePod(plan) === null &&
   ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.endpoints === 0) &&
-  traffic.wanted.canary > 0 &&
+  traffic.desired.canary > 0 &&
   (observation.canary?.ready ?? 0) > 0;
 
 const withCanaryKeepsServingNote = ({ plan }: Rollout, reason: Reason): Reason => ({
@@ -82,7 +82,9 @@ export const startFailover = (
   now: Ms,
 ): Rollout =>
   enterStageByName(
-    { ...rollout, warnings: [...rollout.warnings, formatFailoverWarning(rollout, failover, versions)] },
+    updateRollout(rollout, {
+      record: { warnings: [...rollout.record.warnings, formatFailoverWarning(rollout, failover, versions)] },
+    }),
     failover,
     now,
   );
@@ -95,7 +97,7 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
   const haltingRollout = { ...rollout, reason: appendFollowUpFailure(rollout.reason, reason) };
   const { plan, phase, stage, observation } = rollout;
   // Traffic falls back to the canary only if it is known to have a ready pod.
-  const canFallBackToCanary = plan.abilities.allTraffic && (observation?.canary?.ready ?? 0) > 0;
+  const canFallBackToCanary = plan.capabilities.supportsAllTraffic && (observation?.canary?.ready ?? 0) > 0;
   if (
     phase === 'promoting' &&
     canFallBackToCanary &&
@@ -126,8 +128,8 @@ const appendFollowUpFailure = (originalReason: Reason | null, laterFailure: Reas
  */
 const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
   const { phase, stage } = rollout;
-  if (phase === 'rolling-back' || hasStageFlag(stage, 'isFallbackToCanary') || rollout.undoes) return true;
-  if (phase !== 'promoting' || rollout.committedAt === null) return false;
+  if (phase === 'rolling-back' || hasStageFlag(stage, 'isFallbackToCanary') || rollout.promotion.isUndoing) return true;
+  if (phase !== 'promoting' || rollout.promotion.committedAt === null) return false;
   if (hasStageFlag(stage, 'isFailover') || isHelmUpgradeInProgress(rollout)) return true;
   return hasStageFlag(stage, 'isTrafficReturn') ? isCanaryDownAndStableUp(rollout) : hasStageFlag(stage, 'isCleanup');
 };
@@ -139,7 +141,7 @@ const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
 export const handleCancellation = (rollout: Rollout, now: Ms): Rollout => {
   if (shouldIgnoreCancellation(rollout)) return rollout;
   const reason: Reason = { code: 'cancelled', text: 'The workflow run was cancelled', metric: null };
-  if (rollout.plan.conduct.onCancel === 'keep' && rollout.committedAt === null)
+  if (rollout.plan.policy.onCancel === 'keep' && rollout.promotion.committedAt === null)
     return endJobWithRolloutPaused(rollout, 'the cancelled run', reason, now);
   return rollBackOrHalt(rollout, reason, now);
 };
@@ -149,7 +151,12 @@ export const handleCancellation = (rollout: Rollout, now: Ms): Rollout => {
  * already paused.
  */
 export const endJobWithRolloutPaused = (rollout: Rollout, by: string, reason: Reason, now: Ms): Rollout =>
-  enterTerminalPhase({ ...rollout, paused: rollout.paused ?? { by, since: now } }, 'left', reason, now);
+  enterTerminalPhase(
+    updateRollout(rollout, { control: { paused: rollout.control.paused ?? { by, since: now } } }),
+    'left',
+    reason,
+    now,
+  );
 
 const STEP_VERDICT_BY_PHASE = {
   promoted: 'passed',
@@ -165,18 +172,11 @@ const findPhaseForReopeningRollout = (rollout: Rollout, terminalPhase: TerminalP
   return isTerminalPhase(rollout.phase) ? null : rollout.phase;
 };
 
-export const enterTerminalPhase = (
-  rollout: Rollout,
-  phase: TerminalPhase,
-  reason: Reason | null,
-  now: Ms,
-): Rollout => ({
-  ...updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
-  phase,
-  reason,
-  reopensAs: findPhaseForReopeningRollout({ ...rollout, reason }, phase),
-  checks: false,
-  finishedAt: phase === 'rolled-back' ? (rollout.held?.since ?? now) : now,
-  open: [],
-  waits: [],
-});
+export const enterTerminalPhase = (rollout: Rollout, phase: TerminalPhase, reason: Reason | null, now: Ms): Rollout =>
+  updateRollout(updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]), {
+    phase,
+    reason,
+    control: { reopensAs: findPhaseForReopeningRollout({ ...rollout, reason }, phase), isSampleOnly: false, waits: [] },
+    record: { finishedAt: phase === 'rolled-back' ? (rollout.control.keptCanary?.since ?? now) : now },
+    effects: { pending: [] },
+  });

@@ -7,7 +7,6 @@ import type { JournalEntry } from '../../../base/model/journal.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ControlSpec, Spec } from '../../../base/model/spec.ts';
-import type { ApplicationDriver } from '../../../base/ports/application.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { LoadSender } from '../../../base/ports/load-sender.ts';
@@ -19,24 +18,25 @@ import type { LockHolder, StateStore } from '../../../base/ports/state-store.ts'
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import type { UnsupportedRouter } from '../../../base/ports/unsupported-router.ts';
 import type { Watchdog } from '../../../base/ports/watchdog.ts';
+import type { WholeReleaseDriver } from '../../../base/ports/whole-release.ts';
 import type { Workflows } from '../../../base/ports/workflows.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
 
 /** The available routers, and the kinds of route that are recognised but rejected. */
 export interface RouteSupport {
   readonly routers: readonly TrafficRouter[];
-  readonly refused: readonly UnsupportedRouter[];
+  readonly unsupportedRouters: readonly UnsupportedRouter[];
 }
 
 /** All adapters through which the reconcile loop of one rollout does I/O. */
 export interface ReconcileContext
   extends Pick<
     JobDependencies,
-    | 'application'
+    | 'wholeRelease'
     | 'cluster'
     | 'workload'
     | 'watchdog'
-    | 'source'
+    | 'provider'
     | 'workflows'
     | 'jobs'
     | 'load'
@@ -64,11 +64,11 @@ export interface JobDependencies extends RouteSupport {
   readonly workload: Workload;
   /** All workload adapters. An earlier rollout that is taken over may be for a different kind of workload. */
   readonly workloads: readonly Workload[];
-  readonly checks: readonly ClusterCheck[];
+  readonly clusterChecks: readonly ClusterCheck[];
   /** The adapter for the watchdog Job, or null if none is available. */
   readonly watchdog: Watchdog | null;
   /** The metrics provider, or null if no metrics are configured. */
-  readonly source: MetricsProvider | null;
+  readonly provider: MetricsProvider | null;
   /** False with `pod-logs: off`, so that no pod logs are read. */
   readonly readsLogs?: boolean;
   readonly presets: readonly Preset[];
@@ -77,7 +77,7 @@ export interface JobDependencies extends RouteSupport {
   /** The Kubernetes Jobs that this workflow job's own `checks` input lists. */
   readonly jobs?: readonly JobCheck[];
   readonly load?: LoadSender;
-  readonly application?: ApplicationDriver;
+  readonly wholeRelease?: WholeReleaseDriver;
   readonly clock: Clock;
   /** Fires when a person or the runner cancels the run. The rollback is then sent at once. */
   readonly cancelled: AbortSignal;
@@ -96,9 +96,9 @@ export interface JobDependencies extends RouteSupport {
 /** The configuration of one Deployment, with its overrides from `services`, and the adapters that depend on it. */
 export interface MemberSettings {
   readonly spec: Spec | ControlSpec;
-  readonly adapters: Pick<JobDependencies, 'source' | 'watchdog' | 'jobs' | 'load' | 'readsLogs'>;
-  readonly sourcePermissions: readonly Permission[];
-  readonly sourceNotices: readonly Finding[];
+  readonly adapters: Pick<JobDependencies, 'provider' | 'watchdog' | 'jobs' | 'load' | 'readsLogs'>;
+  readonly providerPermissions: readonly Permission[];
+  readonly providerNotes: readonly Finding[];
 }
 
 export const getMemberContext = (context: ReconcileContext, { plan }: Rollout): ReconcileContext =>
@@ -108,7 +108,7 @@ export const getMemberContext = (context: ReconcileContext, { plan }: Rollout): 
 export const findWorkloadAdapter = (
   { workloads }: Pick<JobDependencies, 'workloads'>,
   { target }: Pick<Plan, 'target'>,
-): Workload | null => workloads.find(({ name }) => name === (target.succeeds?.workload ?? 'deployment')) ?? null;
+): Workload | null => workloads.find(({ name }) => name === (target.revisions?.workload ?? 'deployment')) ?? null;
 
 /** Builds the context for reconciling one plan. `token` is the token with which the lock was acquired. */
 export const createReconcileContext = (
@@ -123,11 +123,11 @@ export const createReconcileContext = (
   router,
   workload: findWorkloadAdapter(dependencies, plan) ?? dependencies.workload,
   watchdog: dependencies.watchdog,
-  source: dependencies.source,
+  provider: dependencies.provider,
   ...(dependencies.workflows === undefined ? {} : { workflows: dependencies.workflows }),
   jobs: dependencies.jobs ?? [],
   ...(dependencies.load === undefined ? {} : { load: dependencies.load }),
-  ...(dependencies.application === undefined ? {} : { application: dependencies.application }),
+  ...(dependencies.wholeRelease === undefined ? {} : { wholeRelease: dependencies.wholeRelease }),
   clock: dependencies.clock,
   readsLogs: dependencies.readsLogs !== false,
   guard: createRolloutFencingTokens(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),

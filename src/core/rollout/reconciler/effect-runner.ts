@@ -62,9 +62,9 @@ export const startEffectRunner = (
       if (rollout === current || isTerminalPhase(current.phase)) return;
       logEvent(current, event, rollout, recorded);
       current = rollout;
-      loopState.open = rollout.open;
-      abortClosedEffects(running, rollout.open);
-      for (const effect of rollout.open.filter(({ id }) => !running.has(id))) {
+      loopState.open = rollout.effects.pending;
+      abortClosedEffects(running, rollout.effects.pending);
+      for (const effect of rollout.effects.pending.filter(({ id }) => !running.has(id))) {
         const stop = new AbortController();
         running.set(effect.id, stop);
         void runEffectSafely(context, rollout, effect, loopState, stop.signal).then((resultEvent) => {

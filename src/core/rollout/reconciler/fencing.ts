@@ -69,13 +69,13 @@ export const buildTakeOwnershipPatch = (
 export const buildDisableRollbackPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
-  { holder, wayBack }: FencingGuard,
+  { holder, rollbackPatch }: FencingGuard,
 ): WriteRequest | null => {
   const object = getCachedObject(cache, ref);
-  if (object === null || readFencingToken(object, wayBack) !== wayBack.value) return null;
+  if (object === null || readFencingToken(object, rollbackPatch) !== rollbackPatch.value) return null;
   return buildJsonPatchRequest(ref, [
-    ...buildFencingTokenTests(object, [holder, wayBack]),
-    buildRemoveOperation(buildFencingTokenPath(object.kind, wayBack)),
+    ...buildFencingTokenTests(object, [holder, rollbackPatch]),
+    buildRemoveOperation(buildFencingTokenPath(object.kind, rollbackPatch)),
   ]);
 };
 
@@ -86,11 +86,11 @@ export const buildDisableRollbackPatch = (
 export const buildReleaseOwnershipPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
-  { holder, wayBack }: FencingGuard,
+  { holder, rollbackPatch }: FencingGuard,
 ): WriteRequest | null => {
   const object = getCachedObject(cache, ref);
   if (object === null || readFencingToken(object, holder) !== holder.value) return null;
-  const ownTokens = [holder, wayBack].filter((token) => readFencingToken(object, token) === token.value);
+  const ownTokens = [holder, rollbackPatch].filter((token) => readFencingToken(object, token) === token.value);
   return buildJsonPatchRequest(ref, [
     ...buildFencingTokenTests(object, ownTokens),
     ...ownTokens.map((token) => buildRemoveOperation(buildFencingTokenPath(object.kind, token))),
@@ -105,7 +105,7 @@ const buildFencingTokenTests = (object: KubeObject, tokens: readonly FencingToke
  * that value, so they can no longer succeed.
  */
 export const isRollbackDisabled = (object: KubeObject | null, guard: FencingGuard): boolean =>
-  object !== null && readFencingToken(object, guard.wayBack) !== guard.wayBack.value;
+  object !== null && readFencingToken(object, guard.rollbackPatch) !== guard.rollbackPatch.value;
 
 /** Returns a list with the canary's Service, or an empty list if the rollout needs none. */
 export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): readonly ObjectRef[] =>
@@ -136,7 +136,7 @@ export const buildPatchPointingCanaryServiceAtStable = (
   )
     return null;
   return buildJsonPatchRequest(ref, [
-    buildTestOperation(buildFencingTokenPath('Service', guard.wayBack), guard.wayBack.value),
+    buildTestOperation(buildFencingTokenPath('Service', guard.rollbackPatch), guard.rollbackPatch.value),
     buildAddOperation('/spec/selector', selector),
   ]);
 };
@@ -153,7 +153,7 @@ export const withoutFencingTokenTests = (
   { guard }: { readonly guard: FencingGuard },
 ): WriteRequest => {
   if (request.contentType !== 'application/json-patch+json' || !Array.isArray(request.body)) return request;
-  const paths = [guard.holder, guard.wayBack].map((token) => buildFencingTokenPath(request.ref.kind, token));
+  const paths = [guard.holder, guard.rollbackPatch].map((token) => buildFencingTokenPath(request.ref.kind, token));
   const body = request.body.filter((operation: unknown) => !isTestOperationOnPaths(operation, paths));
   return { ...request, body };
 };

@@ -16,18 +16,21 @@ export type WrittenSplits = readonly Traffic[] | null;
 
 /** Adds a traffic split when its write is sent, because it may be in the route from that moment on. */
 export const recordSentTrafficSplit = (writtenSplits: WrittenSplits, intent: WriteIntent): WrittenSplits =>
-  writtenSplits === null || intent.kind !== 'traffic' ? writtenSplits : [...writtenSplits, intent.want];
+  writtenSplits === null || intent.kind !== 'traffic' ? writtenSplits : [...writtenSplits, intent.desired];
 
 export const recordWrittenTrafficSplit = (writtenSplits: WrittenSplits, intent: WriteIntent): WrittenSplits =>
-  intent.kind === 'traffic' ? [intent.want] : writtenSplits;
+  intent.kind === 'traffic' ? [intent.desired] : writtenSplits;
 
 /**
  * True if a write must first check that no other client has changed the route. That applies to weight changes before
  * stable is updated, except in a rollback. `route: replicas` is exempt, because its split depends on stable's pod
  * count, which other clients may change.
  */
-const shouldCheckRouteForExternalChange = ({ phase, committedAt, plan }: Rollout, intent: WriteIntent): boolean =>
-  intent.kind === 'traffic' && phase !== 'rolling-back' && committedAt === null && plan.abilities.unit === 'requests';
+const shouldCheckRouteForExternalChange = ({ phase, promotion, plan }: Rollout, intent: WriteIntent): boolean =>
+  intent.kind === 'traffic' &&
+  phase !== 'rolling-back' &&
+  promotion.committedAt === null &&
+  plan.capabilities.splitUnit === 'requests';
 
 const listRequestObjectKeys = (planned: Result<readonly WriteRequest[], string>): readonly string[] | null =>
   planned.ok ? planned.value.map(({ ref }) => toCacheKey(ref)) : null;
@@ -65,15 +68,15 @@ export const findForeignRouteChange = (
   },
 ): string | null => {
   if (writtenSplits === null || !shouldCheckRouteForExternalChange(rollout, intent)) return null;
-  const { target, original } = rollout.plan;
+  const { target, originalRoutes } = rollout.plan;
   const keysToPatchBySplit = writtenSplits.map((traffic) =>
-    listRequestObjectKeys(router.planTraffic(cache, target, traffic, guard, original)),
+    listRequestObjectKeys(router.planTraffic(cache, target, traffic, guard, originalRoutes)),
   );
   const hasOwnSplit = (key: string): boolean => keysToPatchBySplit.some((keys) => keys !== null && !keys.includes(key));
   const isChanged = planned.ok
     ? listRequestObjectKeys(planned)?.some((key) => !hasOwnSplit(key) && !isClaimedByAnotherRun(cache, key, guard))
     : keysToPatchBySplit.every((keys) => keys === null);
   if (isChanged !== true) return null;
-  const current = router.readTraffic(cache, target, original);
+  const current = router.readTraffic(cache, target, originalRoutes);
   return formatRouteChangedMessage(findWhoChangedRoute(router, cache, target), current.ok ? null : current.problem);
 };

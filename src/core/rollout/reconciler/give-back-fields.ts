@@ -52,7 +52,7 @@ export const shouldGiveBackFields = ({ stage }: Rollout): boolean =>
 /** Runs after the rollout's last write to the user's objects. A failure can only cause a warning. */
 export const giveBackFields = async (
   { cluster, workload, guard }: ReconcileContext,
-  { plan: { target, fieldOwners }, phase, undoes }: Rollout,
+  { plan: { target, fieldOwners }, phase, promotion }: Rollout,
   signal: AbortSignal,
 ): Promise<WriteOutcome> => {
   const stableKey = toCacheKey(workload.getStableRef(target.namespace, target.deployment));
@@ -60,7 +60,7 @@ export const giveBackFields = async (
   const problems = await mapInBatches(listBorrowedObjects(workload, target), async (ref) => {
     const recorded = fieldOwners?.[toCacheKey(ref)] ?? [];
     // A released image must not go to the `kubectl set image` of an earlier hotfix, with which the team would conflict.
-    const isReleased = phase === 'promoting' && !undoes && toCacheKey(ref) === stableKey;
+    const isReleased = phase === 'promoting' && !promotion.isUndoing && toCacheKey(ref) === stableKey;
     const owners = isReleased ? recorded.filter(isDeployToolEntry) : recorded;
     // If several rollouts share a route, the last one gives it back.
     const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] =>

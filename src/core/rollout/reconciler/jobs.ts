@@ -76,7 +76,7 @@ const startJobCheck = async (
  */
 export const pollJobCheck = async (
   context: JobCheckContext,
-  { plan, workflows = [] }: Pick<Rollout, 'plan' | 'workflows'>,
+  { plan, checks: { workflows = [] } }: Pick<Rollout, 'plan' | 'checks'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
 ): Promise<WorkflowOutcome> => {
   const { cluster } = context;
@@ -108,8 +108,18 @@ export const findMissingJobManifest = (
   { jobs = [] }: Pick<JobCheckContext, 'jobs'>,
   rollout: Rollout,
 ): string | null => {
-  const { plan, step, phase, reopensAs, workflows = [] } = rollout;
-  if (![phase, reopensAs].some((candidatePhase) => candidatePhase === 'preparing' || candidatePhase === 'progressing'))
+  const {
+    plan,
+    step,
+    phase,
+    control,
+    checks: { workflows = [] },
+  } = rollout;
+  if (
+    ![phase, control.reopensAs].some(
+      (candidatePhase) => candidatePhase === 'preparing' || candidatePhase === 'progressing',
+    )
+  )
     return null;
   const isStillToStart = ({ file, at }: PlannedWorkflow): boolean => {
     const startedChecks = workflows.filter((candidate) => candidate.file === file && candidate.state !== 'asked');

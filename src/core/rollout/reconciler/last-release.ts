@@ -34,8 +34,8 @@ export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Prom
   return parseLastReleaseAnnotation(read.kind === 'read' ? getCachedObject(read.cache, stable) : null);
 };
 
-export const isRollbackRelease = ({ template, manifest }: Target): boolean =>
-  template !== null && manifest === undefined;
+export const isRollbackRelease = ({ template, manifestHash }: Target): boolean =>
+  template !== null && manifestHash === undefined;
 
 const belongsToWholeRelease = ({ metadata: { annotations = {} } }: KubeObject): boolean =>
   RELEASE_RECORD_ANNOTATION in annotations || 'meta.helm.sh/release-name' in annotations;
@@ -49,11 +49,11 @@ const buildLastReleaseRecord = (
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
   const previous = parseLastReleaseAnnotation(stable);
-  if (!rollout.undoes) {
-    const profile = { ...previous.profile, ...rollout.profile };
-    const isTemplateOnly = target.application === undefined && belongsToWholeRelease(stable);
+  if (!rollout.promotion.isUndoing) {
+    const profile = { ...previous.profile, ...rollout.analysis.serviceProfile };
+    const isTemplateOnly = target.wholeRelease === undefined && belongsToWholeRelease(stable);
     // A re-run of a rollback that is incomplete must complete it.
-    const isRollback = isRollbackRelease(target) && rollout.application?.failure === undefined;
+    const isRollback = isRollbackRelease(target) && rollout.wholeRelease?.failure === undefined;
     return {
       ...(isRollback ? buildLastRollbackFields(previous, run) : pickWorkflowRunAttemptFields(run)),
       ...(isTemplateOnly && { templateOnlyAt: Math.round(clock.now()) }),

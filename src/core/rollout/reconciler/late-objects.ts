@@ -30,14 +30,14 @@ import { listRouterCreatedRefs } from './router-objects.ts';
 const wasCreatedByPreviousLockHolder = (
   cache: ObjectCache,
   ref: ObjectRef,
-  { holder, wayBack }: FencingGuard,
+  { holder, rollbackPatch }: FencingGuard,
 ): boolean => {
   const object = getCachedObject(cache, ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
   const token = readFencingToken(object, holder);
   return (
     object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-    readFencingToken(object, wayBack) === wayBack.value &&
+    readFencingToken(object, rollbackPatch) === rollbackPatch.value &&
     token !== null &&
     token !== holder.value
   );
@@ -48,7 +48,7 @@ const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
   ...listCanaryServiceRefs(target),
   createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
   ...listPreviewObjectRefs(target),
-  ...target.companions.map(({ ref }) => ref),
+  ...target.copiedResources.map(({ ref }) => ref),
 ];
 
 /**
@@ -63,7 +63,10 @@ const buildObjectAdoptionPatch = (
 ): WriteRequest | null => {
   const claim = buildTakeOwnershipPatch(cache, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
-  return { ...claim, body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.wayBack))] };
+  return {
+    ...claim,
+    body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.rollbackPatch))],
+  };
 };
 
 const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
@@ -74,7 +77,7 @@ const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-ro
  */
 export const buildPatchesAdoptingEarlierRunObjects = (
   { guard }: Pick<ReconcileContext, 'guard'>,
-  { plan: { target }, committedAt }: Rollout,
+  { plan: { target }, promotion }: Rollout,
   intent: WriteIntent,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
@@ -84,7 +87,7 @@ export const buildPatchesAdoptingEarlierRunObjects = (
   const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
   return refs
     .filter((ref) => wasCreatedByPreviousLockHolder(cache, ref, guard))
-    .map((ref) => buildObjectAdoptionPatch(cache, ref, guard, committedAt !== null))
+    .map((ref) => buildObjectAdoptionPatch(cache, ref, guard, promotion.committedAt !== null))
     .filter((request) => request !== null);
 };
 

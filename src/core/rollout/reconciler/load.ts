@@ -52,20 +52,20 @@ interface GeneratorState {
   readonly load: PlannedLoad;
   /** Aborts the generated requests that are in flight. */
   readonly stopSignal: AbortSignal;
-  readonly lists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<PodListResult> }>;
+  readonly podLists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<PodListResult> }>;
   /** For each pod, when it got its first generated request, and how many it has responded to. */
   readonly pods: Map<string, { readonly since: Ms; answered: number }>;
   /**
    * The number of requests sent so far, for each `load` entry and version. It selects the next pod in round-robin
    * order.
    */
-  readonly turns: Map<string, number>;
+  readonly sentCounts: Map<string, number>;
   /**
    * For each `load` entry, a running total that splits requests between the versions. Each request adds the canary's
    * share, and goes to the canary whenever the total reaches 1. Only the fraction is kept.
    */
-  readonly owed: number[];
-  readonly ended: LoadRound[];
+  readonly canaryCredits: number[];
+  readonly endedRounds: LoadRound[];
   /** The requests that the latest `load` rounds tried to send, oldest round first. */
   readonly attempts: (readonly LoadAttempt[])[];
   /**
@@ -89,32 +89,36 @@ const listVersionPods = (
   since: Ms,
 ): Promise<PodListResult> => {
   const { cluster, workload, clock } = state.context;
-  const cachedList = state.lists.get(version);
+  const cachedList = state.podLists.get(version);
   if (cachedList !== undefined && cachedList.at >= since) return cachedList.pods;
   const signal = AbortSignal.any([state.stopSignal, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
   const pods = cluster.list(workload.getPodsRef(cache, state.target, version), signal).then((listResult) => {
-    if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.lists.delete(version);
+    if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.podLists.delete(version);
     if (listResult.kind !== 'ok') return problem(`the pods could not be listed: ${listResult.message}`);
     return ok(listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
   });
-  state.lists.set(version, { at: clock.now(), pods });
+  state.podLists.set(version, { at: clock.now(), pods });
   return pods;
 };
 
 /** Returns the pod or URL that a generated request is sent to, or null if the pod lacks the named port. */
 export const findLoadTarget = (
-  { preview, namespace, application }: Plan['target'],
+  { preview, namespace, wholeRelease }: Plan['target'],
   port: string,
   version: VersionRole,
   pod: KubeObject | undefined,
 ): LoadTarget | null => {
-  if (pod === undefined) return { kind: 'url', cohort: version === 'canary' ? (preview?.cohort ?? null) : null };
-  const portNumber = resolvePodPort(pod, version === 'canary' ? toCanaryPodPort(port, application?.portChanges) : port);
+  if (pod === undefined)
+    return { kind: 'url', headerRouting: version === 'canary' ? (preview?.headerRouting ?? null) : null };
+  const portNumber = resolvePodPort(
+    pod,
+    version === 'canary' ? toCanaryPodPort(port, wholeRelease?.portChanges) : port,
+  );
   return portNumber === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: portNumber };
 };
 
 type CompletedRequest = LoadResult & { readonly kind: 'completed'; readonly pod: string | null };
-type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly arm: VersionRole });
+type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly version: VersionRole });
 
 const sendLoadRequest = async (
   state: GeneratorState,
@@ -124,11 +128,12 @@ const sendLoadRequest = async (
 ): Promise<RequestAttempt> => {
   const { clock, load: sender } = state.context;
   const { port = '', path = '' } = state.load.requests[request] ?? {};
-  const turn = state.turns.get(`${request} ${version}`) ?? 0;
-  state.turns.set(`${request} ${version}`, turn + 1);
+  const turn = state.sentCounts.get(`${request} ${version}`) ?? 0;
+  state.sentCounts.set(`${request} ${version}`, turn + 1);
   const target = findLoadTarget(state.target, port, version, pods[turn % pods.length]);
-  if (target === null) return { kind: 'unsent', arm: version, why: `the ${version} pods have no port named ${port}` };
-  if (sender === undefined) return { kind: 'unsent', arm: version, why: 'this job cannot send requests' };
+  if (target === null)
+    return { kind: 'unsent', version: version, why: `the ${version} pods have no port named ${port}` };
+  if (sender === undefined) return { kind: 'unsent', version: version, why: 'this job cannot send requests' };
   const pod = target.kind === 'pod' ? target.name : null;
   const at = clock.now();
   const podStats = state.pods.get(pod ?? version) ?? { since: at, answered: 0 };
@@ -139,21 +144,21 @@ const sendLoadRequest = async (
   const now = clock.now();
   if (response.kind === 'unsent') {
     state.pausedUntil = Math.max(state.pausedUntil, now + (response.retryAfterMs ?? 0));
-    return { ...response, arm: version };
+    return { ...response, version: version };
   }
   if (response.kind === 'response' && pod !== null) {
     podStats.answered += 1;
     state.generated.push({
       pod,
       at: now,
-      nth: podStats.answered,
+      sequenceNumber: podStats.answered,
       path: path.replace(/\?.*/, ''),
       status: response.status,
     });
   }
   // Stable's pods count as warm, because they were running before the rollout.
   const podAgeMs = version === 'stable' ? Number.POSITIVE_INFINITY : at - podStats.since;
-  return { kind: 'completed', request, arm: version, pod, response, ms: Math.max(0, now - at), podAgeMs };
+  return { kind: 'completed', request, version: version, pod, response, latencyMs: Math.max(0, now - at), podAgeMs };
 };
 
 /**
@@ -173,15 +178,15 @@ const summariseLoadRound = async (
     // show that, so for HEAD a 4xx also counts as a possibly lost pod.
     (response.kind !== 'response' || response.status >= (state.load.requests[request]?.method === 'HEAD' ? 400 : 500));
   const now = state.context.clock.now();
-  const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ arm }) => arm))];
+  const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ version }) => version))];
   const lists = await Promise.all(suspectVersions.map((version) => listVersionPods(state, version, cache, now)));
   const podNames = new Set<string>();
   for (const list of lists) {
-    if (!list.ok) return { at, results: [], trouble: list.problem };
+    if (!list.ok) return { at, results: [], problem: list.problem };
     for (const { metadata } of list.value) podNames.add(metadata.name);
   }
-  const results = completed.filter(({ arm, pod }) => !suspectVersions.includes(arm) || podNames.has(pod ?? ''));
-  return { at, results, trouble: attempts.find((attempt) => attempt.kind === 'unsent')?.why ?? null };
+  const results = completed.filter(({ version, pod }) => !suspectVersions.includes(version) || podNames.has(pod ?? ''));
+  return { at, results, problem: attempts.find((attempt) => attempt.kind === 'unsent')?.why ?? null };
 };
 
 /**
@@ -199,11 +204,14 @@ const dropLoadResultsIfCanaryMissesRequests = (
     (attempt) => attempt.kind === 'completed' || attempt.retryAfterMs === undefined,
   );
   state.attempts.push(
-    comparedAttempts.map((attempt) => ({ arm: attempt.arm, why: attempt.kind === 'completed' ? null : attempt.why })),
+    comparedAttempts.map((attempt) => ({
+      version: attempt.version,
+      why: attempt.kind === 'completed' ? null : attempt.why,
+    })),
   );
   if (state.attempts.length > MAX_COMPARED_ROUNDS) state.attempts.shift();
   const loss = describeCanaryOnlyRequestLoss(state.attempts.flat());
-  return loss === null ? round : { at: round.at, results: [], trouble: loss };
+  return loss === null ? round : { at: round.at, results: [], problem: loss };
 };
 
 /**
@@ -258,14 +266,14 @@ const sendLoadRound = async (
   const at = clock.now();
   const attempts: Promise<RequestAttempt>[] = [];
   if (!pods.ok) {
-    state.ended.push({ at, results: [], trouble: pods.problem });
+    state.endedRounds.push({ at, results: [], problem: pods.problem });
   } else if (state.inFlight < MAX_REQUESTS_IN_FLIGHT) {
     for (const { request, offset } of listLoadRequestSendTimes(state.load)) {
       await clock.sleepUntil(at + offset, signal);
       if (clock.now() < state.pausedUntil) break;
-      const owed = (state.owed[request] ?? 0.5) + share;
+      const owed = (state.canaryCredits[request] ?? 0.5) + share;
       const version = owed >= 1 ? 'canary' : 'stable';
-      state.owed[request] = owed % 1;
+      state.canaryCredits[request] = owed % 1;
       attempts.push(sendLoadRequest(state, request, version, pods.value[version]));
     }
   }
@@ -277,7 +285,7 @@ const sendLoadRound = async (
         roundAttempts,
       ),
     );
-    state.reported = Promise.all([round, state.reported]).then(([ended]) => state.ended.push(ended));
+    state.reported = Promise.all([round, state.reported]).then(([ended]) => state.endedRounds.push(ended));
   }
   await clock.sleepUntil(at + LOAD_ROUND_MS, signal);
 };
@@ -294,11 +302,11 @@ export const createLoadGenerator = (
     target,
     load,
     stopSignal,
-    lists: new Map(),
+    podLists: new Map(),
     pods: new Map(),
-    turns: new Map(),
-    owed: [],
-    ended: [],
+    sentCounts: new Map(),
+    canaryCredits: [],
+    endedRounds: [],
     attempts: [],
     reported: Promise.resolve(),
     generated: [],
@@ -310,8 +318,8 @@ export const createLoadGenerator = (
       await sendLoadRound(state, share, cache, signal);
       const oldest = context.clock.now() - REQUEST_RETENTION_MS;
       state.generated = state.generated.filter(({ at }) => at >= oldest);
-      return state.ended.splice(0);
+      return state.endedRounds.splice(0);
     },
-    annotate: (sample) => ({ ...sample, generated: [...state.generated] }),
+    annotate: (sample) => ({ ...sample, generatedRequests: [...state.generated] }),
   };
 };

@@ -69,10 +69,10 @@ export const buildClusterPollResult = (
   at: Ms,
 ): Observation => {
   const { router, workload, guard } = adapters;
-  const { target, original } = rollout.plan;
-  const traffic = router.readTraffic(cache, target, original);
+  const { target, originalRoutes } = rollout.plan;
+  const traffic = router.readTraffic(cache, target, originalRoutes);
   const versions = workload.observe(cache, target);
-  const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.want);
+  const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.desired);
   const readVersionHealth = (version: VersionRole): readonly PodHealth[] =>
     readPodHealth(workload.listPods(cache, target, version));
   const deployment = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
@@ -83,22 +83,23 @@ export const buildClusterPollResult = (
       health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
       canaryPods: workload.listPods(cache, target, 'canary').filter(mayPodBeRunning).length,
     }),
-    asked: poll.want,
+    desiredTraffic: poll.desired,
     traffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
     changedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
-    asWanted,
-    verification: router.verify(cache, target, poll.want, original),
+    hasDesiredTraffic: asWanted,
+    verification: router.verify(cache, target, poll.desired, originalRoutes),
     progress: poll.stage === null ? null : workload.readProgress(cache, target, poll.stage),
-    restored: wereAllRoutesRead(router, cache, target) && router.restore(cache, target, original, guard).length === 0,
+    isRouteRestored:
+      wereAllRoutesRead(router, cache, target) && router.restore(cache, target, originalRoutes, guard).length === 0,
     stable: versions.stable === null ? null : withoutStalePodData(versions.stable, poll),
     canary: versions.canary === null ? null : buildCanaryStatus(versions.canary, failure, poll),
   };
 };
 
-const buildCanaryStatus = (canary: VersionStatus, failure: string | null, poll: ObserveEffect): VersionStatus => ({
+const buildCanaryStatus = (canary: VersionStatus, startFailure: string | null, poll: ObserveEffect): VersionStatus => ({
   ...withoutStalePodData(canary, poll),
-  ...(failure !== null && { failure }),
+  ...(startFailure !== null && { startFailure }),
   // The routine poll during a step does not read EndpointSlices, so the canary's endpoint count is unknown.
   endpoints: poll.depth === 'light' ? null : canary.endpoints,
 });
@@ -108,7 +109,7 @@ const buildCanaryStatus = (canary: VersionStatus, failure: string | null, poll: 
  * could otherwise come from pods that an earlier poll left in the cache.
  */
 const withoutStalePodData = (version: VersionStatus, { depth }: ObserveEffect): VersionStatus =>
-  depth === 'pods' ? version : { ...version, lives: null };
+  depth === 'pods' ? version : { ...version, restartFingerprints: null };
 
 /** True if every route object was read. A route that cannot be read may still send traffic to the canary. */
 const wereAllRoutesRead = ({ listUnreadableRoutes }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>
@@ -124,10 +125,12 @@ const hasDesiredTraffic = (
   cache: ObjectCache,
   desiredTraffic: Traffic,
 ): boolean => {
-  const { target, original } = rollout.plan;
+  const { target, originalRoutes } = rollout.plan;
   if (rollout.phase === 'rolling-back')
-    return wereAllRoutesRead(router, cache, target) && router.planRollback(cache, target, guard, original).length === 0;
-  const planned = router.planTraffic(cache, target, desiredTraffic, guard, original);
+    return (
+      wereAllRoutesRead(router, cache, target) && router.planRollback(cache, target, guard, originalRoutes).length === 0
+    );
+  const planned = router.planTraffic(cache, target, desiredTraffic, guard, originalRoutes);
   return planned.ok && planned.value.length === 0;
 };
 
@@ -137,15 +140,16 @@ const hasDesiredTraffic = (
  */
 export const readNodesIfDigestsDiffer = async (
   cluster: Cluster,
-  rollout: Pick<Rollout, 'analysed' | 'committedAt'>,
+  rollout: Pick<Rollout, 'analysis' | 'promotion'>,
   observation: Observation,
   poll: ObserveEffect,
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<ObjectCache | null> => {
   const isUpdated = poll.stage?.kind === 'update-stable' && observation.progress?.kind === 'done';
-  const driftedStableImage = isUpdated ? findDriftedStableImage(observation, rollout.analysed) : null;
-  const driftedCanaryImage = rollout.committedAt === null ? findDriftedCanaryImage(rollout, observation) : null;
+  const driftedStableImage = isUpdated ? findDriftedStableImage(observation, rollout.analysis.imageDigests) : null;
+  const driftedCanaryImage =
+    rollout.promotion.committedAt === null ? findDriftedCanaryImage(rollout, observation) : null;
   if (driftedStableImage === null && driftedCanaryImage === null) return null;
   const nodes = createListRef(NODE, '');
   const response = await cluster.list(nodes, signal);

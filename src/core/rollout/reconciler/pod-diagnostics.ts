@@ -20,7 +20,7 @@ const DIAGNOSTICS_TIMEOUT_MS = 5_000;
 
 export interface PodReport {
   readonly pods: readonly PodNote[];
-  readonly signs?: PodDiagnostics;
+  readonly diagnostics?: PodDiagnostics;
 }
 
 /**
@@ -43,7 +43,7 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
       // A cancelled job skips the diagnostics, because it has only seconds left.
       cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.cache, AbortSignal.any([signal, cancelled])),
     ]);
-    return diagnostics === null ? { pods } : { pods, signs: diagnostics };
+    return diagnostics === null ? { pods } : { pods, diagnostics };
   } catch {
     return { pods: [] };
   }
@@ -77,7 +77,7 @@ export const readPodDiagnostics = async (
   // Stable's logs are read only if the canary logged errors that must be compared with them.
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
   const errors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
-  return { weight: rollout.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
+  return { weight: rollout.record.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
 };
 
 /**
@@ -86,12 +86,12 @@ export const readPodDiagnostics = async (
  */
 const readPodLogs = async (
   { cluster, clock }: DiagnosticsContext,
-  { plan: { target }, traffic, startedAt }: Rollout,
+  { plan: { target }, traffic, record }: Rollout,
   pod: KubeObject,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
   const ref = createObjectRef(POD, target.namespace, pod.metadata.name);
-  const seconds = Math.max(1, Math.ceil((clock.now() - (traffic.firstAt ?? startedAt)) / 1_000));
+  const seconds = Math.max(1, Math.ceil((clock.now() - (traffic.firstTrafficAt ?? record.startedAt)) / 1_000));
   const states = listContainerStates(pod);
   const relevantStates = states.filter(
     ({ name, isHealthy }) => !isHealthy || target.images.some(({ container }) => container === name),

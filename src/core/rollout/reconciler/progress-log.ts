@@ -43,7 +43,7 @@ export const createProgressLogger = (
       writeLogEntry(event.kind !== 'commanded' && isRepeatedWarning(entry) ? { ...entry, level: 'debug' } : entry);
     }
     const isStepEnding =
-      hasStageFlag(after.stage, 'holdsStep') && isAwaitingEndOfStepData(after) && after.waits.length === 0;
+      hasStageFlag(after.stage, 'holdsStep') && isAwaitingEndOfStepData(after) && after.control.waits.length === 0;
     if (event.now - lastShown.at >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
       writeLogEntry(buildHeartbeatEntry(after, event.now));
   };

@@ -59,7 +59,7 @@ const selectPodsInTurn = (pods: readonly KubeObject[], count: number, reads: num
 
 const readPodLogCounts = async (
   { cluster, clock }: LogsReader,
-  { rollout: { plan, logs }, from, signal }: LogsRequest,
+  { rollout: { plan, analysis }, from, signal }: LogsRequest,
   pod: KubeObject,
 ): Promise<Result<PodLogCounts & { readonly cursors: LogCursors }, string>> => {
   const { name } = pod.metadata;
@@ -68,7 +68,7 @@ const readPodLogCounts = async (
   const cursors: Record<string, Ms> = {};
   for (const container of listContainersForLogs(pod, plan.target)) {
     const key = `${name}/${container}`;
-    const period = { ms: clock.now() - from, cursor: logs?.cursors[key] ?? null };
+    const period = { durationMs: clock.now() - from, cursor: analysis.logs?.cursors[key] ?? null };
     const log = await cluster.readLogs(ref, container, MAX_LINES_PER_READ, false, signal, computeSinceSeconds(period));
     if (log.kind !== 'ok') return problem(`cannot read the log of pod ${name}: ${log.message}`);
     const containerCounts = countNewLogErrors(log.value, period);
@@ -91,13 +91,13 @@ const readVersionLogCounts = async (
   version: VersionRole,
 ): Promise<Result<VersionLogCounts & { readonly cursors: LogCursors }, string>> => {
   const { rollout, cache, from, signal } = request;
-  const { target, judgement } = rollout.plan;
+  const { target, analysis } = rollout.plan;
   const list = await reader.cluster.list(reader.workload.getPodsRef(cache, target, version), signal);
   if (list.kind !== 'ok') return problem(`cannot list the ${version} pods: ${list.message}`);
   const readyPods = list.value.filter(isPodReadyAndStaying);
-  const warmUpMs = Math.max(STARTUP_MS, judgement.ignoreFirstMs);
+  const warmUpMs = Math.max(STARTUP_MS, analysis.ignoreFirstMs);
   const warmPods = readyPods.filter((pod) => getLastStartTime(pod) + warmUpMs <= from);
-  const selectedPods = selectPodsInTurn(warmPods, MAX_PODS_PER_READ[version], rollout.logs?.reads ?? 0);
+  const selectedPods = selectPodsInTurn(warmPods, MAX_PODS_PER_READ[version], rollout.analysis.logs?.reads ?? 0);
   const results = await Promise.all(selectedPods.map((pod) => readPodLogCounts(reader, request, pod)));
   const pods = results.filter((result) => result.ok).map(({ value }) => value);
   const failure = results.find((result) => !result.ok);

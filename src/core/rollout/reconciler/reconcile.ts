@@ -33,7 +33,7 @@ export async function* runReconcileLoop(
   let rollout = initialRollout;
   let lastEventAt = clock.now();
 
-  const onCancel = (): void => broadcast({ kind: 'cancel-requested', now: clock.now(), wayBackSent: false });
+  const onCancel = (): void => broadcast({ kind: 'cancel-requested', now: clock.now(), rollbackSent: false });
   context.cancelled.addEventListener('abort', onCancel, { once: true });
   if (context.cancelled.aborted) onCancel();
   const background = [

@@ -20,7 +20,7 @@ const writeReservation = async (
   const signal = AbortSignal.timeout(RESERVATION_TIMEOUT_MS);
   const lock = await input.store.acquire(input.holder, signal);
   if (lock.kind === 'failed') return lock.problem.message;
-  if (lock.kind === 'held') return `another run holds its lock (${lock.runUrl ?? lock.by})`;
+  if (lock.kind === 'held') return `another run holds its lock (${lock.runUrl ?? lock.holder})`;
   const isFree = lock.rollout === null || (lock.rollout.kind === 'reserved' && lock.rollout.owner === owner);
   if (!isFree) {
     await releaseLock(input, 'keep');

@@ -25,9 +25,10 @@ import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { asRecord, isRecord } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 
-type RouterObjectsTarget = Pick<Target, 'made'>;
+type RouterObjectsTarget = Pick<Target, 'routerObjects'>;
 
-export const listRouterCreatedRefs = ({ made = [] }: RouterObjectsTarget): readonly ObjectRef[] => made;
+export const listRouterCreatedRefs = ({ routerObjects = [] }: RouterObjectsTarget): readonly ObjectRef[] =>
+  routerObjects;
 
 /**
  * Returns the existing objects that the router created for this rollout. An object that merely has one of their names
@@ -92,11 +93,11 @@ const buildNameTakenFinding = (ref: ObjectRef, { metadata }: KubeObject): Findin
  * Removes the annotation or label that allows a rollback from a create request. Objects that are created during a
  * promotion must not have it, because rollback is never re-enabled.
  */
-export const withoutRollbackToken = (request: WriteRequest, { wayBack }: FencingGuard): WriteRequest => {
+export const withoutRollbackToken = (request: WriteRequest, { rollbackPatch }: FencingGuard): WriteRequest => {
   if (request.verb !== 'create' || !isRecord(request.body)) return request;
   const field = getFencingTokenField(request.ref.kind);
   const metadata = asRecord(request.body['metadata']);
-  const tokens = Object.entries(asRecord(metadata[field])).filter(([key]) => key !== wayBack.key);
+  const tokens = Object.entries(asRecord(metadata[field])).filter(([key]) => key !== rollbackPatch.key);
   const body = { ...request.body, metadata: { ...metadata, [field]: Object.fromEntries(tokens) } };
   return { ...request, body: body as Json };
 };

@@ -9,7 +9,6 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { shouldReadDrainCounters } from '../machine/drain-counters.ts';
-import { runApplicationTasks } from './application.ts';
 import type { ReconcileContext } from './context.ts';
 import { recordSentTrafficSplit, recordWrittenTrafficSplit, type WrittenSplits } from './foreign-change.ts';
 import { giveBackFields, shouldGiveBackFields } from './give-back-fields.ts';
@@ -27,6 +26,7 @@ import { readLogErrorCounts } from './read-logs.ts';
 import { bindMetricQueries, type RawQueryMode, treatScaledToZeroAsIdle } from './sampling.ts';
 import { runSmokeTests } from './smoke.ts';
 import { readWatchdogStartupProgress } from './watchdog.ts';
+import { runWholeReleaseTasks } from './whole-release.ts';
 import { pollWorkflowCheck } from './workflow-checks.ts';
 import { executeWriteIntent } from './write.ts';
 
@@ -186,8 +186,8 @@ const executeQueryEffect = async (
  * Selects the raw data to fetch for a `query` metric instead of its value: scrape times, or the counters that confirm a
  * drain. Returns null to fetch the value.
  */
-const selectRawQueryMode = (rollout: Rollout, { points }: SampleRequest): RawQueryMode => {
-  if (points === true) return 'points';
+const selectRawQueryMode = (rollout: Rollout, { readsScrapeTimes }: SampleRequest): RawQueryMode => {
+  if (readsScrapeTimes === true) return 'points';
   return shouldReadDrainCounters(rollout) ? 'counters' : null;
 };
 
@@ -198,7 +198,7 @@ const queryMetricSamples = async (
   cache: ObjectCache,
   abortSignal: AbortSignal,
 ): Promise<readonly Sample[]> => {
-  if (context.source === null) return [];
+  if (context.provider === null) return [];
   const { metrics, target } = rollout.plan;
   const queriedMetrics = metrics.filter(({ name }) => effect.metrics.includes(name));
   const raw = selectRawQueryMode(rollout, effect);
@@ -206,9 +206,13 @@ const queryMetricSamples = async (
   const options = { windowMs: effect.windowMs, raw, during: { rollout, now } } as const;
   const queries = bindMetricQueries(queriedMetrics, context.workload, cache, target, options);
   const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
-  const samples = await context.source.sample(queries, effect.from, now, signal);
+  const samples = await context.provider.sample(queries, effect.from, now, signal);
   return samples.map((sample) =>
-    treatScaledToZeroAsIdle(sample, queriedMetrics, context.workload.isAsleep?.(cache, target, sample.arm) === true),
+    treatScaledToZeroAsIdle(
+      sample,
+      queriedMetrics,
+      context.workload.isAsleep?.(cache, target, sample.version) === true,
+    ),
   );
 };
 
@@ -236,14 +240,14 @@ const executeLoadEffect = async (
 
 const executeSmokeEffect = async (
   context: ReconcileContext,
-  { plan, smoked }: Rollout,
+  { plan, checks }: Rollout,
   effect: EffectOfKind<'smoke'>,
   { cache }: LoopState,
   abortSignal: AbortSignal,
 ): Promise<RolloutEvent> => {
   const { clock, workload } = context;
   // A canary that scaled to zero has had no request since its last smoke test, so that result still holds.
-  if (smoked?.why === null && workload.isAsleep?.(cache, plan.target, 'canary') === true) {
+  if (checks.smoke?.why === null && workload.isAsleep?.(cache, plan.target, 'canary') === true) {
     // The sleep of 1 ms gives the result a timestamp after the start of the stage. A result that is not newer than the
     // stage is ignored.
     await clock.sleepUntil(clock.now() + 1, abortSignal);
@@ -291,15 +295,15 @@ const writeToCluster = async (
     isLockStillValid(context) &&
     loopState.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
   if (effect.kind === 'write') {
-    const applicationOutcome = await runApplicationTasks(context, rollout, effect.intent, isWriteStillWanted);
-    if (applicationOutcome !== null) return applicationOutcome;
+    const wholeReleaseOutcome = await runWholeReleaseTasks(context, rollout, effect.intent, isWriteStillWanted);
+    if (wholeReleaseOutcome !== null) return wholeReleaseOutcome;
   }
   if (effect.kind === 'resize') {
     const intent = { kind: 'workload', stage: { kind: 'raise-autoscaler' } } as const;
     return executeWriteIntent(context, rollout, intent, loopState.cache, {
       signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
-      remember: () => undefined,
-      isWanted: isWriteStillWanted,
+      updateCache: () => undefined,
+      shouldContinue: isWriteStillWanted,
     });
   }
   const write = async (intent: WriteIntent): Promise<WriteOutcome> => {
@@ -307,15 +311,15 @@ const writeToCluster = async (
     loopState.writtenSplits = recordSentTrafficSplit(writtenSplits, intent);
     const outcome = await executeWriteIntent(context, rollout, intent, cache, {
       signal: AbortSignal.timeout(WRITE_TIMEOUT_MS),
-      remember: rememberCache,
-      isWanted: isWriteStillWanted,
+      updateCache: rememberCache,
+      shouldContinue: isWriteStillWanted,
       writtenSplits,
     });
     if (outcome.kind === 'done') loopState.writtenSplits = recordWrittenTrafficSplit(writtenSplits, intent);
     return outcome;
   };
   for (const primingTraffic of listWritablePrimingTraffic(context, rollout, effect.intent, loopState.cache)) {
-    const outcome = await write({ kind: 'traffic', want: primingTraffic });
+    const outcome = await write({ kind: 'traffic', desired: primingTraffic });
     if (outcome.kind !== 'done') return outcome;
     await context.clock.sleepUntil(context.clock.now() + PRIMING_MS, AbortSignal.timeout(WRITE_TIMEOUT_MS));
   }
@@ -328,15 +332,15 @@ const writeToCluster = async (
 /** A split is left out if the route's other backends leave no room for so small a weight. */
 const listWritablePrimingTraffic = (
   { router, guard }: ReconcileContext,
-  { plan: { target, original }, stage }: Rollout,
+  { plan: { target, originalRoutes }, stage }: Rollout,
   intent: WriteIntent,
   cache: ObjectCache,
 ): readonly Traffic[] => {
   if (intent.kind !== 'traffic') return [];
   // These stages move users away from a version that is failing, so they must not wait.
   if (hasStageFlag(stage, 'isFailover') || hasStageFlag(stage, 'isFallbackToCanary')) return [];
-  const splits = router.listPrimingTraffic?.(cache, target, intent.want, original) ?? [];
-  return splits.filter((traffic) => router.planTraffic(cache, target, traffic, guard, original).ok);
+  const splits = router.listPrimingTraffic?.(cache, target, intent.desired, originalRoutes) ?? [];
+  return splits.filter((traffic) => router.planTraffic(cache, target, traffic, guard, originalRoutes).ok);
 };
 
 const toEffectFailureEvent = (effect: Effect, now: Ms, reason: string): RolloutEvent => {
@@ -360,7 +364,7 @@ const toEffectFailureEvent = (effect: Effect, now: Ms, reason: string): RolloutE
     case 'smoke':
       return { ...eventBase, kind: 'smoked', outcome: { kind: 'unasked', code: 'cluster-unreachable', why: reason } };
     case 'load':
-      return { ...eventBase, kind: 'loaded', rounds: [{ at: now, results: [], trouble: reason }] };
+      return { ...eventBase, kind: 'loaded', rounds: [{ at: now, results: [], problem: reason }] };
     case 'workflow':
       return { ...eventBase, kind: 'workflow-seen', outcome: { kind: 'unasked', why: reason, final: false } };
     case 'wake':

@@ -6,6 +6,7 @@ import type { RunOutcome } from '../../../base/model/outcome.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { PodNote } from '../../../base/ports/reporter.ts';
 import type { LockHolder, StateStore } from '../../../base/ports/state-store.ts';
 import { withMessagesOfAllMembers } from '../machine/group/view.ts';
@@ -38,7 +39,7 @@ export const runRolloutToEnd = async (
   initialRollout: Rollout,
   initialEvents: readonly RolloutEvent[] = [],
 ): Promise<JobResult> => {
-  const withNotifierState = (store: StateStore): StateStore => input.notifier?.withMemos(store) ?? store;
+  const withNotifierState = (store: StateStore): StateStore => input.notifier?.withNotifierState(store) ?? store;
   let rollout = initialRollout;
   let rollbackPodReport: Promise<PodReport> | null = null;
   let finalStepPodReport: Promise<PodReport> | null = null;
@@ -55,7 +56,7 @@ export const runRolloutToEnd = async (
     input.notifier?.onRolloutEvent(next);
     if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(getMemberContext(context, next), next);
     const milestone = buildProgressReportChangeKey(next);
-    const waits = JSON.stringify(listMembers(next).map((member) => member.waits.map(({ kind }) => kind)));
+    const waits = JSON.stringify(listMembers(next).map((member) => member.control.waits.map(({ kind }) => kind)));
     const now = context.clock.now();
     const shouldReport =
       milestone !== lastReported.milestone ||
@@ -66,9 +67,12 @@ export const runRolloutToEnd = async (
   }
   const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), input.holder, context, rollout);
   rollout = withMessagesOfAllMembers(rollout);
-  const warnings = cleanupWarning === null ? rollout.warnings : [...rollout.warnings, cleanupWarning];
+  const warnings = cleanupWarning === null ? rollout.record.warnings : [...rollout.record.warnings, cleanupWarning];
   const { pods, ...diagnostics } = (await (rollbackPodReport ?? finalStepPodReport)) ?? { pods: [] };
-  return { outcome: { kind: 'finished', rollout: { ...rollout, warnings }, ...diagnostics }, pods };
+  return {
+    outcome: { kind: 'finished', rollout: updateRollout(rollout, { record: { warnings } }), ...diagnostics },
+    pods,
+  };
 };
 
 /**
@@ -81,15 +85,15 @@ const WAIT_REPORT_INTERVAL_MS = 60_000;
  * Builds a key that changes whenever progress must be reported at once: for a new phase, step or held weight, a
  * command, a pause or a workflow run.
  */
-const buildProgressReportChangeKey = ({ phase, step, stage, asked, paused, approval, workflows }: Rollout): string =>
+const buildProgressReportChangeKey = ({ phase, step, stage, control, checks }: Rollout): string =>
   JSON.stringify([
     phase,
     step,
     hasStageFlag(stage, 'holdsStep'),
-    asked.length,
-    paused?.since,
-    approval,
-    workflows?.map(getCheckStateAndRunId),
+    control.commands.length,
+    control.paused?.since,
+    control.approval,
+    checks.workflows?.map(getCheckStateAndRunId),
   ]);
 
 const getCheckStateAndRunId = ({ state, run }: RequestedCheck): readonly unknown[] => [state, run?.id];

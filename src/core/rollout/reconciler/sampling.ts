@@ -34,7 +34,7 @@ const buildPlaceholderValues = (
 /** The raw data to fetch for a `query` metric instead of its value, or null to fetch the value. */
 export type RawQueryMode = 'counters' | 'points' | null;
 
-type CommonQueryFields = Pick<BoundQuery, 'metric' | 'arm' | 'replicaLabels' | 'pods'>;
+type CommonQueryFields = Pick<BoundQuery, 'metric' | 'version' | 'replicaLabels' | 'pods'>;
 
 const buildMetricQueryForVersion = (
   spec: MetricSpec,
@@ -42,7 +42,7 @@ const buildMetricQueryForVersion = (
   fillPlaceholders: (text: string) => string,
   raw: RawQueryMode,
 ): BoundQuery => {
-  const isCanary = common.arm === 'canary';
+  const isCanary = common.version === 'canary';
   switch (spec.kind) {
     case 'counted': {
       const { requests, failures } = (isCanary ? spec.canary : null) ?? spec;
@@ -66,7 +66,7 @@ interface SamplingContext {
    * True if the canary may have had traffic before the action began to follow a Flagger or Argo Rollouts release. Older
    * data in a query's range then belongs to this canary.
    */
-  readonly isJoined?: boolean;
+  readonly hasJoinedLate?: boolean;
 }
 
 /**
@@ -80,8 +80,8 @@ const withScrapeTargetSelectors = (
 ): BoundQuery => {
   if (query.kind !== 'measured' || spec.kind !== 'measured' || classifyQueryLookback(spec.query) === 'range')
     return query;
-  const targets = buildScrapeTargetSelectors(spec.query).map(fillPlaceholders);
-  return targets.length > 0 ? { ...query, targets } : query;
+  const scrapeTargets = buildScrapeTargetSelectors(spec.query).map(fillPlaceholders);
+  return scrapeTargets.length > 0 ? { ...query, scrapeTargets } : query;
 };
 
 /**
@@ -97,7 +97,8 @@ const shouldAwaitScrapeTarget = (
 ): boolean =>
   version === getVersionUnderTest(rollout) &&
   spec.onNoData === 'wait' &&
-  now - (rollout.stage.verifiedAt ?? rollout.stage.since) < Math.min(DISCOVERY_MS, rollout.plan.timings.noDataMs / 2) &&
+  now - (rollout.stage.verifiedAt ?? rollout.stage.since) <
+    Math.min(DISCOVERY_MS, rollout.plan.timings.noDataTimeoutMs / 2) &&
   hasVectorFallback(spec.query);
 
 const withRolloutQueryOptions = (
@@ -107,13 +108,14 @@ const withRolloutQueryOptions = (
   during: SamplingContext | undefined,
 ): BoundQuery => {
   if (during === undefined || query.kind !== 'measured' || spec.kind !== 'measured') return query;
-  const cut = during.isJoined === true ? null : shortenQueryRanges(during.rollout, spec, query.arm, during.now);
+  const cut =
+    during.hasJoinedLate === true ? null : shortenQueryRanges(during.rollout, spec, query.version, during.now);
   return {
     ...query,
     ...(cut !== null && {
-      cut: { ...cut, query: fillPlaceholders(cut.query), earlier: cut.earlier.map(fillPlaceholders) },
+      shortened: { ...cut, query: fillPlaceholders(cut.query), earlier: cut.earlier.map(fillPlaceholders) },
     }),
-    ...(shouldAwaitScrapeTarget(spec, query.arm, during) && { needsTarget: true }),
+    ...(shouldAwaitScrapeTarget(spec, query.version, during) && { needsTarget: true }),
     ...((spec.min ?? 0) > 0 && { failsAtZero: true }),
   };
 };
@@ -126,18 +128,18 @@ export const bindMetricQueries = (
   target: Target,
   options: {
     readonly windowMs: Ms;
-    readonly arms?: readonly VersionRole[];
+    readonly versions?: readonly VersionRole[];
     readonly raw?: RawQueryMode;
     readonly during?: SamplingContext;
   },
 ): readonly BoundQuery[] => {
   const pods = workload.podsExpression(cache, target);
   return metrics.flatMap((spec) =>
-    (options.arms ?? VERSIONS).map((version) => {
+    (options.versions ?? VERSIONS).map((version) => {
       const values = buildPlaceholderValues(target, version, pods[version], options.windowMs);
       const common = {
         metric: spec.name,
-        arm: version,
+        version: version,
         replicaLabels: spec.replicaLabels,
         pods: workload.getPodsRef(cache, target, version),
         ...(spec.kind !== 'measured' &&
@@ -154,10 +156,10 @@ export const bindMetricQueries = (
           ),
           endpoint,
         };
-      if (spec.store !== undefined)
+      if (spec.provider !== undefined)
         return {
           ...buildMetricQueryForVersion(spec, common, (text) => text, options.raw ?? null),
-          store: { ...spec.store, values },
+          provider: { ...spec.provider, values },
         };
       const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
       const query = withScrapeTargetSelectors(
@@ -175,12 +177,12 @@ export const bindMetricQueries = (
  * missing.
  */
 export const treatScaledToZeroAsIdle = (sample: Sample, metrics: readonly MetricSpec[], isAsleep: boolean): Sample => {
-  const { metric, arm } = sample;
+  const { metric, version } = sample;
   const kind = metrics.find(({ name }) => name === metric)?.kind;
   if (!isAsleep || sample.kind !== 'no-data' || kind === undefined || kind === 'measured') return sample;
   return kind === 'latency'
-    ? { metric, arm, kind: 'buckets', buckets: [] }
-    : { metric, arm, kind: 'counters', requests: [], failures: [] };
+    ? { metric, version, kind: 'buckets', buckets: [] }
+    : { metric, version, kind: 'counters', requests: [], failures: [] };
 };
 
 /** Names the inputs that this job lacks for querying these metrics, or returns null if it has all of them. */

@@ -36,7 +36,7 @@ export const runSmokeTests = async (
   );
   if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${version} pod is ready` };
   const readableRef = workload.getCanaryRef(target);
-  const portChanges = version === 'canary' ? target.application?.portChanges : [];
+  const portChanges = version === 'canary' ? target.wholeRelease?.portChanges : [];
   const checks = smoke.map((check) => ({ ...check, port: toCanaryPodPort(check.port, portChanges) }));
   const outcomes = await Promise.all(
     checks.map((check) => runSmokeTestWithRetries({ ...context, readableRef }, check, pods, signal)),
@@ -81,7 +81,7 @@ const sendSmokeTestRequest = async (
   const { name, namespace = '' } = pod.metadata;
   const port = resolvePodPort(pod, check.port);
   if (port === null) return buildFailedSmokeOutcome(check, `the pods have no port named ${check.port}`);
-  const timeoutSignal = AbortSignal.timeout(check.withinMs);
+  const timeoutSignal = AbortSignal.timeout(check.timeoutMs);
   const response = await cluster.podProxy(
     { namespace, name, port, scheme: check.scheme },
     check.path,
@@ -97,7 +97,7 @@ const sendSmokeTestRequest = async (
   if (response.kind === 'unauthorised') return evaluateSmokeResponse(check, 401, '');
   return buildFailedSmokeOutcome(
     check,
-    timeoutSignal.aborted ? `no response within ${formatDuration(check.withinMs)}` : `no response on port ${port}`,
+    timeoutSignal.aborted ? `no response within ${formatDuration(check.timeoutMs)}` : `no response on port ${port}`,
   );
 };
 

@@ -5,8 +5,10 @@ import type { Reason } from '../../../base/model/reason.ts';
 import type { Observation, Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import type { Until } from '../../../base/model/spec.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import type { StateStore } from '../../../base/ports/state-store.ts';
+import { withNeedsReadyStable } from '../../../base/stored/earlier-versions.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { combineMembers } from '../machine/group/view.ts';
 import type { Failover } from '../machine/phases/failover.ts';
@@ -28,9 +30,9 @@ const READ_TIMEOUT_MS = 10_000;
 /** Describes how to continue a rollout that is taken over. It is decided once the saved state has been read. */
 export interface TakeoverOptions {
   /** Why the rollout must not continue, or null if it may. */
-  readonly why: Reason | null;
+  readonly stopReason: Reason | null;
   /** True if the rollout is opened only to sample its metrics once. */
-  readonly checks?: boolean;
+  readonly isSampleOnly?: boolean;
   /** The command that this job was started to apply. */
   readonly command?: RolloutCommand | null;
   /** The point at which this job pauses the rollout. If null, the rollout's saved `until` applies. */
@@ -43,12 +45,12 @@ export interface TakeoverOptions {
    * The stage that moves all traffic to the only version with ready pods. It is set if a halted rollout is reopened
    * only for that.
    */
-  readonly failover?: { readonly deployment: string; readonly stage: Failover; readonly arms: VersionStatuses };
+  readonly failover?: { readonly deployment: string; readonly stage: Failover; readonly versions: VersionStatuses };
 }
 
 export interface LockHeldResult {
   readonly kind: 'held';
-  readonly by: string;
+  readonly holder: string;
   readonly runUrl: string | null;
   readonly since: string | null;
   readonly step: string | null;
@@ -59,7 +61,7 @@ export interface SuccessfulTakeover {
   readonly context: ReconcileContext;
   readonly rollout: Rollout;
   /** The events for pending commands, which the reconcile loop handles first. */
-  readonly first: readonly RolloutEvent[];
+  readonly commandEvents: readonly RolloutEvent[];
 }
 
 export type TakeoverResult =
@@ -101,13 +103,14 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
   }
   if (saved.kind === 'reserved') {
     await releaseLockOnce('keep');
-    return { kind: 'held', by: `the release of ${saved.owner}`, runUrl: null, since: null, step: null };
+    return { kind: 'held', holder: `the release of ${saved.owner}`, runUrl: null, since: null, step: null };
   }
   if (saved.kind === 'unreadable') {
     await releaseLockOnce('keep');
     return { kind: 'failed', why: `The state of an earlier rollout is unusable: ${saved.why}`, canRetry: false };
   }
-  const rollout = withDefaultNeedsReadyStable(saved.rollout, input.routers);
+  const router = input.routers.find(({ name }) => name === saved.rollout.plan.target.router);
+  const rollout = withNeedsReadyStable(saved.rollout, router?.capabilities);
   const decision = decideOptions(rollout);
   if ('declined' in decision) {
     await releaseLockOnce('keep');
@@ -131,17 +134,6 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
 };
 
 /**
- * Fills in whether the router needs a ready stable pod, if an earlier version of the action saved the state without
- * that. The router's default applies.
- */
-const withDefaultNeedsReadyStable = (saved: Rollout, routers: TakeoverInput['routers']): Rollout => {
-  const { plan } = saved;
-  const needsReadyStable = routers.find(({ name }) => name === plan.target.router)?.abilities.needsReadyStable;
-  if (needsReadyStable === undefined || plan.abilities.needsReadyStable !== undefined) return saved;
-  return { ...saved, plan: { ...plan, abilities: { ...plan.abilities, needsReadyStable } } };
-};
-
-/**
  * True if taking over would roll back although stable is gone, which would take users off the last working pods. Stable
  * may have disappeared while the rollout was paused. This needs a separate check, because the rollback patch is sent
  * without a prior read.
@@ -149,10 +141,17 @@ const withDefaultNeedsReadyStable = (saved: Rollout, routers: TakeoverInput['rou
 const wouldRollBackToMissingStable = async (
   context: ReconcileContext,
   saved: Rollout,
-  { why, command }: TakeoverOptions,
+  { stopReason, command }: TakeoverOptions,
 ): Promise<boolean> => {
-  const isForward = saved.committedAt === null && saved.reopensAs !== null && saved.reopensAs !== 'rolling-back';
-  if (!isForward || (why === null && command?.name !== 'abort') || !getWorkloadKind(saved.plan.target).updatesStable)
+  const isForward =
+    saved.promotion.committedAt === null &&
+    saved.control.reopensAs !== null &&
+    saved.control.reopensAs !== 'rolling-back';
+  if (
+    !isForward ||
+    (stopReason === null && command?.name !== 'abort') ||
+    !getWorkloadKind(saved.plan.target).updatesStable
+  )
     return false;
   return isStableUnableToTakeTraffic(saved, await readVersionStatuses(context, saved));
 };
@@ -178,31 +177,31 @@ const reopenAndClaimRollout = async (
   }
   const rollout = combineMembers(members);
   const now = clock.now();
-  const first = commands.map((command): RolloutEvent => ({ kind: 'commanded', now, command }));
-  return ok({ kind: 'taken', context, rollout, first });
+  const commandEvents = commands.map((command): RolloutEvent => ({ kind: 'commanded', now, command }));
+  return ok({ kind: 'taken', context, rollout, commandEvents });
 };
 
-const hasEndedForGood = ({ phase, reopensAs }: Rollout): boolean => isTerminalPhase(phase) && reopensAs === null;
+const hasEndedForGood = ({ phase, control }: Rollout): boolean => isTerminalPhase(phase) && control.reopensAs === null;
 
 const applyTakeoverOptions = (
   saved: Rollout,
-  { why, checks = false, until, pausedBy, failover }: TakeoverOptions,
+  { stopReason, isSampleOnly = false, until, pausedBy, failover }: TakeoverOptions,
   now: Ms,
 ): Rollout => {
   const isFailoverOfOtherMember = failover !== undefined && failover.deployment !== saved.plan.target.deployment;
   if (hasEndedForGood(saved) || isFailoverOfOtherMember) return saved;
-  const reopenedRollout = reopenSavedRollout(saved, why, now);
-  const paused = reopenedRollout.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
-  const rollout = { ...reopenedRollout, checks, paused };
-  if (failover !== undefined) return startFailover(rollout, failover.stage, failover.arms, now);
+  const reopenedRollout = reopenSavedRollout(saved, stopReason, now);
+  const paused = reopenedRollout.control.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
+  const rollout = updateRollout(reopenedRollout, { control: { isSampleOnly, paused } });
+  if (failover !== undefined) return startFailover(rollout, failover.stage, failover.versions, now);
   return until == null ? rollout : withUntilGate(rollout, until);
 };
 
-const withUntilGate = (rollout: Rollout, until: Until): Rollout => ({
-  ...rollout,
-  plan: { ...rollout.plan, conduct: { ...rollout.plan.conduct, until } },
-  untilReached: false,
-});
+const withUntilGate = (rollout: Rollout, until: Until): Rollout =>
+  updateRollout(rollout, {
+    plan: { ...rollout.plan, policy: { ...rollout.plan.policy, until } },
+    control: { isUntilReached: false },
+  });
 
 /**
  * Marks the rollout's objects as this run's, with an annotation or label. The write is retried, because traffic may
@@ -212,7 +211,7 @@ const takeOwnershipOfRolloutObjects = async (
   context: ReconcileContext,
   rollout: Rollout,
 ): Promise<Result<null, string>> => {
-  const intent = rollout.committedAt === null ? 'claim' : 'hold';
+  const intent = rollout.promotion.committedAt === null ? 'claim' : 'hold';
   // Each attempt returns two nested results. The outer one decides whether to retry, and the inner one says whether
   // this run now owns the objects.
   const result = await retryUntilOk<Result<null, string>>(context.clock, CLAIM_RETRIES, async (isRetry) => {
@@ -221,7 +220,7 @@ const takeOwnershipOfRolloutObjects = async (
     // could take the objects from a run that has taken over since.
     const renewal = isRetry ? await context.store.renew(signal) : null;
     if (renewal?.kind === 'lost') return ok(problem(renewal.how));
-    const options = { signal, remember: () => undefined, isWanted: () => isLockStillValid(context) };
+    const options = { signal, updateCache: () => undefined, shouldContinue: () => isLockStillValid(context) };
     const outcome = await executeWriteIntent(context, rollout, { kind: intent }, EMPTY_CACHE, options);
     if (outcome.kind === 'done') return ok(ok(null));
     return outcome.kind === 'refused' && outcome.final ? ok(problem(outcome.reason)) : problem(outcome.reason);

@@ -4,7 +4,7 @@ import { formatCount } from '../../../base/util/format.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 
 export interface LoadAttempt {
-  readonly arm: VersionRole;
+  readonly version: VersionRole;
   /** Why the request did not get through, or null if it did. */
   readonly why: string | null;
 }
@@ -23,8 +23,8 @@ const SIGNIFICANCE_LEVEL = 0.001;
  */
 export const describeCanaryOnlyRequestLoss = (attempts: readonly LoadAttempt[]): string | null => {
   const lostAttempts = attempts.filter(({ why }) => why !== null);
-  const canaryAttempts = attempts.filter(({ arm }) => arm === 'canary').length;
-  if (lostAttempts.length === 0 || lostAttempts.some(({ arm }) => arm === 'stable')) return null;
+  const canaryAttempts = attempts.filter(({ version }) => version === 'canary').length;
+  if (lostAttempts.length === 0 || lostAttempts.some(({ version }) => version === 'stable')) return null;
   if ((canaryAttempts / attempts.length) ** lostAttempts.length >= SIGNIFICANCE_LEVEL) return null;
   const counts = `${formatCount(lostAttempts.length)} of ${formatCount(canaryAttempts)}`;
   return `only the canary's requests go missing, ${counts}: ${lostAttempts.at(-1)?.why}`;

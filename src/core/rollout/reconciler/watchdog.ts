@@ -7,7 +7,7 @@ import {
   POD,
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout, StageProgress } from '../../../base/model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../../base/ports/watchdog.ts';
@@ -36,12 +36,12 @@ export const buildWatchdogStartRequests = (
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
   const lastResort = buildPatchPointingCanaryServiceAtStable(cache, plan.target, guard);
-  const returns = [...router.planDeferredRollback(cache, plan.target, guard)];
+  const rollbackPatches = [...router.planDeferredRollback(cache, plan.target, guard)];
   // The watchdog's patches are fixed when it starts, so they cannot target the route rule for `match`, which is added
   // and removed later. To return those requests to stable, the watchdog points the canary Service, which always exists,
   // at stable's pods.
-  if (routesUsersByHeaderOrCookie(plan.target) && lastResort !== null) returns.push(lastResort);
-  return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
+  if (routesUsersByHeaderOrCookie(plan.target) && lastResort !== null) rollbackPatches.push(lastResort);
+  return watchdog?.start(cache, { plan, guard, rollbackPatches, lastResort }) ?? [];
 };
 
 /**
@@ -53,7 +53,12 @@ export const buildWatchdogDryRunRequests = (
   plan: Plan,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
-  const orders = { plan, guard, returns: router.planDeferredRollback(cache, plan.target, guard), lastResort: null };
+  const orders = {
+    plan,
+    guard,
+    rollbackPatches: router.planDeferredRollback(cache, plan.target, guard),
+    lastResort: null,
+  };
   return watchdog?.planCreation(orders, 'dry-run') ?? [];
 };
 
@@ -107,8 +112,8 @@ export const readWatchdogStartupProgress = async (
  * True if the plan has a watchdog, from the first step until a rollback starts or the promotion rules out an automatic
  * rollback.
  */
-const needsRunningWatchdog = ({ plan, phase, committedAt }: Rollout): boolean =>
-  plan.watchdog !== null && committedAt === null && (phase === 'progressing' || phase === 'promoting');
+const needsRunningWatchdog = ({ plan, phase, promotion }: Rollout): boolean =>
+  plan.watchdog !== null && promotion.committedAt === null && (phase === 'progressing' || phase === 'promoting');
 
 /**
  * Checks the watchdog at once and then every 30 s while the rollout runs. A dead watchdog causes a warning and is

@@ -11,8 +11,8 @@ import type { ReconcileContext } from './context.ts';
  * accepts. Returns '' without that input.
  */
 const formatPreviewHeader = ({ target: { preview } }: Plan): string => {
-  if (preview === undefined || preview.match === true) return '';
-  const { kind, name, value } = preview.cohort;
+  if (preview === undefined || preview.isForUsers === true) return '';
+  const { kind, name, value } = preview.headerRouting;
   return kind === 'header' ? `${name}: ${value}` : `Cookie: ${name}=${value}`;
 };
 
@@ -44,7 +44,7 @@ const CANCEL_RETRY_MS = 2_000;
 /** Starts, polls or cancels the run of a workflow check. */
 export const pollWorkflowCheck = async (
   context: Pick<ReconcileContext, 'workflows' | 'clock'>,
-  { plan, workflows: requestedChecks = [] }: Pick<Rollout, 'plan' | 'workflows'>,
+  { plan, checks: { workflows: requestedChecks = [] } }: Pick<Rollout, 'plan' | 'checks'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
   signal: AbortSignal,
 ): Promise<WorkflowOutcome> => {

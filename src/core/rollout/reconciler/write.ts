@@ -57,13 +57,13 @@ const listObjectsNeedingOwnershipMarks = (
   { plan }: Rollout,
   cache: ObjectCache,
 ): readonly ObjectRef[] => {
-  const { namespace, canaryDeployment, routes, companions } = plan.target;
+  const { namespace, canaryDeployment, routes, copiedResources } = plan.target;
   const service = listCanaryServiceRefs(plan.target);
   const previewRefs = listPreviewObjectRefs(plan.target);
   const createdRefs = [
     createObjectRef(DEPLOYMENT, namespace, canaryDeployment),
     ...previewRefs,
-    ...companions.map(({ ref }) => ref),
+    ...copiedResources.map(({ ref }) => ref),
   ];
   const routerObjects = listOwnedRouterObjects(cache, plan.target, guard);
   const claimableRoutes = routes.filter((ref) => mayTakeOwnershipOfRoute(cache, ref, plan.target, { router, guard }));
@@ -98,14 +98,14 @@ export const buildRequestsForIntent = (
   cache: ObjectCache,
 ): Result<readonly WriteRequest[], string> => {
   const { router, workload, guard } = context;
-  const { target, original } = rollout.plan;
+  const { target, originalRoutes } = rollout.plan;
   const planForFencedObjects = (
     buildRequest: (ref: ObjectRef) => WriteRequest | null,
   ): Result<readonly WriteRequest[], string> =>
     ok(dropNullRequests(listObjectsNeedingOwnershipMarks(context, rollout, cache).map(buildRequest)));
   switch (intent.kind) {
     case 'claim':
-      return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.wayBack]));
+      return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.rollbackPatch]));
     case 'hold':
       return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder]));
     case 'commit':
@@ -118,14 +118,14 @@ export const buildRequestsForIntent = (
         return request && withLastReleaseAnnotation(context, rollout, cache, request);
       });
     case 'traffic':
-      return buildTrafficRequests(context, rollout, intent.want, cache);
+      return buildTrafficRequests(context, rollout, intent.desired, cache);
     case 'way-back':
-      return ok(router.planRollback(cache, target, guard, original));
+      return ok(router.planRollback(cache, target, guard, originalRoutes));
     case 'last-resort':
       return ok(dropNullRequests([buildPatchPointingCanaryServiceAtStable(cache, target, guard)]));
     case 'restore-route':
-      return ok(router.restore(cache, target, original, guard));
-    case 'application':
+      return ok(router.restore(cache, target, originalRoutes, guard));
+    case 'whole-release':
       return ok([]);
     case 'watchdog':
       return ok(buildWatchdogStartRequests(context, rollout.plan, cache));
@@ -136,12 +136,12 @@ export const buildRequestsForIntent = (
 
 const buildTrafficRequests = (
   { router, guard }: ReconcileContext,
-  { plan: { target, original }, committedAt }: Rollout,
+  { plan: { target, originalRoutes }, promotion }: Rollout,
   desiredTraffic: Traffic,
   cache: ObjectCache,
 ): Result<readonly WriteRequest[], string> => {
-  const planned = router.planTraffic(cache, target, desiredTraffic, guard, original);
-  if (!planned.ok || committedAt === null) return planned;
+  const planned = router.planTraffic(cache, target, desiredTraffic, guard, originalRoutes);
+  if (!planned.ok || promotion.committedAt === null) return planned;
   return ok(planned.value.map((request) => withoutRollbackToken(request, guard)));
 };
 
@@ -183,7 +183,7 @@ const planWriteRequests = (
  */
 const listWarningsForKeptExternalChanges = (
   { router, workload }: ReconcileContext,
-  { plan, warnings }: Rollout,
+  { plan, record: { warnings } }: Rollout,
   intent: WriteIntent,
   cache: ObjectCache,
 ): readonly string[] => {
@@ -193,7 +193,7 @@ const listWarningsForKeptExternalChanges = (
     );
   if (intent.kind !== 'traffic') return [];
   return router
-    .check(cache, plan.target, plan.original)
+    .check(cache, plan.target, plan.originalRoutes)
     .filter(({ severity, code }) => severity === 'warning' && code === 'route-changed')
     .map(({ message }) => message)
     .filter((message) => !warnings.includes(message));
@@ -202,7 +202,7 @@ const listWarningsForKeptExternalChanges = (
 /**
  * Carries out one write. A write that advances the rollout is planned from a fresh read. A rollback is planned from the
  * cached objects, so that nothing delays it, and reads the cluster only after a conflict or if it would have nothing to
- * send. `remember` receives the updated cache.
+ * send. `updateCache` receives the updated cache.
  */
 export const executeWriteIntent = async (
   context: ReconcileContext,
@@ -211,9 +211,9 @@ export const executeWriteIntent = async (
   cache: ObjectCache,
   options: {
     readonly signal: AbortSignal;
-    readonly remember: (cache: ObjectCache) => void;
+    readonly updateCache: (cache: ObjectCache) => void;
     /** Called right before each request that advances the rollout, so that a cancellation or a lost lock stops it. */
-    readonly isWanted?: () => boolean;
+    readonly shouldContinue?: () => boolean;
     /**
      * The traffic splits that this run has written. If unset, changes to the route by other clients are not detected.
      */
@@ -223,7 +223,7 @@ export const executeWriteIntent = async (
   const { signal } = options;
   const { routes } = rollout.plan.target;
   const isRollback = isRollbackWrite(intent);
-  const isWanted = (): boolean => isRollback || (options.isWanted?.() ?? true);
+  const isWanted = (): boolean => isRollback || (options.shouldContinue?.() ?? true);
   let latestCache = cache;
   for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt += 1) {
     const canUseCache = isRollback && attempt === 0 && areRoutesCached(context, rollout, latestCache);
@@ -235,7 +235,7 @@ export const executeWriteIntent = async (
       if (unreadRoute !== null)
         return buildRejectedWriteOutcome('refused-by-cluster', describeUnservedRoute(unreadRoute), false);
       latestCache = mergeCaches(latestCache, readResult.cache);
-      options.remember(latestCache);
+      options.updateCache(latestCache);
     }
 
     const adoptionRequests = buildPatchesAdoptingEarlierRunObjects(context, rollout, intent, latestCache);
@@ -296,7 +296,7 @@ const listObjectsToReadBeforeWrite = (
   intent: WriteIntent,
 ): readonly ReadRef[] => {
   const refs = [...listObjectsToPoll(context, plan, 'full')];
-  if (touchesCopiedResources(intent)) refs.push(...plan.target.companions.map(({ ref }) => ref));
+  if (touchesCopiedResources(intent)) refs.push(...plan.target.copiedResources.map(({ ref }) => ref));
   if (intent.kind === 'watchdog') refs.push(...listWatchdogRefs(context, plan));
   return refs;
 };

@@ -39,9 +39,9 @@ export const getCanaryPodSpec = (cache: ObjectCache, target: Target, stable: Dep
  * Returns the canary's largest replica count. This is at least stable's size if the canary takes all traffic before
  * stable is updated.
  */
-export const computeMaxCanaryReplicas = ({ abilities, promoteAt, stableReplicas, steps }: Plan): number =>
+export const computeMaxCanaryReplicas = ({ capabilities, promoteAt, stableReplicas, steps }: Plan): number =>
   Math.max(
-    abilities.allTraffic && promoteAt === 'all-traffic' ? stableReplicas : 0,
+    capabilities.supportsAllTraffic && promoteAt === 'all-traffic' ? stableReplicas : 0,
     ...steps.map(({ canaryReplicas }) => canaryReplicas),
   );
 
@@ -60,8 +60,8 @@ export const computePeakPodsAndResources = (cache: ObjectCache, plan: Plan): Pea
     getPodSpec({ spec: listVersionPods(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
   );
   const pod = computePodResources(getCanaryPodSpec(cache, plan.target, stable));
-  const addedCanaryPods = Math.max(0, computeMaxCanaryReplicas(plan) - (plan.target.pair?.replicas ?? 0));
-  const previewPods = plan.target.preview?.own == null ? 0 : 1;
+  const addedCanaryPods = Math.max(0, computeMaxCanaryReplicas(plan) - (plan.target.existingCanary?.replicas ?? 0));
+  const previewPods = plan.target.preview?.pod == null ? 0 : 1;
   const addedPods = addedCanaryPods + previewPods + surge;
   const computeAddedResources = (part: keyof PodResources): ResourceAmounts => {
     const growth = clampNegativeResourceAmounts(

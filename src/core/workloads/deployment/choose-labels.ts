@@ -52,7 +52,7 @@ const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObjec
   );
 };
 
-const NO_LABEL_CHANGES: RelabelResult = { kind: 'found', relabel: {} };
+const NO_LABEL_CHANGES: RelabelResult = { kind: 'found', labelOverrides: {} };
 
 /**
  * Chooses label changes that keep the canary's pods out of every Service that should not select them and, if possible,
@@ -68,7 +68,7 @@ export const chooseCanaryLabelChanges = (
   service: KubeObject | null,
 ): RelabelResult => {
   const others = listNonCanaryObjects(discovery, service);
-  const sharedService = discovery.request.unit === 'pods' ? service : null;
+  const sharedService = discovery.request.splitUnit === 'pods' ? service : null;
   const otherServices: LabelConstraints['avoid'][number][] = [];
   const sharedSelectors: LabelSelector[] = [];
   for (const candidate of others.services) {
@@ -92,21 +92,22 @@ export const chooseCanaryLabelChanges = (
       sharedService === null ? findMinimalLabelChanges({ ...constraints, avoid: otherServices }) : NO_LABEL_CHANGES;
   }
   if (result.kind === 'impossible') return result;
-  const relabel = hasNoLabels(result.relabel) ? CANARY_LABEL : result.relabel;
-  return { kind: 'found', relabel: { ...relabel, ...findRequiredTrackingLabels(stable, sharedService) } };
+  const relabel = hasNoLabels(result.labelOverrides) ? CANARY_LABEL : result.labelOverrides;
+  return { kind: 'found', labelOverrides: { ...relabel, ...findRequiredTrackingLabels(stable, sharedService) } };
 };
 
 /**
- * Builds a label selector for the pods of both versions, which is saved with the rollout as `arms`. It is needed only
- * if the canary's pods are distinguished by an extra label, because a selector on that label would miss stable's pods.
+ * Builds a label selector for the pods of both versions, which is saved with the rollout as `allPodsSelector`. It is
+ * needed only if the canary's pods are distinguished by an extra label, because a selector on that label would miss
+ * stable's pods.
  */
 export const buildSelectorFieldForBothVersions = (
   releasedStable: Deployment,
   relabel: Labels,
-): { readonly arms?: string } => {
+): { readonly allPodsSelector?: string } => {
   if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
   const selector = buildCanaryDeploymentSelector(releasedStable, {});
-  return { arms: listSelectorKeys(selector).length === 0 ? '' : toLabelSelectorQuery(selector) };
+  return { allPodsSelector: listSelectorKeys(selector).length === 0 ? '' : toLabelSelectorQuery(selector) };
 };
 
 const buildSelectorConflictAdvice = ({ services, request }: Discovery, owner: SelectorOwner): string => {
@@ -143,7 +144,7 @@ export const checkCanarySelectorOverlap = (
   report: ReportFinding,
 ): void => {
   const selectors = [buildCanaryDeploymentSelector(stable, relabel)];
-  const hasCanaryService = service !== null && discovery.request.unit === 'requests';
+  const hasCanaryService = service !== null && discovery.request.splitUnit === 'requests';
   if (hasCanaryService)
     selectors.push({ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] });
   const { deployments, pods } = listNonCanaryObjects(discovery, service);

@@ -25,7 +25,7 @@ import { MAX_REPLICAS_PATH } from './scaling.ts';
 export interface AutoscalingPlan extends Pick<Target, 'hpa'> {
   readonly autoscaler: PinnedAutoscaler | null;
   /** The canary's copy of stable's HorizontalPodAutoscaler, if it gets one. */
-  readonly companions: readonly CopiedResource[];
+  readonly copiedResources: readonly CopiedResource[];
 }
 
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
@@ -37,7 +37,7 @@ const KEDA_PAUSED_REPLICAS_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 /** The autoscaling/v1 API stores fields of autoscaling/v2 in annotations with this prefix. */
 const HPA_V1_ANNOTATION_PREFIX = 'autoscaling.alpha.kubernetes.io/';
 
-const NO_AUTOSCALING: AutoscalingPlan = { autoscaler: null, companions: [] };
+const NO_AUTOSCALING: AutoscalingPlan = { autoscaler: null, copiedResources: [] };
 
 /**
  * The API groups that Deployments have belonged to. The HPA controller finds its target by group and kind, and ignores
@@ -85,15 +85,15 @@ const computeInitialReplicas = ({ replicas, status }: Deployment): number => Mat
 const listHpaReplicaBoundsToOverride = (
   bounds: { readonly minimum: number | null; readonly maximum: number },
   initialReplicas: number,
-  unit: Discovery['request']['unit'],
+  unit: Discovery['request']['splitUnit'],
 ): PinnedAutoscaler['fields'] => {
   const fields: PinnedAutoscaler['fields'][number][] = [];
   if ((bounds.minimum ?? 1) < initialReplicas)
-    fields.push({ path: MIN_REPLICAS_PATH, was: bounds.minimum, held: initialReplicas });
+    fields.push({ path: MIN_REPLICAS_PATH, originalValue: bounds.minimum, pinnedValue: initialReplicas });
   // With `route: replicas`, `maxReplicas` is also set to stable's current size, because an extra stable pod would
   // change the canary's share of the traffic.
   if (unit === 'pods' && bounds.maximum !== initialReplicas)
-    fields.push({ path: MAX_REPLICAS_PATH, was: bounds.maximum, held: initialReplicas });
+    fields.push({ path: MAX_REPLICAS_PATH, originalValue: bounds.maximum, pinnedValue: initialReplicas });
   return fields;
 };
 
@@ -116,7 +116,7 @@ const checkHpaCanHoldStableSize = (
     const message = `${stable} ${clause} allows at most ${maximum}, so stable is about to be scaled down.`;
     report('hpa-scaling-down', { where, message, advice: 'Wait for scaling to finish, or raise maxReplicas.' });
   }
-  if (discovery.request.unit === 'pods' && (minimum ?? 1) > start) {
+  if (discovery.request.splitUnit === 'pods' && (minimum ?? 1) > start) {
     const message = `${stable} ${clause} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
     report('hpa-scaling-up', { where, message, advice: 'Wait for scaling to finish.' });
   }
@@ -167,15 +167,15 @@ const planHpaAutoscaling = (
   const initialReplicas = computeInitialReplicas(stable);
   const maximum = spec?.maxReplicas ?? initialReplicas;
   checkHpaCanHoldStableSize(discovery, scaler, { minimum, maximum, start: initialReplicas }, report);
-  const fields = listHpaReplicaBoundsToOverride({ minimum, maximum }, initialReplicas, request.unit);
+  const fields = listHpaReplicaBoundsToOverride({ minimum, maximum }, initialReplicas, request.splitUnit);
   const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
   // The canary gets no autoscaler with `route: replicas`, where its pod count sets its weight, or if the user owns the
   // canary Deployment.
-  const isCopied = request.unit === 'requests' && request.canaryDeployment === null;
+  const isCopied = request.splitUnit === 'requests' && request.canaryDeployment === null;
   return {
     autoscaler: fields.length === 0 ? null : { ref, fields },
     ...(isCopied && fields.length === 0 && { hpa: { ref, minimum } }),
-    companions: isCopied ? [buildCanaryHpaCopy(discovery, scaler.object, maximum)] : [],
+    copiedResources: isCopied ? [buildCanaryHpaCopy(discovery, scaler.object, maximum)] : [],
   };
 };
 
@@ -202,7 +202,7 @@ const planKedaAutoscaling = (
     ...NO_AUTOSCALING,
     autoscaler: {
       ref: createObjectRef(SCALED_OBJECT, discovery.request.namespace, name),
-      fields: [{ path, was: annotations[KEDA_PAUSED_ANNOTATION] ?? null, held: 'true' }],
+      fields: [{ path, originalValue: annotations[KEDA_PAUSED_ANNOTATION] ?? null, pinnedValue: 'true' }],
     },
   };
 };
@@ -210,7 +210,7 @@ const planKedaAutoscaling = (
 /** Checks that no other autoscaler targets the canary, and that the name of the canary's HPA is free. */
 const checkCanaryAutoscalerConflicts = (
   discovery: Discovery,
-  companions: readonly CopiedResource[],
+  copiedResources: readonly CopiedResource[],
   report: ReportFinding,
 ): void => {
   const { namespace } = discovery.request;
@@ -224,7 +224,7 @@ const checkCanaryAutoscalerConflicts = (
   }
   for (const hpa of discovery.autoscalers) {
     const { name } = hpa.metadata;
-    if (!companions.some(({ ref }) => ref.name === name)) continue;
+    if (!copiedResources.some(({ ref }) => ref.name === name)) continue;
     if (isCreatedByThisRollout(hpa, discovery.request) || foreignScalers.some(({ object }) => object === hpa)) continue;
     const where = `HorizontalPodAutoscaler ${namespace}/${name}`;
     const message = `${where} already exists and was not created by this action, but the canary's autoscaler needs that name.`;
@@ -252,6 +252,6 @@ export const planStableAutoscaling = (
   const [scaler] = scalers;
   const planAutoscaling = scaler?.kind === 'ScaledObject' ? planKedaAutoscaling : planHpaAutoscaling;
   const scaling = scaler === undefined ? NO_AUTOSCALING : planAutoscaling(discovery, stable, scaler, report);
-  checkCanaryAutoscalerConflicts(discovery, scaling.companions, report);
+  checkCanaryAutoscalerConflicts(discovery, scaling.copiedResources, report);
   return scaling;
 };

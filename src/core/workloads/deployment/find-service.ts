@@ -123,7 +123,7 @@ const narrowDownStableServiceCandidates = (
   const nonHeadless = matchingServices.filter((service) => !isHeadlessService(service));
   const candidates = nonHeadless.length === 0 ? matchingServices : nonHeadless;
   const selectors = new Set(candidates.map((service) => toCanonicalJson(getServiceSelector(service))));
-  if (discovery.request.unit === 'requests' || selectors.size > 1) return candidates;
+  if (discovery.request.splitUnit === 'requests' || selectors.size > 1) return candidates;
   const [first] = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const [preferredService = first] = candidates.filter(({ metadata }) => metadata.name === stable.name);
   return preferredService === undefined ? [] : [preferredService];
@@ -182,10 +182,10 @@ const findServiceByPodLabels = (
   if (firstCandidate !== undefined) {
     const message = `${matchingServices.length} Services select the pods of ${where}: ${formatServiceNames(matchingServices)}.`;
     const replicasHint =
-      discovery.request.unit === 'pods' ? '' : ' Without a route, set `route: replicas` to split by pod count.';
+      discovery.request.splitUnit === 'pods' ? '' : ' Without a route, set `route: replicas` to split by pod count.';
     const advice = `Set \`service\` to the Service that the route points to.${replicasHint}`;
     report('service-ambiguous', { where, message, advice });
-  } else if (discovery.request.unit === 'pods') {
+  } else if (discovery.request.splitUnit === 'pods') {
     checkSameNameServiceHasPods(discovery, stable, report);
   } else {
     const message = `No Service in namespace ${discovery.request.namespace} selects the pods of ${where}.`;

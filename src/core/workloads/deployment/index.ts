@@ -102,7 +102,7 @@ export const deploymentWorkload: Workload = {
   planStage: planDeploymentStage,
   samplePod: (cache, target) =>
     buildDryRunCanaryPodRequest(
-      findVersionDeployment(cache, target, target.pair === null ? 'stable' : 'canary') ??
+      findVersionDeployment(cache, target, target.existingCanary === null ? 'stable' : 'canary') ??
         createEmptyDeployment(target.namespace, target.deployment),
       target,
     ),
@@ -125,7 +125,7 @@ export const deploymentWorkload: Workload = {
   listFencedObjects: (target) => {
     const refs = [getDeploymentRef(target, 'stable')];
     if (target.autoscaler !== null) refs.push(target.autoscaler.ref);
-    if (target.pair !== null) refs.push(getDeploymentRef(target, 'canary'));
+    if (target.existingCanary !== null) refs.push(getDeploymentRef(target, 'canary'));
     return refs;
   },
   listPods: listVersionPods,

@@ -112,7 +112,7 @@ const summarizeRunningImages = (
   cache: ObjectCache,
   target: Target,
   role: VersionRole,
-): Pick<VersionStatus, 'imageIds' | 'platforms' | 'aliases'> => {
+): Pick<VersionStatus, 'imageIds' | 'platforms' | 'imageIdAliases'> => {
   const runningImages = listRunningImages(cache, target, role);
   const comparableImages =
     role === 'stable'
@@ -128,9 +128,11 @@ const summarizeRunningImages = (
   const digestGroups = [...new Set(runningImages.map(({ id }) => id))].flatMap((id) =>
     listImageDigestAliasesPerNode(cache, id),
   );
-  const aliases = [...new Map(digestGroups.filter((ids) => ids.length > 1).map((ids) => [ids.join(), ids])).values()];
+  const imageIdAliases = [
+    ...new Map(digestGroups.filter((ids) => ids.length > 1).map((ids) => [ids.join(), ids])).values(),
+  ];
   return {
-    ...(aliases.length > 0 && { aliases }),
+    ...(imageIdAliases.length > 0 && { imageIdAliases }),
     imageIds: [...new Set(comparableImages.map(({ id }) => id))].sort(),
     ...(platforms.length === 0 ? {} : { platforms: platforms.map(([, image]) => image) }),
   };
@@ -236,16 +238,19 @@ const listContainerImages = (deployment: Deployment): readonly ContainerImage[] 
  * canary pods.
  */
 const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: VersionRole): boolean =>
-  role === 'canary' && target.pair !== null && !hasReleasedVersion(deployment, target);
+  role === 'canary' && target.existingCanary !== null && !hasReleasedVersion(deployment, target);
 
 /**
  * Returns the current status of stable or the canary, or null if its Deployment does not exist. Image IDs, container
- * restarts (`lives`) and pod problems are available only if pods were read.
+ * restarts (`restartFingerprints`) and pod problems are available only if pods were read.
  */
 export const readVersionStatus = (cache: ObjectCache, target: Target, role: VersionRole): VersionStatus | null => {
   const deployment = findVersionDeployment(cache, target, role);
   if (deployment === null) return null;
-  const [template, version] = [hashPodTemplate(deployment.template), hashTemplateIgnoringRestarts(deployment.template)];
+  const [template, restartFreeHash] = [
+    hashPodTemplate(deployment.template),
+    hashTemplateIgnoringRestarts(deployment.template),
+  ];
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,
@@ -255,12 +260,14 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
     endpoints: countReadyEndpoints(cache, target, role),
     rolledOut: isDeploymentRolledOut(deployment),
     template,
-    ...(version !== template && { version }),
+    ...(restartFreeHash !== template && { restartFreeHash }),
     ...(role === 'stable' && hasReleasedVersion(deployment, target) && { isReleased: true }),
     images: listContainerImages(deployment),
     ...summarizeRunningImages(cache, target, role),
     problem: describeDeploymentProblem(deployment, listVersionPods(cache, target, role)),
-    lives: hasCachedPodList(cache, target) ? buildRestartFingerprintsByPod(listVersionPods(cache, target, role)) : null,
+    restartFingerprints: hasCachedPodList(cache, target)
+      ? buildRestartFingerprintsByPod(listVersionPods(cache, target, role))
+      : null,
   };
 };
 

@@ -63,9 +63,9 @@ const findCanaryServiceSelector = (
   target: Target,
   stableService: KubeObject,
 ): Readonly<Record<string, string>> | null => {
-  if (target.pair === null) return buildCanaryServiceSelector(stableService, target.relabel);
+  if (target.existingCanary === null) return buildCanaryServiceSelector(stableService, target.labelOverrides);
   const existingCanary = findVersionDeployment(cache, target, 'canary');
-  return existingCanary === null ? null : buildExistingCanarySelector(existingCanary, target.relabel);
+  return existingCanary === null ? null : buildExistingCanarySelector(existingCanary, target.labelOverrides);
 };
 
 /**
@@ -147,7 +147,8 @@ const planCanaryDeployment = (
   replicas: number,
   guard: FencingGuard,
 ): PlannedRequests => {
-  if (target.pair !== null) return planExistingCanaryUpdate(cache, target, target.pair, replicas, guard);
+  if (target.existingCanary !== null)
+    return planExistingCanaryUpdate(cache, target, target.existingCanary, replicas, guard);
   const ref = getDeploymentRef(target, 'canary');
   const canary = findVersionDeployment(cache, target, 'canary');
   if (canary !== null) return planCanaryScaleUp(canary, ref, replicas, guard);
@@ -277,7 +278,9 @@ const planRequestsForStage = (
     case 'companions':
       return planCreationOfCanaryResourceCopies(
         cache,
-        stage.services === undefined ? target : { ...target, companions: listCopiedResources(target, stage.services) },
+        stage.services === undefined
+          ? target
+          : { ...target, copiedResources: listCopiedResources(target, stage.services) },
         guard,
       );
     case 'remove-companions':

@@ -156,7 +156,7 @@ const excludeCanaryFromSelector = (
   { selector, labels }: Deployment,
 ): LabelSelector => {
   const canaryLabels = getPodLabelsByVersion(cache, target)?.canary ?? {};
-  const [distinguishingLabel] = Object.entries(target.relabel).filter(([key, value]) => labels[key] !== value);
+  const [distinguishingLabel] = Object.entries(target.labelOverrides).filter(([key, value]) => labels[key] !== value);
   if (
     distinguishingLabel === undefined ||
     listSelectorKeys(selector).length === 0 ||
@@ -178,11 +178,13 @@ const findVersionPodSelector = (cache: ObjectCache, target: Target, version: Ver
   const deployment = findVersionDeployment(cache, target, version);
   if (version === 'stable') return deployment === null ? null : excludeCanaryFromSelector(cache, target, deployment);
   if (deployment !== null) {
-    const isUserOwned = target.pair !== null;
+    const isUserOwned = target.existingCanary !== null;
     return isUserOwned ? buildNewVersionPodSelector(cache, target, deployment.selector) : deployment.selector;
   }
   const stable = findVersionDeployment(cache, target, 'stable');
-  return stable === null ? null : buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel);
+  return stable === null
+    ? null
+    : buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.labelOverrides);
 };
 
 /**

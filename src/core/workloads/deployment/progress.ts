@@ -35,7 +35,7 @@ const formatPodProblemSuffix = (versionStatus: VersionStatus): string =>
 
 const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: VersionStatus): string | null => {
   const { status } = deployment;
-  if (!status.observed) return null;
+  if (!status.isObserved) return null;
   const message = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
   return message === null ? null : toSanitizedPodError(versionStatus.problem ?? message);
 };
@@ -51,10 +51,10 @@ const describeMissingReadyPods = (
   deployment: Deployment,
   desiredPods: number,
 ): string | null => {
-  const { ready, available, observed } = deployment.status;
+  const { ready, available, isObserved } = deployment.status;
   if (ready < desiredPods) return `${ready} of ${desiredPods} pods ready${formatPodProblemSuffix(status)}`;
   if (available < desiredPods) return `${available} of ${desiredPods} pods ready for minReadySeconds`;
-  if (!observed) return `the Deployment controller to observe ${deployment.name}`;
+  if (!isObserved) return `the Deployment controller to observe ${deployment.name}`;
   if (status.endpoints !== null && status.endpoints < desiredPods) {
     return `${status.endpoints} of ${desiredPods} pods in the endpoints of Service ${getVersionServiceName(target, version) ?? ''}`;
   }
@@ -69,7 +69,7 @@ const describePendingCanaryUpdate = (deployment: Deployment, target: Target, rep
   const { status } = deployment;
   if (!hasReleasedVersion(deployment, target))
     return `the new image in ${formatObjectRef(getDeploymentRef(target, 'canary'))}`;
-  if (!status.observed) return `the Deployment controller to observe ${deployment.name}`;
+  if (!status.isObserved) return `the Deployment controller to observe ${deployment.name}`;
   if (replicas === 0 && status.replicas > 0) return `${status.replicas} pods of the previous version to terminate`;
   return status.updated < deployment.replicas
     ? `${status.updated} of ${deployment.replicas} pods on the new image`
@@ -81,7 +81,8 @@ const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: 
   const versionStatus = readVersionStatus(cache, target, 'canary');
   if (deployment === null || versionStatus === null)
     return createPendingStageProgress(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
-  const pendingUpdate = target.pair === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
+  const pendingUpdate =
+    target.existingCanary === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
   if (waitingFor === null && deployment.replicas >= replicas) return PROGRESS_DONE;
   const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'));
@@ -125,7 +126,7 @@ const getStableUpdateProgress = (
     );
   }
   const { status, replicas } = deployment;
-  if (!status.observed) return createPendingStageProgress(`the Deployment controller to observe ${deployment.name}`);
+  if (!status.isObserved) return createPendingStageProgress(`the Deployment controller to observe ${deployment.name}`);
   const pendingUpdate =
     status.updated < replicas
       ? `${status.updated} of ${replicas} pods updated${formatPodProblemSuffix(versionStatus)}`

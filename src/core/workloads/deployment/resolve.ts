@@ -45,7 +45,7 @@ const makeHpaFindingsUnwaivable = (
   relabel: Labels | null,
   scalingFindings: readonly Finding[],
 ): readonly Finding[] => {
-  if (discovery.request.unit !== 'pods' || relabel === null) return scalingFindings;
+  if (discovery.request.splitUnit !== 'pods' || relabel === null) return scalingFindings;
   const doesHpaCountCanaryPods = matchesLabelSelector(stable.selector, { ...stable.labels, ...relabel });
   return doesHpaCountCanaryPods ? scalingFindings.map(({ allow: _allow, ...rest }) => rest) : scalingFindings;
 };
@@ -61,7 +61,7 @@ const reportNameTaken = (discovery: Discovery, kind: string, object: KubeObject,
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
     const advice = 'Re-run the job once it is deleted.';
-    report('canary-name-terminating', { where, message, advice, passes: 'perhaps' });
+    report('canary-name-terminating', { where, message, advice, clearsUp: 'perhaps' });
   } else if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
     // The existing copy of a policy may belong to another rollout that is still running, because one policy can cover
     // the pods of several Deployments. The advice is therefore to wait before deleting it.
@@ -109,12 +109,12 @@ export const resolveDeploymentTarget: Workload['resolve'] = (cache, request) => 
   checkRemovedPortsAndFields(discovery, stable, releasedStable, service, report);
   const adopted = adoptExistingCanaryDeployment(discovery, stable, version, service, report);
   const defaultCanaryService =
-    service === null || request.unit === 'pods' ? null : buildCanaryServiceName(service.metadata.name);
+    service === null || request.splitUnit === 'pods' ? null : buildCanaryServiceName(service.metadata.name);
   const canaryService = adopted === null ? defaultCanaryService : adopted.canaryService;
   checkCanaryNamesAvailable(discovery, canaryService, report);
   const labelResult =
     request.canaryDeployment === null ? chooseCanaryLabelChanges(discovery, releasedStable, service) : null;
-  const relabel = adopted?.relabel ?? (labelResult?.kind === 'found' ? labelResult.relabel : null);
+  const labelOverrides = adopted?.labelOverrides ?? (labelResult?.kind === 'found' ? labelResult.labelOverrides : null);
 
   // The findings about stable and its autoscaler are shown first.
   const stableFindings = collectFindings((report) => {
@@ -123,21 +123,21 @@ export const resolveDeploymentTarget: Workload['resolve'] = (cache, request) => 
   });
   const scalingFindings: Finding[] = [];
   const scaling = planStableAutoscaling(discovery, stable, reportTo(scalingFindings));
-  findings.unshift(...stableFindings, ...makeHpaFindingsUnwaivable(discovery, stable, relabel, scalingFindings));
+  findings.unshift(...stableFindings, ...makeHpaFindingsUnwaivable(discovery, stable, labelOverrides, scalingFindings));
 
   if (labelResult?.kind === 'impossible') {
     reportInseparableLabels(discovery, stable, labelResult.owner, report);
   } else if (labelResult?.kind === 'found') {
-    checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel, report);
-    checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.relabel, report);
+    checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.labelOverrides, report);
+    checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.labelOverrides, report);
   }
-  if (relabel === null || version === null) return { target: null, findings };
+  if (labelOverrides === null || version === null) return { target: null, findings };
 
   const previewIdentity =
     request.preview === undefined || service === null || canaryService === null || adopted !== null
       ? null
-      : buildPreviewPodNamesAndLabels(releasedStable, service, relabel);
-  const preview = request.preview === undefined ? null : { cohort: request.preview, own: previewIdentity };
+      : buildPreviewPodNamesAndLabels(releasedStable, service, labelOverrides);
+  const preview = request.preview === undefined ? null : { headerRouting: request.preview, pod: previewIdentity };
   const target: UnroutedTarget = {
     rolloutId: request.rolloutId,
     namespace: request.namespace,
@@ -146,15 +146,15 @@ export const resolveDeploymentTarget: Workload['resolve'] = (cache, request) => 
     service: service?.metadata.name ?? null,
     canaryService,
     ...(subsets === null ? {} : { subsets }),
-    relabel,
-    ...(adopted === null ? buildSelectorFieldForBothVersions(releasedStable, relabel) : {}),
+    labelOverrides,
+    ...(adopted === null ? buildSelectorFieldForBothVersions(releasedStable, labelOverrides) : {}),
     images: version.images,
     template: adopted === null ? version.template : null,
-    ...(version.manifest === undefined ? {} : { manifest: version.manifest }),
-    companions: scaling.companions,
+    ...(version.manifest === undefined ? {} : { manifestHash: version.manifest }),
+    copiedResources: scaling.copiedResources,
     autoscaler: scaling.autoscaler,
     ...(scaling.hpa !== undefined && { hpa: scaling.hpa }),
-    ...(adopted === null ? { pair: null } : { pair: adopted.pair }),
+    ...(adopted === null ? { existingCanary: null } : { existingCanary: adopted.existingCanary }),
     ...(preview === null ? {} : { preview }),
     annotations: request.annotations,
   };
@@ -166,7 +166,7 @@ export const resolveDeploymentTarget: Workload['resolve'] = (cache, request) => 
     reportNameTaken(discovery, object.kind, object, report);
   }
   if (previewIdentity !== null) checkPreviewPodConflicts(discovery, releasedStable, previewIdentity, report);
-  return { target: { ...target, companions: [...target.companions, ...copies] }, findings };
+  return { target: { ...target, copiedResources: [...target.copiedResources, ...copies] }, findings };
 };
 
 /**

@@ -48,16 +48,19 @@ const areJsonValuesEqual = (a: Json, b: Json): boolean => toCanonicalJson(a) ===
  * True if an autoscaler field has the value at which the rollout holds it. A higher `minReplicas` also counts, because
  * it still keeps stable at its initial size or above.
  */
-const isAutoscalerFieldOverridden = ({ path, current, held }: PinnedFieldState): boolean =>
-  areJsonValuesEqual(current, held) ||
-  (path === MIN_REPLICAS_PATH && typeof current === 'number' && typeof held === 'number' && current >= held);
+const isAutoscalerFieldOverridden = ({ path, current, pinnedValue }: PinnedFieldState): boolean =>
+  areJsonValuesEqual(current, pinnedValue) ||
+  (path === MIN_REPLICAS_PATH &&
+    typeof current === 'number' &&
+    typeof pinnedValue === 'number' &&
+    current >= pinnedValue);
 
 /**
  * True if the autoscaler field has a value that this rollout set: either its current override, or a lower one that it
  * has since raised for more load.
  */
-const isValueSetByRollout = ({ current, held, earlier = [] }: PinnedFieldState): boolean =>
-  [held, ...earlier].some((value) => areJsonValuesEqual(current, value));
+const isValueSetByRollout = ({ current, pinnedValue, earlierValues = [] }: PinnedFieldState): boolean =>
+  [pinnedValue, ...earlierValues].some((value) => areJsonValuesEqual(current, value));
 
 const readOverriddenAutoscalerFields = (
   object: KubeObject,
@@ -105,9 +108,9 @@ export const planAutoscalerOverridePatch = (
   const unpinnedFields = readOverriddenAutoscalerFields(object, autoscaler).filter(
     (field) => !isAutoscalerFieldOverridden(field),
   );
-  const changedField = unpinnedFields.find(({ current, was }) => !areJsonValuesEqual(current, was));
+  const changedField = unpinnedFields.find(({ current, originalValue }) => !areJsonValuesEqual(current, originalValue));
   if (changedField !== undefined) {
-    const { path, current, was } = changedField;
+    const { path, current, originalValue: was } = changedField;
     return problem(
       `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(current)} after the rollout was planned. Re-run the job.`,
     );
@@ -115,7 +118,7 @@ export const planAutoscalerOverridePatch = (
   if (unpinnedFields.length === 0) return ok([]);
   const operations = unpinnedFields.flatMap((field) => [
     buildJsonPatchTestForUnchangedField(object, field),
-    buildAddOperation(field.path, field.held),
+    buildAddOperation(field.path, field.pinnedValue),
   ]);
   return ok([
     buildJsonPatchWithLockTest(object, autoscaler.ref, guard, [
@@ -140,11 +143,11 @@ export const planAutoscalerMinimumRaise = (
     (candidate) => !isAutoscalerFieldOverridden(candidate),
   );
   if (field === undefined) return ok([]);
-  if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
+  if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.originalValue))
     return problem(`it was changed to ${formatFieldValue(field.current)} outside this rollout`);
   const raiseOperations = [
     buildJsonPatchTestForUnchangedField(object, field),
-    buildAddOperation(field.path, field.held),
+    buildAddOperation(field.path, field.pinnedValue),
   ];
   if (readFencingToken(object, guard.holder) !== null)
     return ok([buildJsonPatchWithLockTest(object, autoscaler.ref, guard, raiseOperations)]);
@@ -178,7 +181,9 @@ export const planAutoscalerRestore = (
     return problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed`);
   const operations = fieldsToRestore.flatMap((field) => [
     buildTestOperation(field.path, field.current),
-    field.was === null ? buildRemoveOperation(field.path) : buildAddOperation(field.path, field.was),
+    field.originalValue === null
+      ? buildRemoveOperation(field.path)
+      : buildAddOperation(field.path, field.originalValue),
   ]);
   return ok([buildJsonPatchWithLockTest(object, ref, guard, operations)]);
 };
@@ -188,10 +193,10 @@ export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscal
   const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
   return readOverriddenAutoscalerFields(object, autoscaler)
-    .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
+    .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.originalValue))
     .map(
-      ({ path, current, was, held }) =>
-        `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} was changed to ${formatFieldValue(current)} while the rollout had it pinned at ${formatFieldValue(held)}. The new value was kept; the original was ${formatFieldValue(was)}`,
+      ({ path, current, originalValue, pinnedValue }) =>
+        `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} was changed to ${formatFieldValue(current)} while the rollout had it pinned at ${formatFieldValue(pinnedValue)}. The new value was kept; the original was ${formatFieldValue(originalValue)}`,
     );
 };
 
@@ -217,11 +222,11 @@ export const getAutoscalerOverrideProgress = (
  */
 export const planCanaryMinReplicasRaise = (
   cache: ObjectCache,
-  { companions }: Target,
+  { copiedResources }: Target,
   replicas: number,
   guard: FencingGuard,
 ): readonly WriteRequest[] => {
-  const ref = companions.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
+  const ref = copiedResources.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
   const object = ref === undefined ? null : getCachedObject(cache, ref);
   if (ref === undefined || object === null || object.metadata.deletionTimestamp !== undefined) return [];
   const { spec } = asBuiltInKind('HorizontalPodAutoscaler', object);
@@ -229,7 +234,12 @@ export const planCanaryMinReplicasRaise = (
   if ((minimum ?? 1) >= replicas || readFencingToken(object, guard.holder) !== guard.holder.value) return [];
   const maximum = spec?.maxReplicas ?? replicas;
   const operations = [
-    buildJsonPatchTestForUnchangedField(object, { path: MIN_REPLICAS_PATH, was: null, held: null, current: minimum }),
+    buildJsonPatchTestForUnchangedField(object, {
+      path: MIN_REPLICAS_PATH,
+      originalValue: null,
+      pinnedValue: null,
+      current: minimum,
+    }),
     buildAddOperation(MIN_REPLICAS_PATH, replicas),
   ];
   if (maximum < replicas) operations.push(buildAddOperation(MAX_REPLICAS_PATH, replicas));

@@ -36,9 +36,9 @@ const buildSharedServiceAdvice = (
   const [first, ...rest] = others;
   if (first === undefined) return `Point ${dedicatedServiceAdvice}`;
   const imageHint = request.version.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
-  if (rest.length === 0 && request.unit === 'pods' && sharesImageRepository(stable, first))
+  if (rest.length === 0 && request.splitUnit === 'pods' && sharesImageRepository(stable, first))
     return `If ${first.name} is your canary, set \`canary-deployment: ${first.name}\`${imageHint}.`;
-  if (request.unit === 'requests' && sharesImageRepository(stable, first) && hasContainerPorts(first))
+  if (request.splitUnit === 'requests' && sharesImageRepository(stable, first) && hasContainerPorts(first))
     return `If ${first.name} is another version with its own users, give each version its own route backend (a Service, or an Istio subset). If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. If it should not get requests, point ${dedicatedServiceAdvice}`;
   return `If ${first.name} is a background worker, use a named port in the Service (\`targetPort: http\`) and in the serving pods. If it is idle, scale it to 0: \`kubectl -n ${request.namespace} scale deployment ${first.name} --replicas=0\`. Otherwise, point ${dedicatedServiceAdvice}`;
 };
@@ -90,8 +90,8 @@ const METRICS_BY_PODS_ADVICE =
  * The advice for a Service that also selects other workloads' pods, if Istio subsets already separate those pods from
  * stable's. The default advice assumes that those pods are workers or idle.
  */
-const buildSubsetRoutingAdvice = ({ own }: ServiceSubsets): string =>
-  `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`;
+const buildSubsetRoutingAdvice = ({ stableOnly }: ServiceSubsets): string =>
+  `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(stableOnly[0] ?? '')}\` is split. For other routers, give these pods their own Service.`;
 
 /**
  * Reports a Service that also selects other workloads' pods. Its traffic does not all go to stable, so neither a canary
@@ -113,18 +113,18 @@ export const checkSharedServiceAndFindIstioSubsets = (
     ...strays.slice(0, 3).map((pod) => `pod ${pod.metadata.name}`),
   ];
   if (workloadNames.length === 0) return null;
-  const { bySubsets, canaryDeployment, metricsByService, namespace, unit } = discovery.request;
+  const { supportsSubsets, canaryDeployment, metricsByService, namespace, splitUnit } = discovery.request;
   const where = `Service ${namespace}/${service.metadata.name}`;
   const subsets = canaryDeployment === null ? classifyIstioSubsets(cache, discovery, stable, service) : null;
-  if (subsets !== null && bySubsets === true) {
-    const message = `${where} also selects other workloads' pods. Only traffic to subset ${toSanitizedLine(subsets.own.join(', '))} is split.`;
+  if (subsets !== null && supportsSubsets === true) {
+    const message = `${where} also selects other workloads' pods. Only traffic to subset ${toSanitizedLine(subsets.stableOnly.join(', '))} is split.`;
     const advice = metricsByService === true ? METRICS_BY_PODS_ADVICE : null;
     report('service-split-by-subset', { where, message, advice });
     return subsets;
   }
   const message = `${where} selects the pods of Deployment ${stable.name} and also those of ${workloadNames.join(', ')}, so not all of its traffic goes to stable.`;
   let advice = buildSharedServiceAdvice(discovery, stable, others);
-  if (subsets !== null && unit !== 'pods') advice = buildSubsetRoutingAdvice(subsets);
+  if (subsets !== null && splitUnit !== 'pods') advice = buildSubsetRoutingAdvice(subsets);
   else if (others.length === 0 && strays.every(isJobPod)) advice = JOB_PODS_ADVICE;
   report('service-shared', { where, message, advice });
   return null;
@@ -163,8 +163,8 @@ const classifyIstioSubsets = (
   const firstStableSubset = allSubsets.find(({ name }) => stableSubsets.includes(name));
   if (firstStableSubset === undefined) return null;
   return {
-    own: stableSubsets,
-    foreign: listSubsetNamesWhere((labels) => !includesAllLabels(stable.labels, labels)),
+    stableOnly: stableSubsets,
+    withoutStable: listSubsetNamesWhere((labels) => !includesAllLabels(stable.labels, labels)),
     labels: firstStableSubset.labels,
   };
 };

@@ -126,10 +126,10 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment, repo
   const podProblemSuffix = podProblem === null ? '' : ` (${podProblem})`;
   const options =
     mayStableBecomeReadyByItself(discovery, stable) && arePodsOnlyStarting(pods)
-      ? ({ passes: 'perhaps' } as const)
+      ? ({ clearsUp: 'perhaps' } as const)
       : {};
   const about = (state: string) => ({ where, message: `${where} ${state}${podProblemSuffix}.`, ...options });
-  const isRollingOut = !status.observed || status.updated < replicas || status.replicas > status.updated;
+  const isRollingOut = !status.isObserved || status.updated < replicas || status.replicas > status.updated;
 
   if (stable.object.metadata.deletionTimestamp !== undefined) {
     report('stable-terminating', { ...about('is being deleted'), advice: 'Recreate it first.' });

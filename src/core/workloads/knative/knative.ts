@@ -53,8 +53,8 @@ const REVISION_ONLY_FIELDS = new Set([
 /** A pod's name is also its hostname, which is limited to 63 characters. */
 const MAX_POD_NAME_LENGTH = 63;
 
-const buildSamplePodRequest = ({ namespace, canaryDeployment, succeeds }: Target): WriteRequest => {
-  const { metadata, spec } = asRecord(succeeds?.released);
+const buildSamplePodRequest = ({ namespace, canaryDeployment, revisions }: Target): WriteRequest => {
+  const { metadata, spec } = asRecord(revisions?.released);
   const ref = createObjectRef(POD, namespace, truncateNameWithHash(`${canaryDeployment}-sample`, MAX_POD_NAME_LENGTH));
   const { labels, annotations } = asRecord(metadata);
   return {

@@ -53,7 +53,7 @@ const planPinTrafficToStable = (service: KubeObject, target: Target, guard: Fenc
   const traffic = entries.map(
     (entry, index): Json =>
       index === stable
-        ? pinTrafficEntryToRevision(entry, target.succeeds?.stable ?? '', entry.percent)
+        ? pinTrafficEntryToRevision(entry, target.revisions?.stable ?? '', entry.percent)
         : toJson(entry.fields),
   );
   return buildKnativeServicePatchWithLockTest(service, target, guard, [buildAddOperation('/spec/traffic', traffic)]);
@@ -73,18 +73,18 @@ const planKnativeTemplateReplacement = (
 const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests => {
   const where = formatObjectRef(buildKnativeServiceRef(target));
   const currentTemplate = getKnativeTemplate(service);
-  if (isSameKnativeTemplate(currentTemplate, target.succeeds?.released)) return ok([]);
+  if (isSameKnativeTemplate(currentTemplate, target.revisions?.released)) return ok([]);
   // Changes by others are looked for only after this run has locked the Knative Service. Before that, the write is only
   // a dry run, and an unexpected template is the new one as a webhook rewrote it.
   if (readFencingToken(service, guard.holder) === guard.holder.value) {
-    if (!isSameKnativeTemplate(currentTemplate, target.succeeds?.before))
+    if (!isSameKnativeTemplate(currentTemplate, target.revisions?.previous))
       return problem(`the template of ${where} was changed outside this rollout`);
     if (!isTrafficPinnedInSpec(service, target))
       return problem(
         `${where} would send all traffic to a new revision, because \`latestRevision: true\` was restored outside this rollout`,
       );
   }
-  return planKnativeTemplateReplacement(service, target, guard, target.succeeds?.released ?? null);
+  return planKnativeTemplateReplacement(service, target, guard, target.revisions?.released ?? null);
 };
 
 /**
@@ -92,8 +92,8 @@ const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingG
  * is kept.
  */
 const planKnativeTemplateRestore = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests =>
-  isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released)
-    ? planKnativeTemplateReplacement(service, target, guard, target.succeeds?.before ?? null)
+  isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released)
+    ? planKnativeTemplateReplacement(service, target, guard, target.revisions?.previous ?? null)
     : ok([]);
 
 /**

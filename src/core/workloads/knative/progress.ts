@@ -39,13 +39,13 @@ const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
   const service = getCachedObject(cache, buildKnativeServiceRef(target));
   const currentTemplate = service === null ? null : getKnativeTemplate(service);
   const isReleasedOrUnknown =
-    currentTemplate === null || isSameKnativeTemplate(currentTemplate, target.succeeds?.released);
-  return hashPodTemplate(isReleasedOrUnknown ? asRecord(target.succeeds?.before) : currentTemplate);
+    currentTemplate === null || isSameKnativeTemplate(currentTemplate, target.revisions?.released);
+  return hashPodTemplate(isReleasedOrUnknown ? asRecord(target.revisions?.previous) : currentTemplate);
 };
 
 const hasReleasedTemplate = (cache: ObjectCache, target: Target): boolean => {
   const service = getCachedObject(cache, buildKnativeServiceRef(target));
-  return service !== null && isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released);
+  return service !== null && isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released);
 };
 
 const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
@@ -79,7 +79,7 @@ const readRevisionStatus = (cache: ObjectCache, target: Target, version: Version
     images: listPodSpecContainers(spec).map(({ name, image }) => ({ container: name, image })),
     imageIds: digests.filter((digest) => digest !== null && digest !== '').sort() as readonly string[],
     problem: describeRevisionProblem(revision, pods),
-    lives: werePodsRead ? buildRestartFingerprintsByPod(pods) : null,
+    restartFingerprints: werePodsRead ? buildRestartFingerprintsByPod(pods) : null,
   };
 };
 
@@ -98,7 +98,7 @@ const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgre
     isTrafficPinnedInStatus(service);
   return isPinned
     ? PROGRESS_DONE
-    : createPendingStageProgress(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
+    : createPendingStageProgress(`Knative to pin traffic to revision ${target.revisions?.stable}`);
 };
 
 /**
@@ -113,7 +113,7 @@ const FATAL_REVISION_REASONS = new Set(['ContainerMissing', 'ProgressDeadlineExc
  */
 const findCreatedRevisionName = (service: KubeObject, target: Target): string | null => {
   const configurationsReady = findConditionOfCurrentGeneration(service, 'ConfigurationsReady');
-  const hasReleasedTemplate = isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released);
+  const hasReleasedTemplate = isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released);
   return hasReleasedTemplate && configurationsReady !== null && configurationsReady['reason'] !== 'OutOfDate'
     ? getLatestCreatedRevision(service)
     : null;
@@ -146,7 +146,7 @@ const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, targ
  * the rejected canary.
  */
 const getTemplateRestoreProgress = (service: KubeObject, target: Target): StageProgress => {
-  if (isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released))
+  if (isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released))
     return createPendingStageProgress('the old template to be restored');
   const [latestCreatedName, latestReadyName] = [getLatestCreatedRevision(service), getLatestReadyRevision(service)];
   const isReady =

@@ -31,8 +31,8 @@ import { asRecordArray } from '../deployment/read/shape.ts';
 export const KNATIVE_SERVICE_LABEL = 'serving.knative.dev/service';
 const REVISION_LABEL = 'serving.knative.dev/revision';
 
-const getRevisionName = ({ succeeds, canaryDeployment }: Target, version: VersionRole): string =>
-  version === 'canary' ? canaryDeployment : (succeeds?.stable ?? '');
+const getRevisionName = ({ revisions, canaryDeployment }: Target, version: VersionRole): string =>
+  version === 'canary' ? canaryDeployment : (revisions?.stable ?? '');
 
 export const getRevisionRef = (target: Target, version: VersionRole): ObjectRef =>
   createObjectRef(KNATIVE_REVISION_KIND, target.namespace, getRevisionName(target, version));

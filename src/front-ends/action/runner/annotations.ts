@@ -24,7 +24,7 @@ export interface AnnotationOptions {
   readonly now: Ms;
   readonly cluster?: string | undefined;
   /** True if the workflow step fails. */
-  readonly fails: boolean;
+  readonly failsStep: boolean;
 }
 
 /**
@@ -58,7 +58,7 @@ const USE_APPLY_ADVICE = 'To release the whole file, use `apply` instead of `man
  */
 const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
   if (!['promoted', 'paused'].includes(getOutcomeStatus(outcome))) return [];
-  const rolloutFindings = outcome.kind === 'finished' ? (outcome.rollout.findings ?? []) : [];
+  const rolloutFindings = outcome.kind === 'finished' ? (outcome.rollout.record.findings ?? []) : [];
   const findings = outcome.kind === 'first-release' ? outcome.findings : rolloutFindings;
   return findings.filter((finding): finding is typeof finding & { readonly rule: RuleId } =>
     UNRELEASED_CHANGE_RULES.includes(finding.rule),
@@ -80,8 +80,8 @@ const getAdviceForReasonCode = (code: ReasonCode): string => getNextStepForReaso
  */
 const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejected' }, print: LinePrinter): void => {
   const configFindings = outcome.findings.filter(hasConfigPosition);
-  const configFile = configFindings.find(({ at }) => at.line !== null)?.at.file;
-  const configAnnotations = configFindings.map(({ at, where, message, rule }) => {
+  const configFile = configFindings.find(({ position }) => position.line !== null)?.position.file;
+  const configAnnotations = configFindings.map(({ position: at, where, message, rule }) => {
     const position = at.file === configFile ? { file: at.file, line: at.line, col: at.column } : {};
     const text = toSafeSingleLine(`${where}: ${message}`, MAX_ANNOTATION_LENGTH);
     return formatWorkflowCommand('error', withRuleId(text, rule), { ...position, title: toSafeSingleLine(where) });
@@ -108,7 +108,7 @@ const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejec
 
 const printFailureAnnotation = (
   outcome: RunOutcome,
-  { now, cluster, fails }: AnnotationOptions,
+  { now, cluster, failsStep }: AnnotationOptions,
   print: LinePrinter,
 ): void => {
   const nextStepText =
@@ -116,7 +116,7 @@ const printFailureAnnotation = (
       ? 'See the job summary for recovery steps'
       : (getNextStepAfterRollback(getOutcomeReason(outcome)) ?? '');
   const line = inlineTextToPlain(buildReportHeadline(outcome, now, cluster ?? null));
-  print(formatWorkflowCommand(fails ? 'error' : 'warning', appendAdviceToMessage(line, nextStepText)));
+  print(formatWorkflowCommand(failsStep ? 'error' : 'warning', appendAdviceToMessage(line, nextStepText)));
 };
 
 const truncateAnnotations = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] => {

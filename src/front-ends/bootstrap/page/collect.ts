@@ -48,7 +48,7 @@ const toOpenRolloutRow = (entry: RolloutEntry, now: Ms): OpenRolloutSummary => {
     versions: inlineTextToPlain(formatVersionChangeCell(rollout)),
     percent: share === null ? null : share / 100,
     step: inlineTextToPlain(formatStepCell(rollout)),
-    savedAt: rollout?.savedAt ?? null,
+    savedAt: rollout?.effects.savedAt ?? null,
   };
 };
 

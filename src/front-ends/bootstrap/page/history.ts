@@ -25,10 +25,11 @@ const MAX_HISTORY_PULL_REQUESTS = 10;
  */
 const selectFinalCommitStatuses = (newestFirst: readonly CommitStatus[]): readonly CommitStatus[] =>
   [...Map.groupBy(newestFirst, ({ context }) => context).values()].flatMap((contextStatuses) =>
-    contextStatuses.filter(({ standing, text, runUrl }, index) => {
-      if (RELEASE_STATUS_DISPLAY[standing].state === 'pending' || isRollingBackOrNoOpDescription(text)) return false;
+    contextStatuses.filter(({ releaseStatus, text, runUrl }, index) => {
+      if (RELEASE_STATUS_DISPLAY[releaseStatus].state === 'pending' || isRollingBackOrNoOpDescription(text))
+        return false;
       const newerStatus = contextStatuses[index - 1];
-      return newerStatus?.standing !== standing || newerStatus.runUrl !== runUrl;
+      return newerStatus?.releaseStatus !== releaseStatus || newerStatus.runUrl !== runUrl;
     }),
   );
 
@@ -38,12 +39,12 @@ const commitStatusesToPastRollouts = (
   title: string,
 ): readonly PastRolloutSummary[] => {
   const rollouts: PastRolloutSummary[] = [];
-  for (const { context, standing, text, runUrl, at } of selectFinalCommitStatuses(statuses)) {
+  for (const { context, releaseStatus, text, runUrl, at } of selectFinalCommitStatuses(statuses)) {
     const target = parseCommitStatusName(context);
     const time = Date.parse(at ?? '');
     if (target?.namespace == null || target.cluster === ALL_CLUSTERS || Number.isNaN(time)) continue;
     const { namespace, deployment, cluster = '' } = target;
-    rollouts.push({ namespace, deployment, cluster, standing, text, runUrl, at: time, commit, title });
+    rollouts.push({ namespace, deployment, cluster, standing: releaseStatus, text, runUrl, at: time, commit, title });
   }
   return rollouts;
 };

@@ -9,7 +9,7 @@ import type { Reporter } from '../../../base/ports/reporter.ts';
 import type { FrontEndLog } from '../invocation.ts';
 import { type RunningImage, readStableRunningImages, type WorkloadRef } from './running-images.ts';
 
-type DeploymentSite = Pick<RunInfo, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
+type DeploymentSite = Pick<RunInfo, 'repository' | 'cluster' | 'environment' | 'recordsDeployment'>;
 
 export interface RecordOptions {
   readonly client: GitHubClient | null;
@@ -36,15 +36,15 @@ interface FinishedRelease extends WorkloadRef {
 }
 
 const getReleaseFromRollout = (
-  { phase, plan: { target, run, engine } }: Rollout,
+  { phase, plan: { target, run, controller } }: Rollout,
   { place }: RecordOptions,
 ): FinishedRelease | null => {
   if (phase !== 'promoted' && phase !== 'rolled-back') return null;
   return {
     namespace: target.namespace,
     deployment: target.deployment,
-    isKnative: target.succeeds !== undefined,
-    hasNoExternalController: engine === undefined,
+    isKnative: target.revisions !== undefined,
+    hasNoExternalController: controller === undefined,
     place: { ...place, ...run },
     isReleased: ({ container }) => target.images.some((change) => change.container === container),
   };
@@ -111,7 +111,7 @@ const sendDeploymentRecords = async (
   { client, getCluster, isEnterpriseServer, log }: RecordOptions,
 ): Promise<void> => {
   const connectedCluster = getCluster();
-  if (release?.place.isRecorded !== true || connectedCluster === null) return;
+  if (release?.place.recordsDeployment !== true || connectedCluster === null) return;
   const warnOfFailure = (reason: string): void =>
     log.warning(
       `Could not write the deployment record of ${release.namespace}/${release.deployment}: ${reason}. The rollout is not affected.`,

@@ -22,10 +22,10 @@ export const createStableWorkloadFinder = (cluster: Cluster, signal: AbortSignal
   return async (namespace, name) => {
     const listing = listingsByNamespace.get(namespace) ?? listControllerObjects(deps, namespace);
     listingsByNamespace.set(namespace, listing);
-    const { snapshots, unread } = await listing;
+    const { snapshots, unlistedKinds } = await listing;
     const controllerMatch = await findControllerObjectByName(deps, snapshots, name);
     if (controllerMatch === null) {
-      const listFailure = unread.find(({ problem }) => problem.kind !== 'forbidden');
+      const listFailure = unlistedKinds.find(({ problem }) => problem.kind !== 'forbidden');
       if (listFailure !== undefined) return listFailure.problem;
       return cluster.read(createObjectRef(DEPLOYMENT, namespace, name), signal);
     }

@@ -81,7 +81,11 @@ const chooseSubstitute = async (cli: CliContext, why: string): Promise<Result<Co
     const metrics = `${comment}\nTo also compare status codes and latency, add a path to request: \`load: /\`.`;
     return ok({ values: toPresetInput(LOGS_PRESET), comments: { metrics } });
   }
-  const path = await promptForText(cli, { question: 'Which path?', initial: '/', unanswered: '`load` needs a path' });
+  const path = await promptForText(cli, {
+    question: 'Which path?',
+    initial: '/',
+    unansweredError: '`load` needs a path',
+  });
   if (!path.ok) return path;
   return ok({ values: { ...toPresetInput(LOGS_PRESET), load: path.value }, comments: { metrics: comment } });
 };

@@ -45,14 +45,14 @@ interface TextPrompt {
   readonly question: string;
   readonly initial?: string;
   /** The error if there is no terminal, or if the answer is empty. */
-  readonly unanswered: string;
+  readonly unansweredError: string;
 }
 
 export const promptForText = async (
   { terminal, run }: CliContext,
-  { question, initial = '', unanswered }: TextPrompt,
+  { question, initial = '', unansweredError }: TextPrompt,
 ): Promise<Result<string, StopReason>> => {
-  if (!terminal.isInteractive) return problem(unanswered);
+  if (!terminal.isInteractive) return problem(unansweredError);
   const answer = await text({
     message: question,
     initialValue: initial,
@@ -60,5 +60,5 @@ export const promptForText = async (
     signal: run.cancelled,
   });
   if (isCancel(answer)) return problem(INTERRUPTED);
-  return answer.trim() === '' ? problem(unanswered) : ok(answer.trim());
+  return answer.trim() === '' ? problem(unansweredError) : ok(answer.trim());
 };

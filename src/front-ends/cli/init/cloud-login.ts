@@ -173,7 +173,7 @@ export const chooseCloudLogin = async (
     knownUser === null
       ? await promptForText(cli, {
           question: `Enter ${cloud.userHint}`,
-          unanswered: `Add --ci-user with ${cloud.userHint} (docs/guides/cloud-authentication.md), or use --auth token`,
+          unansweredError: `Add --ci-user with ${cloud.userHint} (docs/guides/cloud-authentication.md), or use --auth token`,
         })
       : ok(knownUser);
   return user.ok ? ok({ user: user.value, ...cloud.buildLogin(facts, user.value) }) : user;

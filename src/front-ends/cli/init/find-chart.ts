@@ -82,7 +82,7 @@ const promptForChart = async (
   for (;;) {
     const answer = await promptForText(cli, {
       question: `Where is the chart ${chart.name} ${chart.version}? Enter ${forms}`,
-      unanswered: `The chart ${chart.name} ${chart.version} is not in this repository. Add --chart with ${forms}`,
+      unansweredError: `The chart ${chart.name} ${chart.version} is not in this repository. Add --chart with ${forms}`,
     });
     if (!answer.ok) return answer;
     const words = await resolveChartReference(cli, helm, chart, answer.value);

@@ -49,7 +49,7 @@ const createHelmContext = (app: RunningApp, line: string): Result<HelmContext, s
 const parseReleaseObjects = async (helm: HelmContext, release: HelmRelease): Promise<readonly KubeObject[] | null> => {
   const hooks = release.hooks.filter(({ events }) => String(events).includes('-upgrade'));
   const text = [release.manifest, ...hooks.map(({ manifest }) => manifest)].join('\n---\n');
-  const objects = await parseManifestAndRegisterSecrets(helm, 'helm', 'the release', text, { mayRound: true });
+  const objects = await parseManifestAndRegisterSecrets(helm, 'helm', 'the release', text, { mayRoundIntegers: true });
   return objects.ok ? objects.value : null;
 };
 
@@ -171,7 +171,7 @@ export const discoverHelmRelease = async (
   return ok({
     inputs: { helm: lines.join('\n') },
     localInputs: { helm: `upgrade ${release} ${chartText} ${REUSE_FLAG}` },
-    deployments: app.neighbours.filter((live) => findSameObject(objects, live) !== null),
+    deployments: app.allDeployments.filter((live) => findSameObject(objects, live) !== null),
     repositories,
     acceptsDigest,
     files: newFiles,

@@ -60,7 +60,7 @@ const differsFromLastApply = (app: RunningApp, objects: readonly KubeObject[], l
 
 const listImageEdits = (app: RunningApp, objects: readonly KubeObject[]): readonly ImageEdit[] => {
   const edits = new Map<string, ImageEdit>();
-  for (const live of app.neighbours) {
+  for (const live of app.allDeployments) {
     for (const { container, image } of listWorkloadImages(findSameObject(objects, live))) {
       const running = listWorkloadImages(live).find((entry) => entry.container === container)?.image;
       if (running === undefined || !isBuiltTogether(app.image, running)) continue;
@@ -100,13 +100,13 @@ export const setUpManifestRelease = (cli: CliContext, app: RunningApp, { paths, 
       if (files.length > 0) steps.push({ name, run: formatSedImageScript(edit, filePaths) });
     }
   }
-  const deployments = app.neighbours.filter((live) => findSameObject(objects, live) !== null);
+  const deployments = app.allDeployments.filter((live) => findSameObject(objects, live) !== null);
   const changed = deployments.filter((live) => differsFromLastApply(app, objects, live));
   if (changed.length > 0)
     cli.run.log.warning(
       `The files differ from the running ${changed.map(({ metadata }) => metadata.name).join(', ')}, so the first release changes more than the app's image`,
     );
-  const leftOut = app.neighbours.filter(
+  const leftOut = app.allDeployments.filter(
     (live) => !deployments.includes(live) && listWorkloadImages(live).some(({ image }) => image === app.image),
   );
   if (leftOut.length > 0)

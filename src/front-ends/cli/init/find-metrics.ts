@@ -78,17 +78,18 @@ export type MetricsProbeResult = FoundMetrics | { readonly hasData: false; reado
 export const probeStableMetrics = async (input: PreflightContext): Promise<MetricsProbeResult> => {
   const { cluster, workload, spec, presets, now, signal } = input;
   // An app may count trial scrapes as requests, and they would tell `init` nothing.
-  const source = input.source && { ...input.source, readAhead: async () => null };
-  const { target, chosen, seen } = await discoverWorkloadAndRoute(input, buildWorkloadRequest(input));
-  if (target === null || chosen === null) return { hasData: false, why: 'The Deployment cannot be released as it is.' };
+  const provider = input.provider && { ...input.provider, enableDirectScrape: async () => null };
+  const { target, routeSelection, cache: seen } = await discoverWorkloadAndRoute(input, buildWorkloadRequest(input));
+  if (target === null || routeSelection === null)
+    return { hasData: false, why: 'The Deployment cannot be released as it is.' };
   const readResult = await readObjectsIntoCache(
     cluster,
-    [...chosen.router.listReads(target), ...workload.listReads(target, true)],
+    [...routeSelection.router.listReads(target), ...workload.listReads(target, true)],
     signal,
   );
   if (readResult.kind === 'failed') return { hasData: false, why: `Cannot read ${readResult.what}.` };
   const cache = mergeCaches(seen, readResult.cache);
-  const checkInput = { spec, source, presets, dataPlanes: chosen.router.dataPlanes, workload, now, signal };
+  const checkInput = { spec, provider, presets, dataPlanes: routeSelection.router.dataPlanes, workload, now, signal };
   const { metrics, findings } = await validateMetrics(checkInput, target, cache);
   if (hasErrors(findings))
     return { hasData: false, why: findings.find(({ severity }) => severity === 'error')?.message ?? '' };

@@ -42,7 +42,7 @@ const listClusterScopedPermissions = async (
   input: PermissionsInput,
   { objects }: ReleaseSource,
 ): Promise<readonly Permission[]> => {
-  const planning = { ...input, application: input.files, stable: null, deployments: [], services: [] };
+  const planning = { ...input, wholeRelease: input.files, stable: null, deployments: [], services: [] };
   const locate = await createObjectRefResolver(planning, objects);
   if (!locate.ok) return [];
   const permissions: Permission[] = [];
@@ -65,7 +65,7 @@ export const collectPermissions = async (
   const [first] = members;
   let inputs = members;
   let clusterScoped: readonly Permission[] = [];
-  if (first?.spec.application !== undefined) {
+  if (first?.spec.wholeRelease !== undefined) {
     const source = await loadSourceForPermissions(cli, first);
     if (source.ok) clusterScoped = await listClusterScopedPermissions(cli, first, source.value);
     inputs = members.map((member) => ({ ...member, files: { ...first.files, loadSource: async () => source } }));

@@ -25,7 +25,7 @@ const createSourceReader = ({ workspace, run, terminal }: CliContext, cluster: C
   const { exportKubeconfig } = cluster;
   return {
     secrets,
-    tools: createLocalTools({ workspace, temporary: null, environment, namedPaths, exportKubeconfig }),
+    tools: createLocalTools({ workspace, tempFolder: null, environment, namedPaths, exportKubeconfig }),
     logToolError: (tool, error) => terminal.err(`${tool} failed: ${secrets.hideInToolError(error)}`, 'red'),
   };
 };
@@ -44,13 +44,13 @@ const setUpImageRelease = (images: string): ReleaseSetup => {
   };
 };
 
-const setUpGivenHelmCommand = ({ deployment, neighbours, image }: RunningApp, helm: string): ReleaseSetup => {
+const setUpGivenHelmCommand = ({ deployment, allDeployments, image }: RunningApp, helm: string): ReleaseSetup => {
   const release = findHelmReleaseName(deployment);
   return {
     ...NO_SETUP,
     inputs: { helm },
     localInputs: { helm: replaceWorkflowExpressions(helm, getImageTag(image)) },
-    deployments: neighbours.filter((other) => release !== null && findHelmReleaseName(other) === release),
+    deployments: allDeployments.filter((other) => release !== null && findHelmReleaseName(other) === release),
     repositories: hasCommitSha(helm) ? [stripImageTagAndDigest(image)] : [],
   };
 };
@@ -99,7 +99,7 @@ export const discoverReleaseSetup = async (
   cli: CliContext,
   cluster: ConnectedCluster,
   deployment: KubeObject,
-  neighbours: readonly KubeObject[],
+  allDeployments: readonly KubeObject[],
 ): Promise<Result<ReleaseSetup, StopReason>> => {
   const { values } = cli.run.inputs;
   const { image, helm, apply, manifest } = values;
@@ -107,7 +107,7 @@ export const discoverReleaseSetup = async (
   if (manifest !== undefined) return ok(NO_SETUP);
   const { namespace = cluster.defaultNamespace } = deployment.metadata;
   const [mainImage = ''] = listMainImages(deployment);
-  const app = { ...createSourceReader(cli, cluster), namespace, deployment, neighbours, image: mainImage };
+  const app = { ...createSourceReader(cli, cluster), namespace, deployment, allDeployments, image: mainImage };
   if (helm !== undefined) return ok(setUpGivenHelmCommand(app, helm));
   if (apply !== undefined) return ok(await setUpGivenManifests(cli, app, apply));
 

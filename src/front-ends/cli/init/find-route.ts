@@ -41,14 +41,14 @@ const listRouteChoices = async (
   input: PreflightContext,
   name: string,
 ): Promise<readonly PromptChoice<readonly string[]>[]> => {
-  const { cluster, namespace, paths, signal } = input;
+  const { cluster, namespace, routeKinds, signal } = input;
   const routesByKind = await Promise.all(
-    paths.map(async ({ type, word, router, canSplit }) => {
-      if (word === null) return [];
+    routeKinds.map(async ({ type, routePrefix, router, canSplit }) => {
+      if (routePrefix === null) return [];
       const listResult = await cluster.list(createListRef(type, namespace), signal);
       if (listResult.kind !== 'ok') return [];
       const routes = listResult.value.filter((route) => canSplit(route, { namespace, name }));
-      return routes.map(({ metadata }) => ({ router, route: `${word}/${metadata.name}` }));
+      return routes.map(({ metadata }) => ({ router, route: `${routePrefix}/${metadata.name}` }));
     }),
   );
   const groups = [...Map.groupBy(routesByKind.flat(), ({ router }) => router).values()].map((routerRoutes) =>
@@ -82,7 +82,7 @@ export const discoverServiceAndRoute = async (
   if (routeResult.ok) {
     const routes = routeResult.value.routes.map(({ namespace, name }, index) => {
       const qualifiedName = namespace === input.namespace ? name : `${namespace}/${name}`;
-      return [routeResult.value.words[index], qualifiedName].join('/');
+      return [routeResult.value.routePrefixes[index], qualifiedName].join('/');
     });
     return ok({ ...serviceInfo, routes: routes.length === 0 ? [routeResult.value.router.name] : routes });
   }

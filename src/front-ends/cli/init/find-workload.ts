@@ -92,8 +92,8 @@ export const selectDeploymentToRelease = async (
 };
 
 /**
- * Lists the image of the container in kubectl's `default-container` annotation, or else of the one with the Deployment's
- * name. If none matches, lists one image of each repository.
+ * Lists the image of the container in kubectl's `default-container` annotation, or else of the one with the
+ * Deployment's name. If none matches, lists one image of each repository.
  */
 export const listMainImages = (deployment: KubeObject): readonly string[] => {
   const template = asBuiltInKind('Deployment', deployment).spec?.template;

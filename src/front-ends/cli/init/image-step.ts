@@ -86,7 +86,7 @@ export const writeManifestsWithTag = (
     copies.push(join(folder, name));
   };
   for (const path of paths) {
-    const entry = findManifestFiles({ workspace, temporary: null }, path);
+    const entry = findManifestFiles({ workspace, tempFolder: null }, path);
     if (entry.kind === 'refused') return problem(`${path} ${entry.why}`);
     if (entry.kind === 'kustomization') {
       // Kustomize rejects an absolute path in `resources`.

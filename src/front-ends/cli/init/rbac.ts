@@ -58,12 +58,12 @@ const getApiGroupBaseDomain = (group: string): string =>
  * Creates a mock cluster for `--offline`. It serves the built-in kinds and those of the router's project, and denies
  * every read.
  */
-const createOfflineCluster = ({ route, namespace, application }: Spec): Result<ConnectedCluster, StopReason> => {
+const createOfflineCluster = ({ route, namespace, wholeRelease }: Spec): Result<ConnectedCluster, StopReason> => {
   if (route === null || namespace === null)
     return problem('--offline needs --namespace and a route, such as --route httproute/NAME or --route replicas');
   if (
-    application !== undefined &&
-    (application.helm !== null || application.apply.length + application.migrations.length > 0)
+    wholeRelease !== undefined &&
+    (wholeRelease.helm !== null || wholeRelease.apply.length + wholeRelease.migrations.length > 0)
   )
     return problem('`helm`, `apply` and `migrations` need the cluster to look up their kinds. Remove --offline');
   const projects = (findRouterNamedByRouteInput(routers, route)?.kinds ?? []).map((kind) =>
@@ -82,7 +82,7 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
     readLogs: denyRequest,
     podRequest: denyRequest,
     listKinds: denyRequest,
-    chosenBy: '',
+    originLine: '',
     context: null,
     warnings: [],
     exportKubeconfig: () => {

@@ -11,7 +11,7 @@ export interface RunningApp extends SourceReader {
   /** The running image of the container that this repository builds. */
   readonly image: string;
   /** All Deployments of the namespace. */
-  readonly neighbours: readonly KubeObject[];
+  readonly allDeployments: readonly KubeObject[];
 }
 
 /** How the workflow names the new version. */

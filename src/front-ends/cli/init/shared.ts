@@ -68,11 +68,11 @@ export const buildCliPreflightInput = async (
     namespace,
     rolloutId: generateRandomToken(),
     run: toSavedWorkflowRunInfo(run.context),
-    sourcePermissions: [
-      ...listMetricsProviderPermissions(spec.sources),
+    providerPermissions: [
+      ...listMetricsProviderPermissions(spec.providers),
       ...listWebAndExternalMetricPermissions(spec, namespace),
     ],
-    sourceNotices: [],
+    providerNotes: [],
     now: systemClock.now(),
     signal: run.cancelled,
   };

@@ -33,7 +33,7 @@ const LOOPBACK_SERVER_URL = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\
  */
 const formatConnectionAdvice = (server: string, problem: CallProblem): string => {
   const { kind } = problem;
-  const localCause = problem.kind === 'unreachable' ? problem.local : undefined;
+  const localCause = problem.kind === 'unreachable' ? problem.localFault : undefined;
   if (kind === 'unauthorised')
     return `Check that ${server} is the right cluster and that the credentials are still valid.`;
   if (localCause === 'credential-plugin') return `Fix the credential plugin. No request was sent to ${server}.`;
@@ -53,5 +53,5 @@ export const toApiErrorFinding = (problem: CallProblem, where: string, server: s
   const rule = isAdmissionRejection(problem) ? 'api-rejected' : RULE_BY_PROBLEM_KIND[problem.kind];
   const advice = rule === 'api-unreachable' ? formatConnectionAdvice(server, problem) : null;
   const mayBeTransient = problem.kind === 'throttled' || (problem.kind === 'unreachable' && problem.isLasting !== true);
-  return createFinding(rule, { where, message, advice, ...(mayBeTransient ? { passes: 'perhaps' } : {}) });
+  return createFinding(rule, { where, message, advice, ...(mayBeTransient ? { clearsUp: 'perhaps' } : {}) });
 };

@@ -22,7 +22,7 @@ export const checkClusterCredentialsExpiry = (
 ): void => {
   if (expiresAt === null) return;
   const remainingMs = Math.max(0, expiresAt - now);
-  const requiredMs = estimateMinRolloutDuration(plan) + plan.timings.readyMs;
+  const requiredMs = estimateMinRolloutDuration(plan) + plan.timings.readyTimeoutMs;
   const expiryText = `The cluster credentials expire in ${formatRoundedDuration(remainingMs)}`;
   const { timeoutMs } = plan.timings;
   const details = { where: 'kubeconfig', advice: CREDENTIALS_EXPIRY_ADVICE };
@@ -43,26 +43,26 @@ export const checkClusterCredentialsExpiry = (
  * canary analysis depends on the provider. `scrapesPods` is true if counters are also scraped directly from the pods.
  */
 export const checkMetricsCredentialsExpiry = (
-  { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },
+  { provider, now }: { readonly provider: Pick<MetricsProvider, 'listCredentialExpiries'> | null; readonly now: Ms },
   plan: Plan | null,
   scrapesPods: boolean,
   report: ReportFinding,
 ): void => {
   if (plan === null) return;
-  const { readyMs, timeoutMs } = plan.timings;
+  const { readyTimeoutMs, timeoutMs } = plan.timings;
   const decidingMetrics =
-    plan.judgement.mode === 'decide'
+    plan.analysis.mode === 'decide'
       ? plan.metrics.filter((metric) => !metric.dryRun && metric.onNoData !== 'ignore')
       : [];
   const dependsOnProvider = decidingMetrics.some(({ kind }) => kind === 'measured' || !scrapesPods);
-  for (const { where, at, isKnown, from, advice } of source?.credentialEnds?.() ?? []) {
-    const remainingMs = Math.max(0, at - now);
-    const requiredMs = estimateMinRolloutDuration(plan) + (from === 'login' ? readyMs : 0);
+  for (const { where, expiresAt, isKnown, origin, advice } of provider?.listCredentialExpiries?.() ?? []) {
+    const remainingMs = Math.max(0, expiresAt - now);
+    const requiredMs = estimateMinRolloutDuration(plan) + (origin === 'login' ? readyTimeoutMs : 0);
     const timingText = isKnown
       ? `expire in ${formatRoundedDuration(remainingMs)}`
       : 'usually expire one hour after they are issued';
     const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
-    if (remainingMs < requiredMs && isKnown && (from === 'login' || dependsOnProvider)) {
+    if (remainingMs < requiredMs && isKnown && (origin === 'login' || dependsOnProvider)) {
       const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
       report('provider-credentials-expiry', { where, message, advice });
       continue;

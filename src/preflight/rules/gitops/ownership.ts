@@ -122,7 +122,7 @@ const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: Rep
   };
 
   const workloadRef = findSelfRoutingWorkloadRef(target);
-  if (spec.conduct.until?.kind !== 'promotion') {
+  if (spec.policy.until?.kind !== 'promotion') {
     const advice =
       workloadRef === undefined
         ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
@@ -151,7 +151,7 @@ const checkGitOpsManagesStable = (context: CheckContext, report: ReportFinding):
     return;
   }
   // With `until: promotion`, the GitOps tool itself updates stable.
-  if (spec.conduct.until?.kind === 'promotion') return;
+  if (spec.policy.until?.kind === 'promotion') return;
   if (owner === null) {
     checkFluxV1Ownership(context, report, ref);
     return;
@@ -196,9 +196,9 @@ const checkGitOpsManagesCanary = ({ cache, target }: CheckContext, report: Repor
 const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: ManagingTool): string => {
   if (target.selectors !== undefined)
     return `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
-  const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
+  const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.revertWaitMs)}`;
   const detectionText =
-    plan?.abilities.unit === 'requests' && !plan.abilities.zeroWeightEntry
+    plan?.capabilities.splitUnit === 'requests' && !plan.capabilities.allowsZeroWeight
       ? 'The canary backend is only added at the first weight, so a revert cannot be detected earlier'
       : `Before any traffic shifts, the canary backend must stay in place${settleTime}`;
   const timingText =
@@ -209,9 +209,9 @@ const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: Managing
 };
 
 const checkGitOpsManagesRoutes = (context: CheckContext, report: ReportFinding): void => {
-  const { cache, target, fields } = context;
-  for (const { route, owner } of listGitOpsOwnersOfRoutes(cache, target.routes, fields)) {
-    const snippet = buildGitOpsIgnoreSnippet(owner, route, fields[toCacheKey(route)] ?? []);
+  const { cache, target, writtenFields } = context;
+  for (const { route, owner } of listGitOpsOwnersOfRoutes(cache, target.routes, writtenFields)) {
+    const snippet = buildGitOpsIgnoreSnippet(owner, route, writtenFields[toCacheKey(route)] ?? []);
     if (snippet === null) continue;
     const where = formatObjectRef(route);
     const message = `${where}: ${describeRouteRevertRisk(context, owner)}`;

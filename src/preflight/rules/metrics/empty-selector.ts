@@ -65,10 +65,10 @@ export const toEmptyFailuresSelector = (
 export interface SelectorDiagnosis {
   readonly findings: readonly Finding[];
   /** Harmless findings, shown only by `command: plan`. */
-  readonly notices: readonly Finding[];
+  readonly planNotes: readonly Finding[];
 }
 
-export const EMPTY_DIAGNOSIS: SelectorDiagnosis = { findings: [], notices: [] };
+export const EMPTY_DIAGNOSIS: SelectorDiagnosis = { findings: [], planNotes: [] };
 
 /**
  * Checks whether a selector without series can ever match. A missing series counts as zero, which is correct before the
@@ -225,7 +225,7 @@ export const isErrorFinding = ({ severity }: Finding): boolean => severity === '
 
 export const mergeSelectorDiagnoses = (diagnoses: readonly SelectorDiagnosis[]): SelectorDiagnosis => ({
   findings: diagnoses.flatMap(({ findings }) => findings),
-  notices: diagnoses.flatMap(({ notices }) => notices),
+  planNotes: diagnoses.flatMap(({ planNotes }) => planNotes),
 });
 
 const aboutSelector = (
@@ -347,7 +347,7 @@ const checkUnknownLabelValue = async (
   const valuesText = describeLabelValues(matcher, values);
   const text = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
   const warning = createFinding('selector-unknown-value', aboutSelector(emptySelector, 'warning', text));
-  if (prediction.kind === 'will') return { ...EMPTY_DIAGNOSIS, notices: [warning] };
+  if (prediction.kind === 'will') return { ...EMPTY_DIAGNOSIS, planNotes: [warning] };
   return { ...EMPTY_DIAGNOSIS, findings: [{ ...warning, advice: 'Check the label value.' }] };
 };
 

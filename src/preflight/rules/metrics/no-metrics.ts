@@ -3,10 +3,10 @@ import type { Spec } from '../../../base/model/spec.ts';
 
 /** Warns that the canary is only checked for readiness if neither `metrics` nor `load` is configured. */
 export const checkMetricsConfigured = (
-  spec: Pick<Spec, 'metrics' | 'judgement' | 'load' | 'smoke' | 'workflows' | 'jobs' | 'skipsAnalysis'>,
+  spec: Pick<Spec, 'metrics' | 'analysis' | 'load' | 'smoke' | 'workflows' | 'jobs' | 'skipsAnalysis'>,
   report: ReportFinding,
 ): void => {
-  if (spec.metrics.length > 0 || spec.judgement.logs !== undefined || spec.load !== undefined || spec.skipsAnalysis)
+  if (spec.metrics.length > 0 || spec.analysis.logs !== undefined || spec.load !== undefined || spec.skipsAnalysis)
     return;
   const hasChecks = spec.smoke.length + (spec.workflows ?? spec.jobs ?? []).length > 0;
   const message = `No metrics are configured. The canary is only checked for pod readiness${hasChecks ? ' and with `checks`' : ''}.`;

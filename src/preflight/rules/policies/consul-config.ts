@@ -58,7 +58,7 @@ const checkStableOnlyConsulEntries = (
       reportPolicyMismatch(report, 'consul-config-mismatch', context.target, {
         kind: type.kind,
         name: metadata.name,
-        fact: `applies to Consul service ${stable}, and the canary's service has no equivalent`,
+        difference: `applies to Consul service ${stable}, and the canary's service has no equivalent`,
         consequence: CONSUL_CONSEQUENCES[type.kind] ?? '',
         advice: `Create the same ${type.kind} for service ${canary}. It can be permanent, and can exist before the service does.`,
       });
@@ -87,7 +87,7 @@ const checkConsulProtocolMismatch = (
   reportPolicyMismatch(report, 'consul-protocol-mismatch', context.target, {
     kind: SERVICE_DEFAULTS.kind,
     name: canaryDefaults.metadata.name,
-    fact: `sets protocol ${canaryProtocol} for service ${canary}, but service ${stable} uses ${stableProtocol}`,
+    difference: `sets protocol ${canaryProtocol} for service ${canary}, but service ${stable} uses ${stableProtocol}`,
     consequence: 'Consul rejects a splitter across two protocols',
     advice: `Set \`protocol: ${stableProtocol}\` for both.`,
   });
@@ -111,7 +111,7 @@ const checkCanaryInIntentionSources = (
     reportPolicyMismatch(report, 'consul-config-mismatch', context.target, {
       kind: SERVICE_INTENTIONS.kind,
       name: intentions.metadata.name,
-      fact: `has a rule for calls from service ${stable}, but not for calls from the canary`,
+      difference: `has a rule for calls from service ${stable}, but not for calls from the canary`,
       consequence: 'the canary could be denied calls that stable is allowed, or the reverse',
       advice: `Add the same source with \`name: ${canary}\`. It can be permanent.`,
     });
@@ -134,7 +134,7 @@ const checkConsulHashBalancing = (
     reportPolicyMismatch(report, 'mesh-consistent-hash', context.target, {
       kind: SERVICE_RESOLVER.kind,
       name: metadata.name,
-      fact: 'pins each client to a pod by hash, but not to a version',
+      difference: 'pins each client to a pod by hash, but not to a version',
       consequence: "during the rollout, one client's requests go to both versions",
       advice: 'Make sure that the app does not keep session state in a single pod.',
     });

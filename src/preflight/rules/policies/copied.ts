@@ -90,7 +90,7 @@ const checkNetworkPolicyPeers = (
     reportPolicyMismatch(report, 'network-policy-peer-mismatch', target, {
       kind: 'NetworkPolicy',
       name: policy.metadata.name,
-      fact: `allows the pods of Deployment ${target.deployment} but not the canary's`,
+      difference: `allows the pods of Deployment ${target.deployment} but not the canary's`,
       consequence: consequences.join(', and '),
       advice: formatCopyPermissionAdvice('NetworkPolicy'),
     });
@@ -112,8 +112,8 @@ const describePolicyNotCopiedForCanary = (
 ): PolicyMismatch => {
   const verb = SERVICE_SELECTION_PHRASES[kind];
   if (verb === undefined) return describeSingleVersionPolicy(target, kind, name, 'stable', consequence);
-  const fact = `${verb} ${target.service ?? ''} but not the canary's`;
-  return { kind, name, fact, consequence, advice: formatCopyPermissionAdvice(kind) };
+  const difference = `${verb} ${target.service ?? ''} but not the canary's`;
+  return { kind, name, difference, consequence, advice: formatCopyPermissionAdvice(kind) };
 };
 
 /**

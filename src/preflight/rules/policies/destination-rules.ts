@@ -78,7 +78,7 @@ const checkSubsetsLosingPods = (context: CheckContext, report: ReportFinding): v
     reportPolicyMismatch(report, 'istio-subset-labels', target, {
       kind: 'DestinationRule',
       name: rule.metadata.name,
-      fact: `has ${names.length === 1 ? 'subset' : 'subsets'} ${names.join(', ')} matching stable's pod labels, but the new version has different labels`,
+      difference: `has ${names.length === 1 ? 'subset' : 'subsets'} ${names.join(', ')} matching stable's pod labels, but the new version has different labels`,
       consequence: 'after promotion, requests that a VirtualService routes to that subset would get a 503',
       advice: 'Select the subset by labels that both versions have.',
     });

@@ -148,7 +148,7 @@ export const checkEnvoyGatewayConsistentHash = (context: CheckContext, report: R
       reportPolicyMismatch(report, 'envoy-gateway-consistent-hash', target, {
         kind: BACKEND_TRAFFIC_POLICY.kind,
         name: policy.metadata.name,
-        fact: `has loadBalancer.type ConsistentHash for ${ref.kind} ${ref.name}`,
+        difference: `has loadBalancer.type ConsistentHash for ${ref.kind} ${ref.name}`,
         consequence:
           'Envoy Gateway 1.5 and later then ignore weights, so with 3 stable pods, one canary pod would get 25% instead of 5%',
         advice: `Use another load balancer type during the release, or add a filter (such as a RequestHeaderModifier) to the backend of ${ref.kind} ${ref.name}. With a filter, each version is a separate Envoy cluster and weights apply.`,

@@ -110,7 +110,7 @@ export const checkGlooUpstreamSettings = (context: CheckContext, report: ReportF
       reportPolicyMismatch(report, 'gloo-upstream-settings', upstreamList, {
         kind: GLOO_UPSTREAM.kind,
         name: metadata.name,
-        fact: `was created by discovery, and ${fields.join(', ')} was added to it manually`,
+        difference: `was created by discovery, and ${fields.join(', ')} was added to it manually`,
         consequence: "the canary's discovered Upstream would lack these settings, so requests to the canary could fail",
         advice: `Put the same settings, as JSON, in the \`${UPSTREAM_CONFIG_ANNOTATION}\` annotation of Service ${target.service}. The canary's Service inherits it.`,
         ...(hasEssentialField ? {} : { severity: 'warning' }),

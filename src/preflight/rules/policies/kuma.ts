@@ -95,7 +95,7 @@ const checkKumaDestinationPolicies = (
     reportPolicyMismatch(report, 'kuma-policy-mismatch', context.target, {
       kind: type.kind,
       name: metadata.name,
-      fact: `applies to MeshService ${service} but not the canary's`,
+      difference: `applies to MeshService ${service} but not the canary's`,
       consequence,
       advice: `Add an entry for MeshService ${canaryService} to \`to\`. It can be permanent.`,
     });
@@ -128,7 +128,7 @@ const checkKumaPodPolicies = (
     reportPolicyMismatch(report, 'kuma-policy-mismatch', target, {
       kind: type.kind,
       name: metadata.name,
-      fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
+      difference: `selects the pods of Deployment ${target.deployment} but not the canary's`,
       consequence,
       advice: 'Select by labels that both versions have.',
     });

@@ -43,7 +43,7 @@ export const getLabelsAndHostsByVersion = (cache: ObjectCache, target: Target): 
 export const isCopyableKind = (kind: string): boolean => COPIED_KINDS.some((copiedKind) => copiedKind === kind);
 
 export const isObjectCreatedForCanary = (target: Target, ref: ObjectRef): boolean =>
-  target.companions.some((companion) => toCacheKey(companion.ref) === toCacheKey(ref));
+  target.copiedResources.some((copy) => toCacheKey(copy.ref) === toCacheKey(ref));
 
 /** True if the rollout creates a copy of this policy for the canary. */
 export const hasCanaryCopy = (target: Target, policy: KubeObject): boolean => {
@@ -57,8 +57,8 @@ export const hasCanaryCopy = (target: Target, policy: KubeObject): boolean => {
   );
 };
 
-const describeCanaryLabels = ({ relabel }: Target): string => {
-  const changedLabels = Object.entries(relabel).map(([key, value]) => `${key}=${value}`);
+const describeCanaryLabels = ({ labelOverrides }: Target): string => {
+  const changedLabels = Object.entries(labelOverrides).map(([key, value]) => `${key}=${value}`);
   return changedLabels.length === 0 ? '' : ` (the canary's pods have ${changedLabels.join(', ')})`;
 };
 
@@ -66,7 +66,7 @@ export interface PolicyMismatch {
   readonly kind: ResourceKind['kind'];
   readonly name: string;
   /** How the policy treats the versions differently, such as "selects stable's pods". */
-  readonly fact: string;
+  readonly difference: string;
   /** The effect of the mismatch, such as "ingress to the canary would be unrestricted". */
   readonly consequence: string;
   readonly advice: string;
@@ -82,11 +82,11 @@ export const reportPolicyMismatch = (
   report: ReportFinding,
   rule: RuleId,
   { namespace }: Pick<Target, 'namespace'>,
-  { kind, name, fact, consequence, ...details }: PolicyMismatch,
+  { kind, name, difference, consequence, ...details }: PolicyMismatch,
 ): void => {
   const where = `${kind} ${namespace}/${name}`;
   const allowance = RULE_CATALOG[rule].severity === 'error' ? { allow: `${kind}/${name}` } : {};
-  report(rule, { where, message: `${where} ${fact}: ${consequence}.`, ...details, ...allowance });
+  report(rule, { where, message: `${where} ${difference}: ${consequence}.`, ...details, ...allowance });
 };
 
 /**
@@ -111,14 +111,14 @@ export const describeSingleVersionPolicy = (
     return {
       kind,
       name,
-      fact: `selects the canary's pods but not those of Deployment ${target.deployment}`,
+      difference: `selects the canary's pods but not those of Deployment ${target.deployment}`,
       consequence: 'the two versions would run under different policies',
       advice: `Change its selector to match both versions or neither${describeCanaryLabels(target)}.`,
     };
   return {
     kind,
     name,
-    fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
+    difference: `selects the pods of Deployment ${target.deployment} but not the canary's`,
     consequence,
     advice: isCopyableKind(kind)
       ? formatCopyPermissionAdvice(kind)

@@ -48,12 +48,12 @@ const listMetricsServices = (cache: ObjectCache, target: Target): readonly Metri
 const explainServiceCopyObstacles = (
   metricsService: MetricsService,
   cache: ObjectCache,
-  { namespace, companions }: Target,
+  { namespace, copiedResources }: Target,
 ): readonly string[] => {
   const ref = buildMetricsServiceCopyRef(metricsService.service, namespace);
   if (isObjectNameTaken(cache, ref))
     return [`Rename or delete ${formatObjectRef(ref)}, because the canary's copy needs that name.`];
-  return listMonitorsToCopy(metricsService, namespace, companions).map(
+  return listMonitorsToCopy(metricsService, namespace, copiedResources).map(
     ({ kind, object }) =>
       `${kind} ${object.metadata.name} selects labels that a copied Service does not have, so it must be copied too. \`copy: ${kind}\` prints the Role for that.`,
   );
@@ -109,7 +109,7 @@ const listLabelsHoldingServiceName = (
 };
 
 const listPromqlExpressions = (metric: ConfiguredMetric): readonly string[] => {
-  if (metric.kind === 'preset' || metric.store !== undefined || metric.endpoint !== undefined) return [];
+  if (metric.kind === 'preset' || metric.provider !== undefined || metric.endpoint !== undefined) return [];
   if (metric.kind === 'counted') return [metric.requests, metric.failures];
   return [metric.kind === 'latency' ? metric.histogram : metric.query];
 };
@@ -181,7 +181,7 @@ const checkHardcodedServiceName = (
     .flatMap(extractLabelMatchers)
     .find(({ label, value, hasPodsMatcher }) => hasPodsMatcher && value === name && holdsServiceName(label));
   if (monitor === undefined || matcher === undefined) return;
-  const affectsVerdict = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
+  const affectsVerdict = !metric.dryRun && spec.analysis.mode !== 'dry-run' && metric.onNoData !== 'ignore';
   // A hardcoded Service name is an error only in a `query` metric. Other metrics get a warning, because their counters
   // may also be scraped directly from the pods, without a ServiceMonitor's labels.
   const isError = metric.kind === 'measured' && affectsVerdict && spec.command !== 'rollback';

@@ -43,7 +43,7 @@ const UNREAD_POLICIES_ALLOWANCE = 'unread-policies';
 
 /** Pairs each Gateway API route with the preview route that the rollout creates for it. */
 const pairRoutesWithPreviewRoutes = (target: Target): readonly (readonly [ObjectRef, ObjectRef])[] => {
-  const { preview, router, routes, made: createdRefs = [] } = target;
+  const { preview, router, routes, routerObjects: createdRefs = [] } = target;
   if (preview === undefined || router !== 'gateway-api') return [];
   const routesWithPreview = routes.filter(({ kind }) => createdRefs.some((createdRef) => createdRef.kind === kind));
   const pairs: [ObjectRef, ObjectRef][] = [];
@@ -90,8 +90,8 @@ const checkPolicyCoversPreviewRoute = (
     reportPolicyMismatch(report, 'preview-route-policy', target, {
       kind,
       name: policy.metadata.name,
-      fact: `is attached to ${route.kind} ${route.name}, but not to ${previewRoute.name}, which the rollout creates`,
-      consequence: `requests with the ${target.preview?.cohort.kind} would bypass it`,
+      difference: `is attached to ${route.kind} ${route.name}, but not to ${previewRoute.name}, which the rollout creates`,
+      consequence: `requests with the ${target.preview?.headerRouting.kind} would bypass it`,
       advice: `Attach it to ${previewRoute.kind} ${previewRoute.name} too. It can reference the route before the route exists.`,
     });
   }
@@ -124,16 +124,16 @@ const findPolicyMismatchErrors = (context: CheckContext): readonly Finding[] =>
  */
 const checkPoliciesCoverPreviewPod = (context: CheckContext, report: ReportFinding): void => {
   const { target } = context;
-  const previewBackend = target.preview?.own ?? null;
+  const previewBackend = target.preview?.pod ?? null;
   if (previewBackend === null) return;
   // The preview pod needs no NetworkPolicy of its own, because the canary's copy of a NetworkPolicy selects both the
   // canary's pods and the preview pod.
-  const companions = target.companions.filter(
+  const copiedResources = target.copiedResources.filter(
     ({ ref }) => ref.kind === 'NetworkPolicy' || isObjectCreatedForCanary(target, toPreviewPodPolicyRef(ref)),
   );
-  const previewTarget = { ...withPreviewPodNamesInPlaceOfCanary(target, previewBackend), companions };
+  const previewTarget = { ...withPreviewPodNamesInPlaceOfCanary(target, previewBackend), copiedResources };
   const reportedLocations = findPolicyMismatchErrors(context).map(({ where }) => where);
-  const labels = Object.entries(previewBackend.relabel).map(([key, value]) => `${key}=${value}`);
+  const labels = Object.entries(previewBackend.labelOverrides).map(([key, value]) => `${key}=${value}`);
   for (const { rule: _, ...mismatch } of findPolicyMismatchErrors({ ...context, target: previewTarget })) {
     if (reportedLocations.includes(mismatch.where)) continue;
     report('preview-pod-policy', {

@@ -94,7 +94,7 @@ export const checkStableOnlyServicePolicies = (
     reportPolicyMismatch(report, 'service-policy-mismatch', target, {
       kind: type.kind,
       name: policy.metadata.name,
-      fact: `is attached to Service ${service}, and the canary's Service has no equivalent`,
+      difference: `is attached to Service ${service}, and the canary's Service has no equivalent`,
       consequence,
       advice: copiedKind === null ? attachAdvice : `${attachAdvice} ${formatCopyPermissionAdvice(copiedKind)}`,
     });

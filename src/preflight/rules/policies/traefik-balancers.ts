@@ -92,7 +92,7 @@ export const checkTraefikSharedBalancers = (context: CheckContext, report: Repor
       reportPolicyMismatch(report, 'traefik-shared-balancer', target, {
         kind: other.kind,
         name: other.metadata.name,
-        fact: `reaches Service ${target.service} with a different ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,
+        difference: `reaches Service ${target.service} with a different ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,
         consequence: "during the rollout, Traefik would apply one route's settings to both",
         advice: BALANCER_CONFLICT_ADVICE,
       });

@@ -53,7 +53,7 @@ export const checkLinkerdServiceProfiles = (context: CheckContext, report: Repor
     reportPolicyMismatch(report, 'linkerd-service-profile', context.target, {
       kind: SERVICE_PROFILE.kind,
       name: metadata.name,
-      fact: "applies to the route's parent Service",
+      difference: "applies to the route's parent Service",
       consequence: 'Linkerd uses the profile instead of the route, so traffic would not be split',
       advice: 'Move its retries and timeouts to route annotations, and delete the ServiceProfile.',
     });
@@ -154,7 +154,7 @@ const checkLinkerdOpaquePorts = (
   reportPolicyMismatch(report, 'linkerd-opaque-port', target, {
     kind: SERVICE.kind,
     name: service.metadata.name,
-    fact: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE_PORTS_ANNOTATION}`,
+    difference: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE_PORTS_ANNOTATION}`,
     consequence: 'Linkerd forwards these connections without using the route, so traffic would not be split',
     advice: 'Remove the port from that annotation, on the pods too, or use `route: replicas`.',
   });

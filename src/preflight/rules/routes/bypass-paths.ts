@@ -89,10 +89,10 @@ const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
  * routers that support the object's kind decide this, because they can read its weights. For an Ingress that no router
  * recognises, the standard backend fields are used.
  */
-const routesToService = ({ paths, target }: RuleContext, object: KubeObject, name: string): boolean => {
+const routesToService = ({ routeKinds, target }: RuleContext, object: KubeObject, name: string): boolean => {
   const { namespace, subsets } = target;
   const service = { namespace, name, ...(subsets && name === target.service && { subsets }) };
-  const verdicts = paths
+  const verdicts = routeKinds
     .filter(({ type }) => isSameKind(type, object))
     .map((path) => path.routesToService(object, service))
     .filter((verdict) => verdict !== null);
@@ -117,9 +117,9 @@ const belongsToRollout = ({ routes }: Target, object: KubeObject): boolean => {
 };
 
 /** True if splitting one of the rollout's routes also splits this object's traffic. */
-const isImplicitlySplitRoute = ({ cache, paths, target }: CheckContext, object: KubeObject): boolean => {
+const isImplicitlySplitRoute = ({ cache, routeKinds, target }: CheckContext, object: KubeObject): boolean => {
   const { service: name, namespace, router } = target;
-  const sharesSplit = paths.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
+  const sharesSplit = routeKinds.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
   if (name === null || sharesSplit === undefined) return false;
   return target.routes.some((ref) => {
     const route = getCachedObject(cache, ref);
@@ -127,9 +127,9 @@ const isImplicitlySplitRoute = ({ cache, paths, target }: CheckContext, object: 
   });
 };
 
-const listRouteKinds = ({ paths }: RuleContext): readonly ResourceKind[] => [
+const listRouteKinds = ({ routeKinds }: RuleContext): readonly ResourceKind[] => [
   ...new Map(
-    [INGRESS, ...paths.map(({ type }) => type)].map((type) => [`${type.apiVersion}/${type.plural}`, type]),
+    [INGRESS, ...routeKinds.map(({ type }) => type)].map((type) => [`${type.apiVersion}/${type.plural}`, type]),
   ).values(),
 ];
 
@@ -155,9 +155,9 @@ const formatObjectNames = (objects: readonly KubeObject[]): string => {
 const buildBypassFindingLocation = (
   { namespace }: Target,
   objects: readonly KubeObject[],
-): Pick<Finding, 'where' | 'beside'> => ({
+): Pick<Finding, 'where' | 'bypassingObjects'> => ({
   where: formatObjectNames(objects.slice(0, 1)),
-  beside: objects.map(({ kind, metadata }) => `${kind} ${namespace}/${metadata.name}`),
+  bypassingObjects: objects.map(({ kind, metadata }) => `${kind} ${namespace}/${metadata.name}`),
 });
 
 const checkServiceBypass = (context: CheckContext, report: ReportFinding, services: readonly KubeObject[]): void => {
@@ -178,14 +178,14 @@ const checkServiceBypass = (context: CheckContext, report: ReportFinding, servic
  * Returns the object's prefix in the `route` input, such as `httproute`, or null if the rollout's router cannot split
  * its kind.
  */
-const findRouteInputPrefix = ({ paths, target }: RuleContext, object: ObjectKind): string | null =>
-  paths.find(({ router, type }) => router === target.router && isSameKind(type, object))?.word ?? null;
+const findRouteInputPrefix = ({ routeKinds, target }: RuleContext, object: ObjectKind): string | null =>
+  routeKinds.find(({ router, type }) => router === target.router && isSameKind(type, object))?.routePrefix ?? null;
 
 const canRouterSplitRoute = (context: RuleContext, object: KubeObject): boolean => {
   const { namespace, service: name, router } = context.target;
   return (
     name !== null &&
-    context.paths.some(
+    context.routeKinds.some(
       (path) => path.router === router && isSameKind(path.type, object) && path.canSplit(object, { namespace, name }),
     )
   );

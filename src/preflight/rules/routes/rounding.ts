@@ -7,7 +7,7 @@ export const roundingCheck = defineRule({
   name: 'rounding',
   check: ({ spec, plan }, report) => {
     const firstStep = spec.steps[0];
-    if (plan === null || plan.abilities.unit !== 'pods' || firstStep === undefined) return;
+    if (plan === null || plan.capabilities.splitUnit !== 'pods' || firstStep === undefined) return;
     const message = explainTooFewPodsForFirstWeight(firstStep.weight, plan.stableReplicas);
     if (message === null) return;
     const advice = `Set ${suggestReplicaWeights(plan.stableReplicas)}, run more stable pods, or use a route that splits requests.`;

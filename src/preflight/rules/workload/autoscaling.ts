@@ -31,7 +31,7 @@ const checkAutoscalerFrozen = ({ target }: CheckContext, report: ReportFinding):
 const SHARED_METRIC_TYPES = ['Object', 'External'];
 
 const checkSharedHpaMetrics = ({ target }: CheckContext, report: ReportFinding): void => {
-  for (const { ref, body } of target.companions) {
+  for (const { ref, body } of target.copiedResources) {
     if (ref.kind !== 'HorizontalPodAutoscaler') continue;
     const types = asRecordArray(asRecord(asRecord(body)['spec'])['metrics']).map(({ type }) => asString(type) ?? '');
     const sharedTypes = [...new Set(types.filter((type) => SHARED_METRIC_TYPES.includes(type)))].sort();

@@ -84,7 +84,7 @@ const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'f
   if (stable === null) return null;
   const pod = getCanaryPodSpec(cache, target, stable);
   if (!hasNodeAntiAffinityTo(pod, stable.labels)) return null;
-  return hasNodeAntiAffinityTo(pod, buildCanaryPodLabels(stable.labels, target.relabel)) ? 'all' : 'from stable';
+  return hasNodeAntiAffinityTo(pod, buildCanaryPodLabels(stable.labels, target.labelOverrides)) ? 'all' : 'from stable';
 };
 
 /**

@@ -22,8 +22,8 @@ const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod
  * pods leave the Service before the first new pod is ready.
  */
 const checkExistingCanaryCapacity = ({ target, plan }: CheckContext, report: ReportFinding): void => {
-  if (target.pair === null || target.canaryService !== null || plan === null) return;
-  const { replicas } = target.pair;
+  if (target.existingCanary === null || target.canaryService !== null || plan === null) return;
+  const { replicas } = target.existingCanary;
   const firstStepReplicas = plan.steps[0]?.canaryReplicas;
   if (replicas === 0 || firstStepReplicas === undefined) return;
   const where = formatObjectRef(createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
@@ -92,9 +92,9 @@ export const existingCanaryCheck = defineRule({
   name: 'pair',
   // This check lists Services without declaring an RBAC permission, because every rollout of the workload already needs
   // `list` on Services.
-  extraReads: ({ target }) => (target.pair === null ? [] : [createListRef(SERVICE, target.namespace)]),
+  extraReads: ({ target }) => (target.existingCanary === null ? [] : [createListRef(SERVICE, target.namespace)]),
   check: (context, report) => {
-    if (context.target.pair === null) return;
+    if (context.target.existingCanary === null) return;
     checkExistingCanaryCapacity(context, report);
     checkRoutesAlreadyReachCanary(context, report);
   },

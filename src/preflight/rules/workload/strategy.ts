@@ -80,7 +80,7 @@ const checkProgressDeadline = ({ spec, target }: CheckContext, report: ReportFin
   // With `until: promotion`, `ready-timeout` may be long because it includes the wait for another tool to update
   // stable. A `progressDeadlineSeconds` of 10 minutes (the default) or more is then not reported as too short.
   const isTimeoutForExternalUpdate =
-    spec.conduct.until?.kind === 'promotion' && deadlineMs >= DEFAULT_PROGRESS_DEADLINE_MS;
+    spec.policy.until?.kind === 'promotion' && deadlineMs >= DEFAULT_PROGRESS_DEADLINE_MS;
   if (deadlineMs === 0 || deadlineMs >= readyTimeoutMs || isTimeoutForExternalUpdate) return;
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const message = `${where} has a progressDeadlineSeconds of ${formatDuration(deadlineMs)}, which is shorter than \`ready-timeout\` (${formatDuration(readyTimeoutMs)}). The shorter limit applies.`;

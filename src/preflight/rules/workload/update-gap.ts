@@ -111,7 +111,8 @@ const explainWhyStableUpdateDropsRequests = (plan: Plan): string | null => {
  * True if `allow: downtime` may be used, which requires that the canary is given all traffic before the promotion.
  * Otherwise the canary is too small to take over, and the rollout would halt when stable loses its pods.
  */
-const canAcceptDowntime = (plan: Plan): boolean => plan.abilities.allTraffic && plan.promoteAt === 'all-traffic';
+const canAcceptDowntime = (plan: Plan): boolean =>
+  plan.capabilities.supportsAllTraffic && plan.promoteAt === 'all-traffic';
 
 type GapConsequence = Pick<Finding, 'allow'> & { readonly text: string; readonly advice?: string };
 
@@ -136,7 +137,7 @@ const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow:
     };
   }
   const entry = allowedEntry === undefined && acceptsDowntime ? DOWNTIME_ALLOWANCE : gap.allow;
-  const requirement = plan.abilities.needsReadyStable;
+  const requirement = plan.capabilities.needsReadyStable;
   if (requirement != null)
     return {
       text: `${describeRouterNeedForReadyStablePod(requirement)}. Pre-flight cannot read that setting.`,
@@ -153,14 +154,14 @@ const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow:
  * a last step of at least 50%, where the canary has as many pods as stable or more. A strategy with `maxSurge: 0` does
  * not qualify, because like Recreate it signals that the two versions must not run together.
  */
-const canCanaryServeDuringStableUpdate = ({ abilities, steps }: Plan, update: UpdateSettings): boolean =>
-  abilities.unit === 'pods' &&
+const canCanaryServeDuringStableUpdate = ({ capabilities, steps }: Plan, update: UpdateSettings): boolean =>
+  capabilities.splitUnit === 'pods' &&
   (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2 &&
   resolveMaxUnavailableAndSurge(update).surge > 0;
 
 export const checkUpdateAvailability = (context: CheckContext, report: ReportFinding, stable: Deployment): void => {
   const { plan, spec, target } = context;
-  const { allow } = spec.surroundings;
+  const { allow } = spec.clusterOptions;
   const update = getEffectiveUpdateSettings(context, stable);
   const gap = findUpdateStrategyDowntimeRisk(update);
   if (gap === null) return;

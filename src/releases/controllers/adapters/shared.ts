@@ -1,8 +1,8 @@
 import { isSameImage } from '../../../base/kube/objects/image-name.ts';
 import { buildAddOperation, buildJsonPatchRequest, getValueAtPointer } from '../../../base/kube/objects/json-patch.ts';
 import type { KubeObject, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { type ExternalReleaseStatus, UNNOTICED_STATUS } from '../../../base/model/external.ts';
-import { type FollowedRevision, REVISION_ANNOTATION } from '../../../base/model/external-note.ts';
+import { type ControllerStatus, UNNOTICED_STATUS } from '../../../base/model/controller.ts';
+import { type ControllerRevision, REVISION_ANNOTATION } from '../../../base/model/controller-note.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../base/ports/external-controller.ts';
@@ -32,9 +32,9 @@ export const getRevisionAnnotation = (object: KubeObject | null): string | null 
  */
 export const podTemplateMatchesRevision = (
   object: KubeObject | null,
-  { images, mark }: Pick<FollowedRevision, 'images' | 'mark'>,
+  { images, annotationValue }: Pick<ControllerRevision, 'images' | 'annotationValue'>,
 ): boolean =>
-  (mark === null || getRevisionAnnotation(object) === mark) &&
+  (annotationValue === null || getRevisionAnnotation(object) === annotationValue) &&
   images.every(({ container, image }) =>
     listPodTemplateImages(object).some(
       (candidate) => candidate.container === container && isSameImage(candidate.image, image),
@@ -50,13 +50,13 @@ export const createOutcomeReason = (code: ReasonCode, text: string, metric: stri
 export const buildSupersededStatus = (
   templateObject: KubeObject | null,
   stable: KubeObject | null,
-  revision: FollowedRevision,
-): ExternalReleaseStatus => {
+  revision: ControllerRevision,
+): ControllerStatus => {
   const images = listPodTemplateImages(templateObject).filter(({ container }) =>
     revision.images.some((candidate) => candidate.container === container),
   );
   const imagesText = toSanitizedLine(images.map(({ image }) => image).join(', ')) || 'another pod template';
-  const isReverted = images.length > 0 && podTemplateMatchesRevision(stable, { images, mark: null });
+  const isReverted = images.length > 0 && podTemplateMatchesRevision(stable, { images, annotationValue: null });
   const text = isReverted
     ? `The pod template was reverted to ${imagesText}, which stable runs`
     : `Replaced by a release of ${imagesText}`;

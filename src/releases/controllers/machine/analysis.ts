@@ -1,4 +1,4 @@
-import type { ControllerStep } from '../../../base/model/external.ts';
+import type { ControllerStep } from '../../../base/model/controller.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { SampleRequest } from '../../../base/model/sample.ts';
@@ -11,24 +11,25 @@ import { findMetricFailure } from '../../../core/rollout/machine/step-gate.ts';
 export const hasSplitTraffic = ({ weight }: Pick<ControllerStep, 'weight'>): boolean =>
   weight > 0 && weight < ALL_TRAFFIC;
 
-const isAtAnalysedStep = ({ followed, plan, step }: Rollout): boolean =>
-  followed?.standing.phase === 'stepping' && hasSplitTraffic(plan.steps[step] ?? { weight: 0 });
+const isAtAnalysedStep = ({ controllerState, plan, step }: Rollout): boolean =>
+  controllerState?.status.phase === 'stepping' && hasSplitTraffic(plan.steps[step] ?? { weight: 0 });
 
 /**
  * Returns the metrics to sample now, or null if none is due. `isFinalSample` reads the counters once more, to count the
  * failed requests for the report.
  */
 export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample = false): SampleRequest | null => {
-  const { plan, step, steps, stage } = rollout;
+  const { plan, step, record, stage } = rollout;
   if (!isAtAnalysedStep(rollout) && !isFinalSample) return null;
   // A query's time window never starts before the canary first got traffic. It may span several steps, because Flagger
   // and Argo Rollouts may end a step before a full window has passed.
-  const trafficDurationMs = now - (steps.find(hasSplitTraffic)?.startedAt ?? now);
-  const dueMetrics = rollout.metrics.filter(({ name, nextAt, sampledAt }) => {
+  const trafficDurationMs = now - (record.steps.find(hasSplitTraffic)?.startedAt ?? now);
+  const dueMetrics = rollout.analysis.metrics.filter(({ name, nextQueryAt, sampledAt }) => {
     const spec = plan.metrics.find((metric) => metric.name === name);
     if (isFinalSample) return spec?.kind === 'counted' && sampledAt !== null;
     return (
-      nextAt <= now && (spec?.kind !== 'measured' || trafficDurationMs >= computeFirstQueryDelay(plan, 0, spec.query))
+      nextQueryAt <= now &&
+      (spec?.kind !== 'measured' || trafficDurationMs >= computeFirstQueryDelay(plan, 0, spec.query))
     );
   });
   if (dueMetrics.length === 0) return null;
@@ -57,11 +58,11 @@ export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null => {
  * Returns a warning for each of the action's own metrics that never had enough data for a verdict. Flagger and Argo
  * Rollouts promote without waiting for these metrics, so without the warning they would appear to have passed.
  */
-export const describeUnanalysedMetrics = ({ plan, steps }: Rollout): readonly string[] =>
+export const describeUnanalysedMetrics = ({ plan, record }: Rollout): readonly string[] =>
   plan.metrics
     .filter(
       ({ name }) =>
-        !steps.some(
+        !record.steps.some(
           ({ metrics }) => (metrics.find((metric) => metric.name === name)?.verdict ?? 'pending') !== 'pending',
         ),
     )

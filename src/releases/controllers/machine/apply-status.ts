@@ -1,14 +1,15 @@
 import {
   type ControllerCheck,
-  type ExternalReleaseStatus,
-  type FollowedReleaseState,
+  type ControllerState,
+  type ControllerStatus,
   isControllerReleaseOver,
   type ReleaseCommands,
-} from '../../../base/model/external.ts';
+} from '../../../base/model/controller.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Phase, Rollout, StepMetric, StepRecord, Wait } from '../../../base/model/rollout.ts';
 import { addWeightChange } from '../../../base/model/timeline.ts';
 import { buildTrafficSplitFromWeight } from '../../../base/model/traffic.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
   createMetricState,
@@ -18,7 +19,7 @@ import {
 import { createStageState } from '../../../core/rollout/machine/stage.ts';
 import { updateStepRecord } from '../../../core/rollout/machine/steps.ts';
 
-const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ExternalReleaseStatus['phase'], Phase>> = {
+const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ControllerStatus['phase'], Phase>> = {
   unnoticed: 'preparing',
   starting: 'preparing',
   stepping: 'progressing',
@@ -38,31 +39,32 @@ const MAX_POLL_GAP_MS: Ms = 30_000;
 /** Applies the external controller's status to the `Rollout` from which reports and outputs are built. */
 export const applyControllerStatus = (
   previous: Rollout,
-  { standing, commands }: Omit<FollowedReleaseState, 'wasWatched'>,
-  { asked, stop }: ReleaseCommands,
+  { status, acceptedCommands }: Omit<ControllerState, 'wasWatched'>,
+  { commands, abortReason }: ReleaseCommands,
   now: Ms,
 ): Rollout => {
-  const wasWatched = previous.followed !== undefined && now - previous.lookedAt <= MAX_POLL_GAP_MS;
-  const skipsSteps = asked.some(({ name, refused }) => name === 'promote' && refused === null);
-  const reason = selectOutcomeReason(previous, standing, stop);
-  const updated = { ...previous, followed: { standing, commands, wasWatched }, asked, reason, skipsSteps };
-  const withUpdatedSteps = syncStepsWithController(updated, standing, now);
-  const waits = computePauseOrApprovalWaits(updated, standing, now);
-  const isStopping = stop !== null && !isControllerReleaseOver(standing) && standing.phase !== 'promoting';
-  return {
-    ...withUpdatedSteps,
-    phase: isStopping ? 'rolling-back' : ROLLOUT_PHASE_BY_CONTROLLER_PHASE[standing.phase],
-    traffic: computeTrafficState(withUpdatedSteps, standing, now),
-    ...(standing.weight !== null &&
-      standing.phase !== 'promoted' && {
-        weightChanges: addWeightChange(previous.weightChanges, standing.weight, now),
-      }),
-    waits,
-    paused: waits[0]?.kind === 'paused' ? { by: waits[0].by, since: waits[0].since } : null,
-    finishedAt: isControllerReleaseOver(standing) ? now : null,
-    lookedAt: now,
-    savedAt: now,
-  };
+  const wasWatched = previous.controllerState !== undefined && now - previous.effects.polledAt <= MAX_POLL_GAP_MS;
+  const skipsSteps = commands.some(({ name, rejection }) => name === 'promote' && rejection === null);
+  const reason = selectOutcomeReason(previous, status, abortReason);
+  const updated = updateRollout(previous, {
+    controllerState: { status, acceptedCommands, wasWatched },
+    control: { commands, skipsSteps },
+    reason,
+  });
+  const withUpdatedSteps = syncStepsWithController(updated, status, now);
+  const waits = computePauseOrApprovalWaits(updated, status, now);
+  const isStopping = abortReason !== null && !isControllerReleaseOver(status) && status.phase !== 'promoting';
+  const weight = status.phase === 'promoted' ? null : status.weight;
+  return updateRollout(withUpdatedSteps, {
+    phase: isStopping ? 'rolling-back' : ROLLOUT_PHASE_BY_CONTROLLER_PHASE[status.phase],
+    traffic: computeTrafficState(withUpdatedSteps, status, now),
+    control: { waits, paused: waits[0]?.kind === 'paused' ? { by: waits[0].by, since: waits[0].since } : null },
+    record: {
+      finishedAt: isControllerReleaseOver(status) ? now : null,
+      ...(weight !== null && { weightChanges: addWeightChange(previous.record.weightChanges, weight, now) }),
+    },
+    effects: { polledAt: now, savedAt: now },
+  });
 };
 
 /**
@@ -72,46 +74,43 @@ export const applyControllerStatus = (
  */
 const selectOutcomeReason = (
   previous: Rollout,
-  { phase, reason }: ExternalReleaseStatus,
+  { phase, reason }: ControllerStatus,
   stop: Reason | null,
 ): Reason | null => {
   if (phase === 'promoted') return null;
   if (phase === 'superseded' || phase === 'stuck') return reason;
-  const keepsPreviousReason = previous.followed?.standing.phase === 'returning' && reason?.code === 'aborted-by-user';
+  const keepsPreviousReason =
+    previous.controllerState?.status.phase === 'returning' && reason?.code === 'aborted-by-user';
   return stop ?? (keepsPreviousReason ? previous.reason : reason);
 };
 
 const computePauseOrApprovalWaits = (
-  { waits, asked }: Rollout,
-  { wait }: ExternalReleaseStatus,
+  { control: { waits, commands } }: Rollout,
+  { wait }: ControllerStatus,
   now: Ms,
 ): readonly Wait[] => {
   if (wait === null) return [];
   if (waits[0]?.kind === wait) return waits;
   if (wait !== 'paused') return [{ kind: wait, since: now }];
-  const lastCommand = asked.findLast(({ refused }) => refused === null);
-  const pausedBy = lastCommand?.name === 'pause' ? lastCommand.by : null;
+  const lastCommand = commands.findLast(({ rejection }) => rejection === null);
+  const pausedBy = lastCommand?.name === 'pause' ? lastCommand.sender : null;
   return [{ kind: wait, by: pausedBy ?? 'a cluster user', since: now }];
 };
 
-const computeTrafficState = (
-  { traffic, steps }: Rollout,
-  status: ExternalReleaseStatus,
-  now: Ms,
-): Rollout['traffic'] => {
+const computeTrafficState = ({ traffic, record }: Rollout, status: ControllerStatus, now: Ms): Rollout['traffic'] => {
   const verified = status.weight === null ? null : buildTrafficSplitFromWeight(status.weight);
   // A finished release is assumed to have had canary traffic, because it may have run entirely between two polls.
-  const mayHaveHadTraffic = steps.length > 0 || status.weight !== 0 || isControllerReleaseOver(status);
+  const mayHaveHadTraffic = record.steps.length > 0 || status.weight !== 0 || isControllerReleaseOver(status);
   return {
     ...traffic,
-    wanted: verified ?? traffic.wanted,
+    desired: verified ?? traffic.desired,
     verified,
-    firstAt: traffic.firstAt ?? (mayHaveHadTraffic ? now : null),
-    wayBackDoneAt: status.phase === 'rolled-back' ? now : null,
+    firstTrafficAt: traffic.firstTrafficAt ?? (mayHaveHadTraffic ? now : null),
+    rollbackDoneAt: status.phase === 'rolled-back' ? now : null,
   };
 };
 
-const syncStepsWithController = (rollout: Rollout, { phase, step }: ExternalReleaseStatus, now: Ms): Rollout => {
+const syncStepsWithController = (rollout: Rollout, { phase, step }: ControllerStatus, now: Ms): Rollout => {
   switch (phase) {
     case 'unnoticed':
       return rollout;
@@ -132,21 +131,23 @@ const syncStepsWithController = (rollout: Rollout, { phase, step }: ExternalRele
   }
 };
 
-const didReleaseFailWhileMonitored = ({ reason, followed }: Rollout): boolean =>
-  followed?.wasWatched === true && !['cancelled', 'aborted-by-user', 'superseded'].includes(reason?.code ?? '');
+const didReleaseFailWhileMonitored = ({ reason, controllerState }: Rollout): boolean =>
+  controllerState?.wasWatched === true && !['cancelled', 'aborted-by-user', 'superseded'].includes(reason?.code ?? '');
 
 /**
  * Discards the recorded steps and metrics after Flagger or Argo Rollouts has restarted a release, which they do when
  * its configuration or steps change. The metrics collected so far belong to the previous pods.
  */
-const resetStepsAndMetrics = (rollout: Rollout): Rollout => ({
-  ...rollout,
-  step: -1,
-  steps: [],
-  metrics: rollout.plan.metrics.map((spec) =>
-    createMetricState(spec.name, listAnalysedLatencyBounds(spec, rollout.plan.judgement)),
-  ),
-});
+const resetStepsAndMetrics = (rollout: Rollout): Rollout =>
+  updateRollout(rollout, {
+    step: -1,
+    record: { steps: [] },
+    analysis: {
+      metrics: rollout.plan.metrics.map((spec) =>
+        createMetricState(spec.name, listAnalysedLatencyBounds(spec, rollout.plan.analysis)),
+      ),
+    },
+  });
 
 const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms): StepRecord => ({
   weight: plan.steps[index]?.weight ?? 0,
@@ -166,20 +167,23 @@ const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms): Step
  * enough time for it to run, and otherwise as skipped.
  */
 const markEarlierStepsFinished = (rollout: Rollout, index: number, now: Ms): Rollout => {
-  const withClosedStep = updateCurrentStepRecord(rollout, now, rollout.skipsSteps ? 'skipped' : 'passed');
-  const firstUnobservedIndex = withClosedStep.steps.length;
+  const withClosedStep = updateCurrentStepRecord(rollout, now, rollout.control.skipsSteps ? 'skipped' : 'passed');
+  const firstUnobservedIndex = withClosedStep.record.steps.length;
   const unobservedSteps = rollout.plan.steps
     .slice(firstUnobservedIndex, index)
     .map(({ intervalMs }, offset): StepRecord => {
-      const wasFollowed = rollout.followed?.wasWatched === true || firstUnobservedIndex > 0;
-      const isSkipped = rollout.skipsSteps || (wasFollowed && intervalMs > now - rollout.lookedAt);
+      const wasWatched = rollout.controllerState?.wasWatched === true || firstUnobservedIndex > 0;
+      const isSkipped = rollout.control.skipsSteps || (wasWatched && intervalMs > now - rollout.effects.polledAt);
       return {
         ...createStepRecord(rollout, firstUnobservedIndex + offset, now),
         endedAt: now,
         verdict: isSkipped ? 'skipped' : 'passed',
       };
     });
-  return { ...withClosedStep, steps: [...withClosedStep.steps, ...unobservedSteps], step: index - 1 };
+  return updateRollout(withClosedStep, {
+    record: { steps: [...withClosedStep.record.steps, ...unobservedSteps] },
+    step: index - 1,
+  });
 };
 
 const advanceToStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
@@ -187,20 +191,21 @@ const advanceToStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   const withClosedSteps = markEarlierStepsFinished(rollout, step, now);
   // The controller changed the weight at some time since the previous poll. The new step is dated from that poll, so
   // that it includes the first failed requests at the new weight.
-  const since = rollout.followed?.wasWatched === true ? rollout.lookedAt : now;
-  return {
-    ...withClosedSteps,
+  const since = rollout.controllerState?.wasWatched === true ? rollout.effects.polledAt : now;
+  return updateRollout(withClosedSteps, {
     step,
     stage: createStageState('bake', since, now),
-    steps: [...withClosedSteps.steps, createStepRecord(rollout, step, since)],
-    // The timer for missing metric data is not reset at a new step, because Flagger and Argo Rollouts advance to the
-    // next step without waiting for that data.
-    metrics: withClosedSteps.metrics.map((metric) => ({
-      ...resetMetricForNewStep(metric, now),
-      noDataSince: metric.noDataSince,
-      noDataWhy: metric.noDataWhy,
-    })),
-  };
+    record: { steps: [...withClosedSteps.record.steps, createStepRecord(rollout, step, since)] },
+    analysis: {
+      // The timer for missing metric data is not reset at a new step, because Flagger and Argo Rollouts advance to the
+      // next step without waiting for that data.
+      metrics: withClosedSteps.analysis.metrics.map((metric) => ({
+        ...resetMetricForNewStep(metric, now),
+        noDataSince: metric.noDataSince,
+        noDataReason: metric.noDataReason,
+      })),
+    },
+  });
 };
 
 const toStepMetric = ({ name, verdict, value, explanation }: ControllerCheck): StepMetric => ({
@@ -217,24 +222,30 @@ const toStepMetric = ({ name, verdict, value, explanation }: ControllerCheck): S
 
 /** Updates the record of the running step with the action's own metrics and the controller's checks. */
 export const updateCurrentStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict']): Rollout => {
-  const openStep = rollout.steps.at(-1);
+  const openStep = rollout.record.steps.at(-1);
   if (openStep === undefined || openStep.endedAt !== null) return rollout;
-  const { wasWatched = false, standing } = rollout.followed ?? {};
-  const refreshedStep = updateStepRecord(rollout, now, verdict).steps.at(-1) ?? openStep;
+  const { wasWatched = false, status } = rollout.controllerState ?? {};
+  const refreshedStep = updateStepRecord(rollout, now, verdict).record.steps.at(-1) ?? openStep;
   // If this job has not sampled a metric yet, the step keeps the value that an earlier job recorded for it.
   const actionMetrics = refreshedStep.metrics.map((metric, index) =>
-    rollout.metrics[index]?.sampledAt === null
+    rollout.analysis.metrics[index]?.sampledAt === null
       ? (openStep.metrics.find(({ name }) => name === metric.name) ?? metric)
       : metric,
   );
-  const metrics = [...actionMetrics, ...(standing?.checks ?? []).map(toStepMetric)];
+  const metrics = [...actionMetrics, ...(status?.checks ?? []).map(toStepMetric)];
   const record =
     wasWatched || verdict === 'running'
       ? { ...refreshedStep, heldMs: now - (refreshedStep.verifiedAt ?? now), metrics }
       : { ...openStep, verdict, endedAt: now, verifiedAt: null };
-  return { ...rollout, steps: [...rollout.steps.slice(0, -1), record] };
+  return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), record] } });
 };
 
 /** Returns a key for the parts of a release's status whose changes are reported immediately. */
-export const getReleaseStatusKey = ({ followed, step, asked, reason }: Rollout): string =>
-  JSON.stringify([followed?.standing.phase, step, followed?.standing.wait, asked.length, reason?.code]);
+export const getReleaseStatusKey = ({ controllerState, step, control, reason }: Rollout): string =>
+  JSON.stringify([
+    controllerState?.status.phase,
+    step,
+    controllerState?.status.wait,
+    control.commands.length,
+    reason?.code,
+  ]);

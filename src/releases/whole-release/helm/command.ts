@@ -21,11 +21,11 @@ export interface HelmCommand {
   /** The kind of object in which Helm stores its revisions, as selected by `HELM_DRIVER`. */
   readonly storage: 'Secret' | 'ConfigMap';
   /** The environment variables that the command references but the job does not set. */
-  readonly unset: readonly string[];
+  readonly unsetVariables: readonly string[];
   /** The values of the environment variables that were expanded in the command, keyed by name. */
   readonly variables: Readonly<Record<string, string>>;
   /** Returns true if any of these flags is present and not set to false. */
-  readonly has: (...names: readonly string[]) => boolean;
+  readonly hasFlag: (...names: readonly string[]) => boolean;
 }
 
 export const DEFAULT_HELM_TIMEOUT_MS: Ms = 300_000;
@@ -111,7 +111,7 @@ export const parseHelmCommand = (
     const advice = 'Write one Helm command, and compute its values in an earlier step';
     return problem([createFinding('helm-arguments', { where: 'helm', message: splitResult.problem, advice })]);
   }
-  const { words, unset, variables } = splitResult.value;
+  const { words, unsetVariables, variables } = splitResult.value;
   const args = words[0] === 'helm' ? words.slice(1) : words;
   const parsed = parseHelmArguments(args);
   if (!parsed.ok) {
@@ -121,7 +121,7 @@ export const parseHelmCommand = (
   const { flags, operands } = parsed.value;
   const findings = collectFindings((report) => {
     checkHelmFlags(flags, report);
-    checkHelmOperands(operands, unset, report);
+    checkHelmOperands(operands, unsetVariables, report);
     checkHelmEnvironment(environment, context, report);
   });
   if (findings.length > 0) return problem(findings);
@@ -137,8 +137,8 @@ export const parseHelmCommand = (
     namespace: findLastFlag('--namespace')?.value || environment['HELM_NAMESPACE'] || null,
     timeoutMs: parseGoDuration(findLastFlag('--timeout')?.value ?? '') || DEFAULT_HELM_TIMEOUT_MS,
     storage: environment['HELM_DRIVER']?.startsWith('configmap') ? 'ConfigMap' : 'Secret',
-    unset,
+    unsetVariables,
     variables,
-    has: (...names) => names.map(findLastFlag).some(isFlagEnabled),
+    hasFlag: (...names) => names.map(findLastFlag).some(isFlagEnabled),
   });
 };

@@ -21,11 +21,11 @@ const MAX_LISTED_FIELDS = 5;
 /** Sends Helm's server-side apply for each object as a dry run, and returns the objects that have conflicts. */
 export const findServerSideApplyConflicts = async (
   cluster: Cluster,
-  { release, has }: HelmCommand,
+  { release, hasFlag }: HelmCommand,
   namespace: string,
   candidates: readonly ApplyCandidate[],
 ): Promise<readonly (ApplyCandidate & { readonly conflicts: readonly FieldConflict[] })[]> => {
-  if (has('--force-conflicts', '--force', '--force-replace')) return [];
+  if (hasFlag('--force-conflicts', '--force', '--force-replace')) return [];
   const results = await mapInBatches(candidates, async (candidate) => {
     const request = buildHelmServerSideApplyRequest(
       candidate.ref,

@@ -3,8 +3,8 @@
 // another password than the app that Helm upgrades afterwards.
 
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { GeneratedDocument } from '../../../base/model/application.ts';
-import type { Tools } from '../../../base/ports/application.ts';
+import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
+import type { Tools } from '../../../base/ports/whole-release.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { readManifestObjects } from '../objects/convert.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
@@ -24,7 +24,7 @@ interface RenderedDocument {
  * object.
  */
 export const parseRenderedDocument = async (tools: Tools, text: string): Promise<KubeObject | null> => {
-  const parsed = await readManifestObjects(tools, '', text, { mayRound: true });
+  const parsed = await readManifestObjects(tools, '', text, { mayRoundIntegers: true });
   return parsed.ok ? (parsed.value[0] ?? null) : null;
 };
 

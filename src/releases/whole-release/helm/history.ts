@@ -6,7 +6,7 @@ export interface HelmRevision {
   readonly number: number;
   readonly status: string;
   /** The revision that this rollback restored. Null for an install or an upgrade. */
-  readonly restores: number | null;
+  readonly restoredRevision: number | null;
   /** True if Helm completed this revision. */
   readonly wasLive: boolean;
   /** True for a rollback, also for one that failed and whose description no longer names its revision. */
@@ -32,7 +32,7 @@ export const parseHelmRevision = (entry: UnknownRecord): HelmRevision => {
     isRollback: /^Rollback /.test(description) || (number > 1 && /^Release ".*" failed/.test(description)),
     updatedAt: Date.parse(asString(entry['updated']) ?? ''),
     status,
-    restores: Number(/^Rollback to (\d+)$/.exec(description)?.[1]) || null,
+    restoredRevision: Number(/^Rollback to (\d+)$/.exec(description)?.[1]) || null,
     wasLive: status === 'deployed' || (status === 'superseded' && !NEVER_COMPLETED_DESCRIPTION.test(description)),
   };
 };
@@ -42,7 +42,7 @@ export const isRevisionPending = (revision: Pick<HelmRevision, 'status'> | undef
 
 /** Follows a chain of rollbacks to the install or upgrade that produced a revision's content. */
 const findOrigin = (history: readonly HelmRevision[], number: number): number => {
-  const restores = history.find((revision) => revision.number === number)?.restores ?? null;
+  const restores = history.find((revision) => revision.number === number)?.restoredRevision ?? null;
   return restores === null || restores >= number ? number : findOrigin(history, restores);
 };
 

@@ -2,7 +2,7 @@
 // during the canary is not promoted untested.
 import { createHash } from 'node:crypto';
 import { createFinding } from '../../../base/findings/finding.ts';
-import type { PrivateFolder } from '../../../base/ports/application.ts';
+import type { PrivateFolder } from '../../../base/ports/whole-release.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { computeChartDigest } from './archive.ts';
@@ -37,7 +37,7 @@ const DOWNLOAD_FLAGS = [...CREDENTIAL_FLAGS, '--repo', '--version', '--devel', '
  */
 const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult<Uint8Array> =>
   context.tools.withFolder(async (folder) => {
-    const { flags, has } = context.command;
+    const { flags, hasFlag } = context.command;
     const forwardFlags = (names: readonly string[]): readonly string[] =>
       formatHelmFlags(selectHelmFlags(flags, names));
     const hasRepository = Boolean(flags.findLast(({ name }) => name === '--repo')?.value);
@@ -48,7 +48,7 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
         createFinding('helm-failed', { where: 'helm', message: 'The path of the chart does not exist', advice }),
       );
     }
-    if (localEntry !== null && has('--verify')) {
+    if (localEntry !== null && hasFlag('--verify')) {
       const verifyResult = await runHelm(context, folder, ['verify', chart, ...forwardFlags(['--keyring'])]);
       if (verifyResult.kind !== 'succeeded') return reportHelmFailure(context, verifyResult, 'verify the chart');
     }
@@ -63,7 +63,7 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
     // Chart dependencies are updated only after `helm package` has failed. This mimics `helm upgrade
     // --dependency-update`, which updates them only if one is missing. With the same flag, `helm package` would always
     // update them.
-    if (result.kind === 'failed' && localEntry !== null && has('--dependency-update'))
+    if (result.kind === 'failed' && localEntry !== null && hasFlag('--dependency-update'))
       result = await runHelm(context, folder, [...words, '--dependency-update', ...forwardFlags(CREDENTIAL_FLAGS)]);
     const action = localEntry === null ? 'download the chart' : 'load the chart';
     if (result.kind !== 'succeeded') return reportHelmFailure(context, result, action);

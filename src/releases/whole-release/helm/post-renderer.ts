@@ -1,5 +1,5 @@
 // Makes Helm apply manifests that were rendered earlier. A post-renderer is the only way to do that in Helm.
-import type { PrivateFolder, RunOptions } from '../../../base/ports/application.ts';
+import type { PrivateFolder, RunOptions } from '../../../base/ports/whole-release.ts';
 import { ok } from '../../../base/util/units.ts';
 import type { HelmFlag } from './flags.ts';
 import { type AsyncHelmResult, type HelmContext, reportHelmFailure, runHelm } from './program.ts';

@@ -1,7 +1,7 @@
 // Runs the Helm 3 or 4 that is installed on the runner. Helm's output may contain secrets, so its errors are masked and
 // written only to the log.
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
-import type { PrivateFolder, RunOptions } from '../../../base/ports/application.ts';
+import type { PrivateFolder, RunOptions } from '../../../base/ports/whole-release.ts';
 import { parseJson } from '../../../base/util/shape.ts';
 import { problem, type Result } from '../../../base/util/units.ts';
 import type { SourceReader } from '../source-reader.ts';

@@ -5,11 +5,11 @@ import { hasJobEnded } from '../../../base/kube/objects/job-outcome.ts';
 import { createObjectRef, JOB, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import type { Application } from '../application.ts';
 import { getObjectAnnotation } from '../objects/apply.ts';
 import { parseKubeObjects } from '../objects/documents.ts';
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
 import { FOLLOWER_KINDS, getWorkloadReadiness } from '../objects/workloads.ts';
+import type { WholeRelease } from '../session.ts';
 import { createApiTimeoutSignal } from '../tasks/task.ts';
 import { type HelmRevision, isRevisionPending } from './history.ts';
 import {
@@ -48,7 +48,7 @@ export const formatUnblockReleaseAdvice = ({ namespace, release, revision }: Rev
   `If no Helm process is running, unblock the release with \`kubectl delete ${kind.toLowerCase()} ${buildHelmStorageName(release, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
 
 /** Helm may still be running if a hook Job has not ended or, with `--wait`, if a workload is not ready. */
-const hasUnfinishedWorkloads = async ({ cluster }: Application, storedRevision: StoredRevision): Promise<boolean> => {
+const hasUnfinishedWorkloads = async ({ cluster }: WholeRelease, storedRevision: StoredRevision): Promise<boolean> => {
   const objects = storedRevision.manifests
     .map((text) => parseKubeObjects('', text))
     .flatMap((parsed) => (parsed.ok ? parsed.value : []));
@@ -67,14 +67,14 @@ const hasUnfinishedWorkloads = async ({ cluster }: Application, storedRevision: 
 };
 
 const mayHelmBeRunning = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   storedRevision: StoredRevision,
   timeoutMs: Ms,
 ): Promise<boolean> => {
-  const { clock, pendingRevisions } = application;
+  const { clock, pendingRevisions } = wholeRelease;
   const now = clock.now();
   const watch = pendingRevisions.get(storedRevision.ref.name) ?? { firstSeenAt: now, lastBusyAt: now };
-  const lastBusyAt = (await hasUnfinishedWorkloads(application, storedRevision)) ? now : watch.lastBusyAt;
+  const lastBusyAt = (await hasUnfinishedWorkloads(wholeRelease, storedRevision)) ? now : watch.lastBusyAt;
   pendingRevisions.set(storedRevision.ref.name, { ...watch, lastBusyAt });
   if (now - watch.firstSeenAt < HELM_EXIT_GRACE_MS) return true;
   const startedAt = Math.min(watch.firstSeenAt, storedRevision.startedAt || watch.firstSeenAt);
@@ -102,12 +102,12 @@ interface RecoveryOptions {
  * while it returns `waiting`. A revision that the action did not start is left alone.
  */
 export const recoverPendingRevision = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   revisionRef: RevisionRef,
   isStartedByAction: (revision: HelmRevision) => boolean,
   { timeoutMs, log }: RecoveryOptions,
 ): Promise<RevisionRecovery> => {
-  const { cluster } = application;
+  const { cluster } = wholeRelease;
   const storedRevision = await readStoredHelmRevision(cluster, revisionRef, createApiTimeoutSignal());
   if (storedRevision.kind === 'missing') return { kind: 'settled', revision: null };
   if (storedRevision.kind !== 'ok') return toHelmRevisionRecoveryFailure(revisionRef, 'Secret', storedRevision);
@@ -118,7 +118,7 @@ export const recoverPendingRevision = async (
     kind: 'waiting',
     why: `${name}, which is in ${storedRevision.value.status}`,
   };
-  if (await mayHelmBeRunning(application, storedRevision.value, timeoutMs)) return waitingResult;
+  if (await mayHelmBeRunning(wholeRelease, storedRevision.value, timeoutMs)) return waitingResult;
 
   const request = buildMarkRevisionFailedRequest(storedRevision.value, revisionRef.release);
   const markResult = await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
@@ -136,7 +136,7 @@ export const recoverPendingRevision = async (
  * number. The rollback revision that `--atomic` may have started after it is handled in the same way.
  */
 export const recoverOwnPendingRevision = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   revisionRef: Omit<RevisionRef, 'revision'>,
   stable: KubeObject | null,
   options: RecoveryOptions,
@@ -144,7 +144,7 @@ export const recoverOwnPendingRevision = async (
   const revision = Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION));
   const isStartedByAction = (candidate: HelmRevision): boolean => isRevisionStartedByThisAction(stable, candidate);
   const upgradeRecovery = await recoverPendingRevision(
-    application,
+    wholeRelease,
     { ...revisionRef, revision },
     isStartedByAction,
     options,
@@ -152,7 +152,7 @@ export const recoverOwnPendingRevision = async (
   if (upgradeRecovery.kind !== 'settled' || upgradeRecovery.revision === null || upgradeRecovery.revision.wasLive)
     return upgradeRecovery;
   const rollbackRecovery = await recoverPendingRevision(
-    application,
+    wholeRelease,
     { ...revisionRef, revision: revision + 1 },
     isStartedByAction,
     options,

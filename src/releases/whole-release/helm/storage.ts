@@ -106,7 +106,9 @@ export const buildMarkRevisionFailedRequest = (revision: StoredRevision, release
   return buildUpdateRevisionRequest(revision, failedJson, 'failed');
 };
 
-/** Builds the request that gives a stored revision another manifest. Its hooks have the same key, and stay as they are. */
+/**
+ * Builds the request that gives a stored revision another manifest. Its hooks have the same key, and stay as they are.
+ */
 export const buildReplaceManifestRequest = (revision: StoredRevision, manifest: string): WriteRequest => {
   const json = revision.json.replace(/(?<="manifest":)"[^"\\]*(?:\\.[^"\\]*)*"/g, (text) =>
     parseJson(text) === revision.manifests[0] ? JSON.stringify(manifest) : text,

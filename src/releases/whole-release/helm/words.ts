@@ -5,7 +5,7 @@ import { ok, problem, type Result } from '../../../base/util/units.ts';
 export interface ShellWords {
   readonly words: readonly string[];
   /** The variables that the command line references but that are not set. */
-  readonly unset: readonly string[];
+  readonly unsetVariables: readonly string[];
   /** The values of the variables that were expanded, keyed by name. */
   readonly variables: Readonly<Record<string, string>>;
 }
@@ -31,7 +31,7 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
     return environment[name] ? text : '';
   });
   const words: string[] = [];
-  const unset: string[] = [];
+  const unsetVariables: string[] = [];
   const unsupported: string[] = [];
   const variables: Record<string, string> = {};
   const expandShellVariables = (text: string): string =>
@@ -45,7 +45,7 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
           return '';
         }
         const value = environment[name];
-        if (value === undefined && fallback === undefined) unset.push(name);
+        if (value === undefined && fallback === undefined) unsetVariables.push(name);
         if (value) variables[name] = value;
         return value || (fallback ?? '');
       },
@@ -67,5 +67,5 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
   }
   if (unsupported.length > 0) return problem(`Helm runs without a shell, so ${unsupported[0]} does not work here`);
   if (word !== null) words.push(word);
-  return ok({ words, unset, variables });
+  return ok({ words, unsetVariables, variables });
 };

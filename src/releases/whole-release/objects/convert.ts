@@ -9,7 +9,7 @@ import {
   readManifestDocuments,
 } from '../../../base/kube/manifests/read.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { PrivateFolder, Tools } from '../../../base/ports/application.ts';
+import type { PrivateFolder, Tools } from '../../../base/ports/whole-release.ts';
 import { asRecord, isRecord, parseJson } from '../../../base/util/shape.ts';
 import type { Result } from '../../../base/util/units.ts';
 import { parseKubeObjects } from './documents.ts';

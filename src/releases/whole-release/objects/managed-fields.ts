@@ -19,7 +19,7 @@ export const KUBECTL_APPLY_MANAGER = 'kubectl';
 /** The `fieldsV1` trees of one value: that of the manager who applied the files, and those of its other owners. */
 interface Ownership {
   readonly applied: UnknownRecord;
-  readonly others: readonly UnknownRecord[];
+  readonly otherManagers: readonly UnknownRecord[];
 }
 
 /** A list item is named by its key fields, as in `k:{"name":"app"}`, or by its value, as in `v:"a"`. */
@@ -35,12 +35,12 @@ const isNamedByPathElement = (item: unknown, element: string): boolean => {
 const pruneChild = (live: unknown, desired: unknown, parent: Ownership, element: string): unknown => {
   const applied = parent.applied[element];
   if (!isRecord(applied)) return live;
-  const others = parent.others.map((fields) => fields[element]).filter(isRecord);
-  if (others.length === 0 && desired === undefined) return undefined;
+  const otherManagers = parent.otherManagers.map((fields) => fields[element]).filter(isRecord);
+  if (otherManagers.length === 0 && desired === undefined) return undefined;
   // An atomic map, such as a `nodeSelector`, is owned as a whole and has no entries for its keys.
   const isAtomicMap = Object.keys(applied).length === 0 && Object.keys(asRecord(desired)).length > 0;
-  if (others.length === 0 && isAtomicMap) return desired;
-  return pruneValue(live, desired, { applied, others });
+  if (otherManagers.length === 0 && isAtomicMap) return desired;
+  return pruneValue(live, desired, { applied, otherManagers });
 };
 
 const pruneValue = (live: unknown, desired: unknown, ownership: Ownership): unknown => {
@@ -56,7 +56,7 @@ const pruneValue = (live: unknown, desired: unknown, ownership: Ownership): unkn
     const element = Object.keys(ownership.applied).find((candidate) => isNamedByPathElement(item, candidate));
     if (element === undefined) return item;
     const desiredItem = asArray(desired).find((candidate) => isNamedByPathElement(candidate, element));
-    const isItemShared = ownership.others.some((fields) => '.' in asRecord(fields[element]));
+    const isItemShared = ownership.otherManagers.some((fields) => '.' in asRecord(fields[element]));
     // Kubernetes removes a dropped item even if another manager has set one of its fields.
     if (desiredItem === undefined && isRecord(item) && !isItemShared) return undefined;
     return pruneChild(item, desiredItem, ownership, element);
@@ -75,8 +75,8 @@ export const withoutDroppedFields = (live: KubeObject, desired: KubeObject, mana
   const appliedEntry = entries.find((entry) => entry.manager === manager && entry.operation === 'Apply');
   if (appliedEntry === undefined) return live;
   const { 'f:status': _status, ...applied } = asRecord(appliedEntry.fieldsV1);
-  const others = entries.filter((entry) => entry !== appliedEntry).map(({ fieldsV1 }) => asRecord(fieldsV1));
-  return pruneValue(live, desired, { applied, others }) as KubeObject;
+  const otherManagers = entries.filter((entry) => entry !== appliedEntry).map(({ fieldsV1 }) => asRecord(fieldsV1));
+  return pruneValue(live, desired, { applied, otherManagers }) as KubeObject;
 };
 
 /**

@@ -5,7 +5,7 @@ import { LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects/field-manage
 import { parseLastReleaseAnnotation, RELEASE_RECORD_ANNOTATION } from '../../../base/kube/objects/last-release.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../base/kube/objects/restarts.ts';
-import { type ReleaseRecord, releaseRecordSchema } from '../../../base/model/application.ts';
+import { type ReleaseRecord, releaseRecordSchema } from '../../../base/model/whole-release.ts';
 import { parseJson, toCanonicalJson } from '../../../base/util/shape.ts';
 import { getObjectAnnotation } from './apply.ts';
 import { getWorkloadPodTemplate, listWorkloadImages } from './workloads.ts';
@@ -33,8 +33,8 @@ export const readReleaseRecord = (stable: KubeObject | null): ReleaseRecord | nu
 };
 
 /**
- * Returns the release that `command: rollback` undoes, or null if stable got another version since. After `apply`, a hand edit
- * that leaves the images as they are is no new version.
+ * Returns the release that `command: rollback` undoes, or null if stable got another version since. After `apply`, a
+ * hand edit that leaves the images as they are is no new version.
  */
 export const readRecordToUndo = (stable: KubeObject | null): ReleaseRecord | null => {
   const record = parseReleaseRecord(stable);

@@ -8,8 +8,8 @@ import {
 import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
 import type { ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { DEPLOYMENT, getApiGroup, type KubeObject, type ResourceKind } from '../../../base/kube/objects/objects.ts';
-import type { ImagePin } from '../../../base/model/application.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
+import type { ImagePin } from '../../../base/model/whole-release.ts';
 import { asArray, asCount, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 
 export const FOLLOWER_KINDS: readonly (ResourceKind & { readonly short: string })[] = [

@@ -51,18 +51,18 @@ export const findAutoscaledWorkloads = async (
 
 export const withAutoscaledSize = (item: PlannedObject): PlannedObject => {
   if (item.live === null) return item;
-  const next = withAutoscaledReplicas(item.next, item.live);
-  return { ...item, next, request: buildMergePatchRequest(item.ref, item.live, next, false) };
+  const afterRelease = withAutoscaledReplicas(item.afterRelease, item.live);
+  return { ...item, afterRelease, request: buildMergePatchRequest(item.ref, item.live, afterRelease, false) };
 };
 
 export const checkAutoscaledReplicas = (
   { helm }: DesiredRelease,
-  { ref, live, next }: PlannedObject,
+  { ref, live, afterRelease }: PlannedObject,
   report: ReportFinding,
 ): void => {
-  if (live === null || withAutoscaledReplicas(next, live) === next) return;
+  if (live === null || withAutoscaledReplicas(afterRelease, live) === afterRelease) return;
   const where = `${ref.kind} ${ref.name}`;
-  const sizes = `from ${getReplicaCount(live)} to ${getReplicaCount(next)} pods`;
+  const sizes = `from ${getReplicaCount(live)} to ${getReplicaCount(afterRelease)} pods`;
   if (helm?.rollbackTo === undefined) {
     const message = `${where} keeps the size that its autoscaler set. Its \`replicas\` would have shrunk it ${sizes}`;
     report('replicas-left-to-autoscaler', { where, message });

@@ -17,12 +17,12 @@ import {
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import type { PlannedApplication } from '../../../base/model/application.ts';
 import { collectConfigChanges } from '../../../base/model/config-changes.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { listTargetPortMoves } from '../../../base/model/service-ports.ts';
 import type { ImageChange, Manifest, PlannedChart, Spec } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
+import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
@@ -40,9 +40,9 @@ import {
   withPinnedImages,
   withPodTemplateAnnotation,
 } from '../objects/workloads.ts';
-import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 import type { PlanningContext } from './planning.ts';
 import { withEarlyNetworkPolicies } from './prerequisites.ts';
+import type { PlannedCanary, WholeReleasePlan } from './release-plan.ts';
 import { listPortChanges, removesRouteBackend } from './service-ports.ts';
 
 /**
@@ -52,10 +52,10 @@ import { listPortChanges, removesRouteBackend } from './service-ports.ts';
  */
 const selectImagesForStable = (
   { spec, stable }: PlanningContext,
-  { items }: ApplicationPlan,
+  { items }: WholeReleasePlan,
 ): readonly ImageChange[] => {
   if (stable === null) return spec.images;
-  const runningRepositories = [stable, ...items.map(({ next }) => next)]
+  const runningRepositories = [stable, ...items.map(({ afterRelease }) => afterRelease)]
     .flatMap(listWorkloadImages)
     .map(({ image }) => getImageRepository(image));
   const keptImages = spec.images.filter(
@@ -76,17 +76,17 @@ const selectImagesForStable = (
  * version serves users during the promotion, and which update strategy stable will use.
  */
 const addHelmChartToRolloutSpec = (
-  { application, namespace, spec }: PlanningContext,
-  { plan, items }: ApplicationPlan,
+  { wholeRelease, namespace, spec }: PlanningContext,
+  { plan, items }: WholeReleasePlan,
 ): Spec => {
   if (plan.helm === undefined) return spec;
-  const helm = application.getHelmClient(namespace);
+  const helm = wholeRelease.getHelmClient(namespace);
   const stableKey = toCacheKey(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
-  const deployment = items.find(({ ref }) => toCacheKey(ref) === stableKey)?.next;
+  const deployment = items.find(({ ref }) => toCacheKey(ref) === stableKey)?.afterRelease;
   const chart: PlannedChart = {
     objects: items.map(({ ref }) => ref),
     ...(deployment !== undefined && { deployment }),
-    replacesObjects: helm?.ok === true && helm.value.command.has('--force', '--force-replace'),
+    replacesObjects: helm?.ok === true && helm.value.command.hasFlag('--force', '--force-replace'),
   };
   return { ...spec, chart };
 };
@@ -97,27 +97,33 @@ const addHelmChartToRolloutSpec = (
  */
 export const buildRolloutSpecFromReleasePlan = (
   planning: PlanningContext,
-  applicationPlan: ApplicationPlan,
-  { stable, next, restartsStable }: PlannedCanary,
+  releasePlan: WholeReleasePlan,
+  { stable, nextStable, restartsStable }: PlannedCanary,
 ): Spec | null => {
   const { rolloutId, namespace } = planning;
-  const retargetedServices = listPortChanges(applicationPlan.items, stable)
+  const retargetedServices = listPortChanges(releasePlan.items, stable)
     .filter((change) => listTargetPortMoves(change).length > 0)
     .map(({ service }) => service);
-  const spec = { ...addHelmChartToRolloutSpec(planning, applicationPlan), retargetedServices };
-  const { plan } = applicationPlan;
-  if (next === null) {
-    const images = selectImagesForStable(planning, applicationPlan);
+  const spec = { ...addHelmChartToRolloutSpec(planning, releasePlan), retargetedServices };
+  const { plan } = releasePlan;
+  if (nextStable === null) {
+    const images = selectImagesForStable(planning, releasePlan);
     return images.length === 0 ? null : { ...spec, images };
   }
   const deployment = withoutServerSetFields(
-    restartsStable ? withPodTemplateAnnotation(next, CONFIG_VERSION_ANNOTATION, rolloutId) : next,
+    restartsStable ? withPodTemplateAnnotation(nextStable, CONFIG_VERSION_ANNOTATION, rolloutId) : nextStable,
   );
   const start = { line: 1, column: 1 };
-  const places = { deployment: start, namespace: start, selector: start, template: start };
+  const positions = { deployment: start, namespace: start, selector: start, template: start };
   return {
     ...spec,
-    manifest: { file: plan.via, deployment: deployment as Manifest['deployment'], namespace, places, others: [] },
+    manifest: {
+      file: plan.via,
+      deployment: deployment as Manifest['deployment'],
+      namespace,
+      positions,
+      otherObjects: [],
+    },
   };
 };
 
@@ -125,14 +131,14 @@ export const buildRolloutSpecFromReleasePlan = (
  * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
  * hooks, ServiceAccounts and PriorityClasses.
  */
-export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, applicationPlan: ApplicationPlan): Cluster => {
-  const { items, configHooks, plan } = applicationPlan;
+export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, releasePlan: WholeReleasePlan): Cluster => {
+  const { items, configHooks, plan } = releasePlan;
   const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
     [...items, ...configHooks].find(
       (item) =>
         toCacheKey(item.ref) === toCacheKey(ref) ||
-        (ref.kind === 'Secret' && findGeneratedSecretName(item.next) === ref.name),
-    )?.next;
+        (ref.kind === 'Secret' && findGeneratedSecretName(item.afterRelease) === ref.name),
+    )?.afterRelease;
   const hooks = plan.migrations.filter(({ when }) => when === 'before').map(({ ref }) => ref);
   const createdRefs = [...items.filter(({ live }) => live === null).map(({ ref }) => ref), ...hooks];
   const isCreatedByRelease = (kind: string, name: unknown): boolean =>
@@ -162,10 +168,10 @@ export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, applicatio
       const listResult = await cluster.list(ref, signal);
       if (listResult.kind !== 'ok') return listResult;
       if (ref.kind === 'NetworkPolicy' && getApiGroup(ref) === 'networking.k8s.io')
-        return { ...listResult, value: withEarlyNetworkPolicies(listResult.value, ref.namespace, applicationPlan) };
+        return { ...listResult, value: withEarlyNetworkPolicies(listResult.value, ref.namespace, releasePlan) };
       if (plan.via !== 'followers') return listResult;
       const toPlannedObject = (object: KubeObject): KubeObject =>
-        items.find(({ live }) => live?.metadata.uid === object.metadata.uid)?.next ?? object;
+        items.find(({ live }) => live?.metadata.uid === object.metadata.uid)?.afterRelease ?? object;
       return { ...listResult, value: listResult.value.map(toPlannedObject) };
     },
     send: (request, options) =>
@@ -184,31 +190,31 @@ const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'm
 
 export const withoutTemplateOnlyFindings = (
   findings: readonly Finding[],
-  { plan }: ApplicationPlan,
+  { plan }: WholeReleasePlan,
 ): readonly Finding[] =>
   findings.filter(
     ({ rule }) => !TEMPLATE_ONLY_RULES.includes(rule) || (rule === 'helm-managed' && plan.via !== 'helm'),
   );
 
-const buildMemberApplicationPlan = (
-  applicationPlan: ApplicationPlan,
+const buildMemberWholeReleasePlan = (
+  releasePlan: WholeReleasePlan,
   member: ReadyPreflight,
   members: readonly ReadyPreflight[],
-): PlannedApplication => {
-  const { plan, items, canaries } = applicationPlan;
+): PlannedWholeRelease => {
+  const { plan, items, canaries } = releasePlan;
   const canary = canaries.find(({ ref }) => ref.name === member.plan.target.deployment);
   const portChanges = canary === undefined ? [] : listPortChanges(items, canary.stable);
   const runsHelmLast = members.some(
-    ({ plan: { yieldsToHelm, target } }) =>
-      yieldsToHelm || canaries.some(({ stable }) => removesRouteBackend(applicationPlan, target, stable)),
+    ({ plan: { helmOwnsRoute, target } }) =>
+      helmOwnsRoute || canaries.some(({ stable }) => removesRouteBackend(releasePlan, target, stable)),
   );
   const movesPort = canaries.some(
     ({ stable }) => listPortChanges(items, stable).flatMap(listTargetPortMoves).length > 0,
   );
-  const ownFields: Partial<PlannedApplication> = {
+  const ownFields: Partial<PlannedWholeRelease> = {
     ...(canary?.restartsStable && { restartsStable: true }),
     ...(portChanges.length > 0 && { portChanges }),
-    ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, ownsRoute: true, ...(movesPort && { movesPort }) } }),
+    ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, runsLast: true, ...(movesPort && { movesPort }) } }),
   };
   if (member === members[0]) return { ...plan, ...ownFields };
   return { ...plan, ...ownFields, changes: [], migrations: [], fieldOwners: {}, followsLead: true };
@@ -216,18 +222,18 @@ const buildMemberApplicationPlan = (
 
 const pinTargetImages = (
   { images, template }: Pick<Target, 'images' | 'template'>,
-  { pins }: PlannedApplication,
+  { imagePins }: PlannedWholeRelease,
 ): Pick<Target, 'images' | 'template'> => {
-  if (pins === undefined || template === null) return { images, template };
-  const deployment = withPinnedImages({ ...DEPLOYMENT, metadata: { name: '' }, spec: { template } }, pins);
+  if (imagePins === undefined || template === null) return { images, template };
+  const deployment = withPinnedImages({ ...DEPLOYMENT, metadata: { name: '' }, spec: { template } }, imagePins);
   return {
-    images: images.map((entry) => ({ ...entry, image: toPinnedImage(entry.image, pins) })),
+    images: images.map((entry) => ({ ...entry, image: toPinnedImage(entry.image, imagePins) })),
     template: toJson(getWorkloadPodTemplate(deployment)),
   };
 };
 
 /** Adds the changed keys of the ConfigMaps and Secrets that this canary tests in a copy. */
-const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: ApplicationPlan): Plan => {
+const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: WholeReleasePlan): Plan => {
   const { target, configChanges } = rolloutPlan;
   if (configChanges === undefined) return rolloutPlan;
   const references = listReferencedConfigMapsAndSecrets(asRecord(asRecord(target.template)['spec']));
@@ -236,7 +242,7 @@ const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: 
     .filter(
       ({ ref }) => ref.namespace === target.namespace && tested.some((copy) => isSameConfigMapOrSecret(copy, ref)),
     )
-    .flatMap(({ live, next }) => listChangedConfigKeys(live, next));
+    .flatMap(({ live, afterRelease }) => listChangedConfigKeys(live, afterRelease));
   return { ...rolloutPlan, configChanges: collectConfigChanges(keys, configChanges) };
 };
 
@@ -244,20 +250,23 @@ const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: 
 export const addReleasePlanToMembers = (
   members: readonly ReadyPreflight[],
   { spec }: PlanningContext,
-  applicationPlan: ApplicationPlan,
+  releasePlan: WholeReleasePlan,
 ): readonly ReadyPreflight[] =>
   members.map((member) => {
-    const { yieldsToHelm: _yieldsToHelm, ...rolloutPlan } = withChangedConfigKeys(member.plan, applicationPlan);
-    const others = members.filter((other) => other !== member).map(({ plan, seen }) => ({ ...plan, cache: seen }));
-    const { manifest, ...target } = adaptCopiesToOtherCanaries(rolloutPlan.target, others);
-    // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a
-    // rollback by a pod template that has no manifest hash.
-    const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
-    const application = buildMemberApplicationPlan(applicationPlan, member, members);
+    const { helmOwnsRoute: _yieldsToHelm, ...rolloutPlan } = withChangedConfigKeys(member.plan, releasePlan);
+    const others = members.filter((other) => other !== member).map(({ plan, cache }) => ({ ...plan, cache: cache }));
+    const { manifestHash, ...target } = adaptCopiesToOtherCanaries(rolloutPlan.target, others);
+    // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises
+    // a rollback by a pod template that has no manifest hash.
+    const version = manifestHash === undefined || spec.command === 'rollback' ? {} : { manifestHash };
+    const wholeRelease = buildMemberWholeReleasePlan(releasePlan, member, members);
     return {
       ...member,
-      findings: [...applicationPlan.warnings, ...withoutTemplateOnlyFindings(member.findings, applicationPlan)],
-      permissions: [...members.flatMap(({ permissions }) => permissions), ...applicationPlan.permissions],
-      plan: { ...rolloutPlan, target: { ...target, ...version, ...pinTargetImages(target, application), application } },
+      findings: [...releasePlan.warnings, ...withoutTemplateOnlyFindings(member.findings, releasePlan)],
+      permissions: [...members.flatMap(({ permissions }) => permissions), ...releasePlan.permissions],
+      plan: {
+        ...rolloutPlan,
+        target: { ...target, ...version, ...pinTargetImages(target, wholeRelease), wholeRelease },
+      },
     };
   });

@@ -2,7 +2,7 @@
 // earlier revision.
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { createObjectRef, type KubeObject, SECRET } from '../../../base/kube/objects/objects.ts';
-import type { GeneratedDocument } from '../../../base/model/application.ts';
+import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -48,25 +48,25 @@ const isLeftOverFromRollback = (namespace: string, installed: readonly KubeObjec
  * because that release may have initialised a database with the generated password.
  */
 const renderChartForPlan = async (
-  { application, namespace, signal }: PlanningContext,
+  { wholeRelease, namespace, signal }: PlanningContext,
   helm: HelmClient,
   isInstall: boolean,
   installed: readonly KubeObject[],
   report: ReportFinding,
 ): Promise<ResultOrFindings<RenderedSource>> => {
-  const source = await application.renderForPlan(helm, namespace, isInstall);
+  const source = await wholeRelease.renderForPlan(helm, namespace, isInstall);
   if (!source.ok || source.value.chart === undefined) return source;
   const documents = await mapInBatches(source.value.chart.generated, async (document): Promise<GeneratedDocument> => {
-    const secret = document.keys.length === 0 ? null : await parseRenderedDocument(application.tools, document.text);
+    const secret = document.keys.length === 0 ? null : await parseRenderedDocument(wholeRelease.tools, document.text);
     if (secret === null || !document.id.startsWith('object/')) return document;
     const ref = createObjectRef(SECRET, secret.metadata.namespace || namespace, secret.metadata.name);
-    const live = await application.cluster.read(ref, signal);
+    const live = await wholeRelease.cluster.read(ref, signal);
     if (live.kind !== 'ok' || !isLeftOverFromRollback(namespace, installed, live.value)) return document;
     const message = `Secret ${ref.name} keeps the values that an earlier attempt generated for ${document.keys.join(', ')}. The next upgrade will generate new ones`;
     report('helm-generated-value', { where: 'helm', message, advice: 'Make the chart keep them with `lookup`' });
     return withLiveSecretValues(document, secret, live.value);
   });
-  const pinnedSource = await application.useGenerated(documents);
+  const pinnedSource = await wholeRelease.useGenerated(documents);
   if (!pinnedSource.ok || pinnedSource.value.chart === undefined) return pinnedSource;
   return ok({ ...pinnedSource.value, rendered: pinnedSource.value.chart.release });
 };
@@ -83,7 +83,7 @@ export const readDesiredHelmRelease = async (
   helm: HelmClient,
   report: ReportFinding,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
-  const { application, spec, namespace } = planning;
+  const { wholeRelease, spec, namespace } = planning;
   const history = await helm.readHistory();
   if (!history.ok) return problem([history.problem]);
   const latestRevision = history.value.at(-1);
@@ -93,9 +93,10 @@ export const readDesiredHelmRelease = async (
     spec.command === 'rollback' ? await loadHelmRollback(planning, helm, history.value, report) : ok(null);
   if (!rollbackSource.ok) return rollbackSource;
   const rollback = rollbackSource.value?.rollback;
-  const installedNumber = rollback?.current ?? history.value.findLast(({ status }) => status === 'deployed')?.number;
+  const installedNumber =
+    rollback?.currentRevision ?? history.value.findLast(({ status }) => status === 'deployed')?.number;
   const currentRevision =
-    installedNumber === undefined ? ok(null) : await application.readRevision(helm, installedNumber);
+    installedNumber === undefined ? ok(null) : await wholeRelease.readRevision(helm, installedNumber);
   if (!currentRevision.ok) return currentRevision;
   const installed = currentRevision.value?.objects ?? [];
   const source: ResultOrFindings<RenderedSource> =
@@ -108,7 +109,7 @@ export const readDesiredHelmRelease = async (
   // existing objects. Only `--no-hooks` prevents that, so the action runs the chart's hooks itself if a rollback hook
   // may hold data.
   const mayLoseHook =
-    helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS) &&
+    helm.command.hasFlag(...ROLLBACK_ON_FAILURE_FLAGS) &&
     currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);
   const desiredSource = mayLoseHook ? withHooksAsMigrations(source.value) : source.value;
   const { rendered, chart } = desiredSource;
@@ -127,17 +128,17 @@ export const readDesiredHelmRelease = async (
       revision: latestRevision?.number ?? 0,
       timeoutMs: helm.command.timeoutMs,
       ...(installedNumber !== undefined &&
-        installedNumber !== latestRevision?.number && { installed: installedNumber }),
+        installedNumber !== latestRevision?.number && { installedRevision: installedNumber }),
       ...(rollback !== undefined && { rollbackTo: rollback.target }),
-      ...(rollback?.undoes !== undefined && { undoes: rollback.undoes }),
+      ...(rollback?.undoneDigest !== undefined && { undoneDigest: rollback.undoneDigest }),
       ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
       ...(hookJobs.length > 0 && { hookJobs }),
       ...(rendered?.isServerSide && { isServerSide: true }),
-      ...(chart !== undefined && chart.generated.length > 0 && { hasGenerated: true }),
+      ...(chart !== undefined && chart.generated.length > 0 && { generatesValues: true }),
     },
     installed,
     wasServerSide: currentRevision.value?.release.isServerSide === true,
-    isDue: !isUnchanged,
+    mustRun: !isUnchanged,
     isLeftOver: (live) => isLeftOverFromRollback(namespace, installed, live),
     merge: (desired, live) =>
       simulateHelmUpgrade(
@@ -155,32 +156,32 @@ export const planHelmDeletions = async (
   locate: ObjectLocator,
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
-  const { application, namespace, signal } = planning;
+  const { wholeRelease, namespace, signal } = planning;
   const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
   const refs = [...newHooks, ...installed]
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
   if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects, report);
   const deleted = await mapInBatches(refs, async (ref) => {
-    const live = await application.cluster.read(ref, signal);
+    const live = await wholeRelease.cluster.read(ref, signal);
     return live.kind === 'missing' || (live.kind === 'ok' && hasKeepResourcePolicy(live.value)) ? [] : [ref];
   });
   return ok({ deleted: deleted.flat() });
 };
 
 export const checkServerSideApplyConflicts = async (
-  { application, namespace }: PlanningContext,
+  { wholeRelease, namespace }: PlanningContext,
   { helm: helmPlan, wasServerSide }: DesiredRelease,
   items: readonly PlannedObject[],
 ): Promise<readonly Finding[]> => {
-  const helm = application.getHelmClient(namespace);
+  const helm = wholeRelease.getHelmClient(namespace);
   if (!helm?.ok || helmPlan?.isServerSide !== true) return [];
   const candidates: ApplyCandidate[] = [];
   for (const { ref, live, desired } of items)
     if (live !== null) candidates.push({ ref, live, desired: withNameAndNamespace(desired, ref) });
   const isMigrating = wasServerSide !== true || helmPlan.rollbackTo !== undefined;
   const conflictingObjects = await findServerSideApplyConflicts(
-    application.cluster,
+    wholeRelease.cluster,
     helm.value.command,
     namespace,
     candidates,

@@ -11,8 +11,8 @@ import {
   toCacheKey,
 } from '../../../base/kube/objects/objects.ts';
 import { mergePermissions } from '../../../base/kube/objects/rbac.ts';
-import type { PlannedMigration } from '../../../base/model/application.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
+import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { checkRbacPermissions } from '../../../preflight/rbac.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
@@ -47,12 +47,13 @@ const listRequiredDeployments = ({ spec }: PlanningContext): readonly string[] =
 
 const checkReleaseContainsDeployment = (
   { name, namespace }: Pick<ObjectRef, 'name' | 'namespace'>,
-  { via, undoes, rendered }: DesiredRelease,
+  { via, undoneDigest, rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
   report: ReportFinding,
 ): void => {
   const deployments = refs.filter(({ kind }) => kind === 'Deployment');
-  const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
+  const shouldContainDeployment =
+    via === 'helm' ? rendered !== undefined : via === 'apply' && undoneDigest === undefined;
   if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace)) return;
   const deploymentNames = deployments.map((ref) =>
     ref.namespace === namespace ? ref.name : `${ref.name} (namespace ${ref.namespace})`,
@@ -85,7 +86,7 @@ const planObjectDeletions = async (
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { created, via } = desiredRelease;
-  const remaining = items.map(({ next }) => next);
+  const remaining = items.map(({ afterRelease }) => afterRelease);
   if (created !== undefined) return planRollbackDeletions(planning, created, remaining, report);
   if (via !== 'apply') return planHelmDeletions(planning, desiredRelease, locate, report);
   return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items), report);
@@ -100,7 +101,7 @@ export const compareReleaseObjectsWithCluster = async (
   desiredRelease: DesiredRelease,
   report: ReportFinding,
 ): Promise<ResultOrFindings<ClusterComparison>> => {
-  const { application, namespace, signal, stable } = planning;
+  const { wholeRelease, namespace, signal, stable } = planning;
   const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
   const locate = await createObjectRefResolver(planning, [
     ...releaseObjects,
@@ -138,7 +139,7 @@ export const compareReleaseObjectsWithCluster = async (
     ...listPermissionsForPlannedChanges(planning, desiredRelease, {
       items: readResult.items,
       // A rollback that may not delete the new objects still restores the others, and then reports them.
-      deleted: deletions.ok && desiredRelease.undoes === undefined ? deletions.value.deleted : [],
+      deleted: deletions.ok && desiredRelease.undoneDigest === undefined ? deletions.value.deleted : [],
       migrations,
       refs,
     }),
@@ -147,7 +148,7 @@ export const compareReleaseObjectsWithCluster = async (
   // Permissions for cluster-scoped kinds are not checked in advance, because a Role cannot grant them. If one is
   // missing, the request that needs it reports the error.
   const permissions = mergePermissions(neededPermissions.filter((permission) => permission.namespace !== ''));
-  const rbacFindings = await checkRbacPermissions(application.cluster, permissions, namespace, signal);
+  const rbacFindings = await checkRbacPermissions(wholeRelease.cluster, permissions, namespace, signal);
   const readErrors = readResult.problems.filter(
     ({ ref, answer }) => !hasErrors(rbacFindings) || ref.namespace === '' || answer.kind !== 'forbidden',
   );

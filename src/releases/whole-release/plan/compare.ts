@@ -26,7 +26,7 @@ export interface PlannedObject {
   /** The object as it is written in the manifests or the rendered chart. */
   readonly desired: KubeObject;
   /** The object as it will be after the release. After the dry run, this is the API server's response. */
-  readonly next: KubeObject;
+  readonly afterRelease: KubeObject;
   /** The request that applies the change, or null if the object is already up to date. */
   readonly request: WriteRequest | null;
 }
@@ -72,11 +72,11 @@ export const generateObjectName = (object: KubeObject, objects: readonly KubeObj
 
 export const createObjectRefResolver = async (
   {
-    application: { cluster },
+    wholeRelease: { cluster },
     namespace,
     rolloutId,
     signal,
-  }: Pick<PlanningContext, 'application' | 'namespace' | 'rolloutId' | 'signal'>,
+  }: Pick<PlanningContext, 'wholeRelease' | 'namespace' | 'rolloutId' | 'signal'>,
   objects: readonly KubeObject[],
 ): Promise<ResultOrFindings<ObjectLocator>> => {
   const servedKinds = await cluster.listKinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
@@ -116,11 +116,11 @@ export const buildObjectPermission = (ref: Omit<ObjectRef, 'name'>, verbs: reado
 });
 
 export const buildObjectErrorFinding = (
-  { application }: PlanningContext,
+  { wholeRelease }: PlanningContext,
   ref: ObjectRef,
   error: CallProblem,
 ): Finding => {
-  const apiFinding = toApiErrorFinding(error, formatObjectName(ref), application.cluster.server);
+  const apiFinding = toApiErrorFinding(error, formatObjectName(ref), wholeRelease.cluster.server);
   const message = `${formatObjectName(ref)}: ${error.kind === 'invalid' ? error.message : apiFinding.message}`;
   if (apiFinding.rule !== 'api-rejected') return { ...apiFinding, message };
   const isImmutable = isJobKind(ref) && error.message.includes('immutable');
@@ -136,8 +136,8 @@ export interface PlannedObjectsResult {
 }
 
 export const readLiveObjectsAndDiff = async (
-  { application: { cluster }, signal }: PlanningContext,
-  { via, undoes, merge }: Pick<DesiredRelease, 'via' | 'undoes' | 'merge'>,
+  { wholeRelease: { cluster }, signal }: PlanningContext,
+  { via, undoneDigest, merge }: Pick<DesiredRelease, 'via' | 'undoneDigest' | 'merge'>,
   locatedObjects: readonly { readonly ref: ObjectRef; readonly object: KubeObject }[],
 ): Promise<PlannedObjectsResult> => {
   const results = await mapInBatches(locatedObjects, async (entry) => ({
@@ -150,11 +150,11 @@ export const readLiveObjectsAndDiff = async (
     const desired = withNameAndNamespace(object, ref);
     if (answer.kind === 'ok') {
       const live = answer.value;
-      const next = merge(desired, live);
-      items.push({ ref, live, desired, next, request: buildMergePatchRequest(ref, live, next, false) });
+      const afterRelease = merge(desired, live);
+      items.push({ ref, live, desired, afterRelease, request: buildMergePatchRequest(ref, live, afterRelease, false) });
     } else if (answer.kind === 'missing') {
-      const next = via === 'apply' && undoes === undefined ? withLastAppliedAnnotation(desired) : desired;
-      items.push({ ref, live: null, desired, next, request: buildCreateObjectRequest(ref, next) });
+      const next = via === 'apply' && undoneDigest === undefined ? withLastAppliedAnnotation(desired) : desired;
+      items.push({ ref, live: null, desired, afterRelease: next, request: buildCreateObjectRequest(ref, next) });
     } else {
       problems.push({ ref, answer });
     }
@@ -171,11 +171,13 @@ export const dryRunPlannedObjects = async (
   items: readonly PlannedObject[],
   { isLenient, mayBeMissing }: { readonly isLenient: boolean; readonly mayBeMissing: boolean },
 ): Promise<{ readonly items: readonly PlannedObject[]; readonly findings: readonly Finding[] }> => {
-  const { application, signal } = planning;
-  const changedKinds = listKindsDefinedByCrds(items.filter(({ request }) => request !== null).map(({ next }) => next));
+  const { wholeRelease, signal } = planning;
+  const changedKinds = listKindsDefinedByCrds(
+    items.filter(({ request }) => request !== null).map(({ afterRelease }) => afterRelease),
+  );
   const results = await mapInBatches(items, async (item): Promise<{ item: PlannedObject; refused?: Finding }> => {
     if (item.request === null) return { item };
-    const result = await application.cluster.send(
+    const result = await wholeRelease.cluster.send(
       { ...item.request, ...(isLenient && { isLenient }) },
       { dryRun: true, signal },
     );
@@ -193,7 +195,7 @@ export const dryRunPlannedObjects = async (
     const isSame =
       item.live !== null &&
       toCanonicalJson(withoutServerSetFields(item.live)) === toCanonicalJson(withoutServerSetFields(result.value));
-    return { item: { ...item, next: result.value, request: isSame ? null : item.request } };
+    return { item: { ...item, afterRelease: result.value, request: isSame ? null : item.request } };
   });
   return { items: results.map(({ item }) => item), findings: results.flatMap(({ refused }) => refused ?? []) };
 };

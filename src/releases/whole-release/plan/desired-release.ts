@@ -28,8 +28,8 @@ export const loadDesiredRelease = async (
   planning: PlanningContext,
   report: ReportFinding,
 ): Promise<ResultOrFindings<DesiredRelease | null>> => {
-  const { application, spec, namespace, stable } = planning;
-  const helm = application.getHelmClient(namespace);
+  const { wholeRelease, spec, namespace, stable } = planning;
+  const helm = wholeRelease.getHelmClient(namespace);
   if (helm !== null && !helm.ok) return helm;
   const isRollback = spec.command === 'rollback';
   if (helm !== null && !(isRollback && (await wasReleasedOutsideHelm(planning, helm.value))))
@@ -44,8 +44,8 @@ export const loadDesiredRelease = async (
     const advice = `Add \`helm: upgrade ${release}\` to this step`;
     return problem([createFinding('rollback-needs-helm', { where: 'helm', message, advice })]);
   }
-  const source = await application.loadSource(namespace);
+  const source = await wholeRelease.loadSource(namespace);
   if (!source.ok) return source;
-  if (!spec.application?.apply.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
+  if (!spec.wholeRelease?.apply.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
   return ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease });
 };

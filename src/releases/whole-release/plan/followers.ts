@@ -26,10 +26,10 @@ const findWorkloadKindByAlias = (word: string): ResourceKind | undefined =>
   );
 
 const findWorkloadsInFollowersInput = async (
-  { application, spec, namespace, signal }: PlanningContext,
+  { wholeRelease, spec, namespace, signal }: PlanningContext,
   text: string,
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
-  const { cluster } = application;
+  const { cluster } = wholeRelease;
   const entries = text.split(/[\s,]+/).filter((entry) => entry !== '');
   const isSelector =
     /[=(!]/.test(text) ||
@@ -85,7 +85,7 @@ export const buildImageUpdateForOtherWorkloads = async (
   planning: PlanningContext,
   source: ReleaseSource,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
-  const text = planning.application.spec?.followers ?? null;
+  const text = planning.wholeRelease.spec?.followers ?? null;
   const followers = text === null ? ok([]) : await findWorkloadsInFollowersInput(planning, text);
   if (!followers.ok) return followers;
   const images = planning.spec.images.map(({ image }) => image);

@@ -3,10 +3,9 @@ import { createFinding, type ReportFinding } from '../../../base/findings/findin
 import { withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
 import { parseLastReleaseAnnotation } from '../../../base/kube/objects/last-release.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { ReleaseRecord } from '../../../base/model/application.ts';
+import type { ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import type { InstalledRevision } from '../application.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { findEarlierLiveRevision, type HelmRevision, haveSameOrigin } from '../helm/history.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
@@ -15,6 +14,7 @@ import { mayOwnVolumeClaims, withDataPreserved } from '../objects/retention.ts';
 import { listWorkloadImages } from '../objects/workloads.ts';
 import { listNewHooks, restoreRevisionHooks } from '../rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
+import type { InstalledRevision } from '../session.ts';
 import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, type SourceMigration } from '../source.ts';
 import {
   createObjectRefResolver,
@@ -31,10 +31,10 @@ export interface HelmRollbackSource
     Pick<DesiredRelease, 'rendered' | 'configHooks' | 'newHooks'> {
   readonly rollback: {
     /** The revision whose objects are in the cluster, at least in part. */
-    readonly current: number;
+    readonly currentRevision: number;
     readonly target: number;
     /** The digest of the release whose rollback record applies. */
-    readonly undoes?: string;
+    readonly undoneDigest?: string;
   };
 }
 
@@ -62,7 +62,7 @@ const previewHelmWrites = async (
 
 /** True if stable got its version after Helm's last revision, from an `image` release or from `kubectl set image`. */
 export const wasReleasedOutsideHelm = async (planning: PlanningContext, helm: HelmClient): Promise<boolean> => {
-  const { application, spec, namespace, stable } = planning;
+  const { wholeRelease, spec, namespace, stable } = planning;
   const history = await helm.readHistory();
   const latest = history.ok ? history.value.at(-1) : undefined;
   if (stable === null || spec.group !== undefined || latest?.status !== 'deployed') return false;
@@ -72,7 +72,7 @@ export const wasReleasedOutsideHelm = async (planning: PlanningContext, helm: He
   if (Math.max(parseLastReleaseAnnotation(stable).templateOnlyAt ?? 0, followersAt ?? 0) > latest.updatedAt)
     return true;
 
-  const revision = await application.readRevision(helm, latest.number);
+  const revision = await wholeRelease.readRevision(helm, latest.number);
   const manifests = revision.ok
     ? revision.value.objects.filter((object) => isSameKubeObject(namespace, object, stable))
     : [];
@@ -80,7 +80,10 @@ export const wasReleasedOutsideHelm = async (planning: PlanningContext, helm: He
   const preview = await previewHelmWrites(planning, manifests, manifests);
   const serializeImages = (workload: KubeObject | null): string =>
     toCanonicalJson(listWorkloadImages(workload).map(({ image }) => withoutImageDigest(image)));
-  return preview.ok && preview.value.some(({ live, next }) => serializeImages(live) !== serializeImages(next));
+  return (
+    preview.ok &&
+    preview.value.some(({ live, afterRelease }) => serializeImages(live) !== serializeImages(afterRelease))
+  );
 };
 
 /** True if a failed upgrade has changed an object, which a rollback must then take back first. */
@@ -102,41 +105,43 @@ const chooseRevisions = async (
   planning: PlanningContext,
   helm: HelmClient,
   history: readonly HelmRevision[],
-): Promise<ResultOrFindings<{ readonly current: number; readonly target: number } | null>> => {
-  const { application, stable } = planning;
+): Promise<ResultOrFindings<{ readonly currentRevision: number; readonly target: number } | null>> => {
+  const { wholeRelease, stable } = planning;
   const live = history.findLast(({ wasLive }) => wasLive);
   if (live === undefined) return ok(null);
   const laterRevisions = history.filter(({ number }) => number > live.number);
   const failedUpgrade = laterRevisions.findLast(({ isRollback }) => !isRollback);
   if (failedUpgrade !== undefined && !laterRevisions[0]?.isRollback) {
-    const failedRevision = await application.readRevision(helm, failedUpgrade.number);
+    const failedRevision = await wholeRelease.readRevision(helm, failedUpgrade.number);
     if (!failedRevision.ok) return failedRevision;
-    const liveRevision = await application.readRevision(helm, live.number);
+    const liveRevision = await wholeRelease.readRevision(helm, live.number);
     if (!liveRevision.ok) return liveRevision;
     const isApplied = await wasPartlyApplied(planning, failedRevision.value, liveRevision.value);
     if (!isApplied.ok) return isApplied;
     if (isApplied.value || failedUpgrade !== history.at(-1))
-      return ok({ current: failedUpgrade.number, target: live.number });
+      return ok({ currentRevision: failedUpgrade.number, target: live.number });
   }
   const openTarget = readReleaseRecord(stable)?.openRollback?.revision;
   if (openTarget !== undefined && haveSameOrigin(history, openTarget, live.number))
-    return ok({ current: live.number, target: live.number });
+    return ok({ currentRevision: live.number, target: live.number });
   const earlier = findEarlierLiveRevision(history, live);
-  return ok(earlier === undefined ? null : { current: live.number, target: earlier.number });
+  return ok(earlier === undefined ? null : { currentRevision: live.number, target: earlier.number });
 };
 
 /** Returns stable's record if it describes the step from `target` to `current`. */
 const findRecordOfRevision = (
   stable: KubeObject | null,
   history: readonly HelmRevision[],
-  { current, target }: HelmRollbackSource['rollback'],
+  { currentRevision, target }: HelmRollbackSource['rollback'],
 ): ReleaseRecord | null => {
   const record = parseReleaseRecord(stable);
   if (record?.revisions === undefined) return null;
   const { own, earlier } = record.revisions;
   // After an upgrade that failed, the record has only what the next one found left to change.
   const isWhole = history.some(({ number, wasLive }) => number === earlier && wasLive);
-  return isWhole && haveSameOrigin(history, own, current) && haveSameOrigin(history, earlier, target) ? record : null;
+  return isWhole && haveSameOrigin(history, own, currentRevision) && haveSameOrigin(history, earlier, target)
+    ? record
+    : null;
 };
 
 const toHookMigration = (object: KubeObject): SourceMigration => ({
@@ -153,7 +158,7 @@ export const loadHelmRollback = async (
   history: readonly HelmRevision[],
   report: ReportFinding,
 ): Promise<ResultOrFindings<HelmRollbackSource>> => {
-  const { application, namespace, rolloutId, stable } = planning;
+  const { wholeRelease, namespace, rolloutId, stable } = planning;
   const { release } = helm.command;
   const revisions = await chooseRevisions(planning, helm, history);
   if (!revisions.ok) return revisions;
@@ -162,9 +167,9 @@ export const loadHelmRollback = async (
     const advice = 'Release the earlier version with `command: run`';
     return problem([createFinding('rollback-no-helm-revision', { where: 'helm', message, advice })]);
   }
-  const current = await application.readRevision(helm, revisions.value.current);
+  const current = await wholeRelease.readRevision(helm, revisions.value.currentRevision);
   if (!current.ok) return current;
-  const target = await application.readRevision(helm, revisions.value.target);
+  const target = await wholeRelease.readRevision(helm, revisions.value.target);
   if (!target.ok) return target;
   const record = findRecordOfRevision(stable, history, revisions.value);
   const entries = record === null ? ok(null) : await readRecordedEntries(planning, record);
@@ -172,12 +177,12 @@ export const loadHelmRollback = async (
 
   const revision = revisions.value.target;
   const objects = await correctRevisionObjects({
-    ...{ application, namespace, release, revision },
+    ...{ wholeRelease, namespace, release, revision },
     ...{ objects: target.value.objects, installed: current.value.objects, entries: entries.value ?? [] },
   });
   if (!objects.ok) return objects;
   const hookRollback = {
-    application,
+    wholeRelease,
     namespace,
     target: target.value,
     current: current.value,
@@ -186,7 +191,7 @@ export const loadHelmRollback = async (
   const restoredHooks = await restoreRevisionHooks(hookRollback);
   if (!restoredHooks.ok) return restoredHooks;
   const hooks = restoredHooks.value.map(({ object }) => object);
-  application.correctedRevisions.set(revision, [...hooks, ...objects.value]);
+  wholeRelease.correctedRevisions.set(revision, [...hooks, ...objects.value]);
 
   const configHooks = [...target.value.configHooks, ...current.value.configHooks];
   const changedHooks = restoredHooks.value.filter(({ isChanged }) => isChanged).map(({ object }) => object);
@@ -211,6 +216,6 @@ export const loadHelmRollback = async (
     digest: computeReleaseDigest(rolloutId),
     rendered: target.value.release,
     configHooks: hooks.filter((hook) => configHooks.some((other) => isSameKubeObject(namespace, hook, other))),
-    rollback: { ...revisions.value, ...(record !== null && entries.value !== null && { undoes: record.digest }) },
+    rollback: { ...revisions.value, ...(record !== null && entries.value !== null && { undoneDigest: record.digest }) },
   });
 };

@@ -3,12 +3,12 @@ import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { toCacheKey } from '../../../base/kube/objects/objects.ts';
-import type { ConfigCopy } from '../../../base/model/application.ts';
+import type { ConfigCopy } from '../../../base/model/whole-release.ts';
 import {
   listJobsAfterPromotion,
-  type PlannedApplication,
   type PlannedMigration,
-} from '../../../base/model/application.ts';
+  type PlannedWholeRelease,
+} from '../../../base/model/whole-release.ts';
 import { asCount, asRecord } from '../../../base/util/shape.ts';
 import { readSyncWave } from '../annotated-jobs.ts';
 import { buildCreateObjectRequest } from '../objects/apply.ts';
@@ -23,19 +23,19 @@ const getNameOrPrefix = ({ metadata }: KubeObject): string =>
   metadata.name || String(asRecord(metadata)['generateName']);
 
 const toPlannedMigration = (
-  { application, namespace, rolloutId }: PlanningContext,
+  { wholeRelease, namespace, rolloutId }: PlanningContext,
   { digest, migrations }: DesiredRelease,
   ref: ObjectRef,
   source: SourceMigration,
 ): PlannedMigration => {
   const { object, origin, when, replaces, deleteOn, annotation } = source;
-  const helm = application.getHelmClient(namespace);
-  const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
+  const helm = wholeRelease.getHelmClient(namespace);
+  const ttlSeconds = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
   return {
     ...{ ref, index: migrations.indexOf(source), when, deleteOn, replaces },
     // A hook runs for each event of each attempt. A Job from `migrations` is not repeated once it has completed.
-    mark: origin === 'hook' || annotation !== undefined ? `${rolloutId}-${when}` : digest,
-    ...(ttl !== null && { ttl }),
+    runId: origin === 'hook' || annotation !== undefined ? `${rolloutId}-${when}` : digest,
+    ...(ttlSeconds !== null && { ttlSeconds }),
     ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
   };
 };
@@ -63,7 +63,7 @@ export const planMigrations = (
   const buildDryRun = (job: KubeObject): PlannedObject => {
     const ref = resolveRef(job);
     const request = buildCreateObjectRequest(ref, withNameAndNamespace(job, ref));
-    return { ref, live: null, desired: job, next: job, request };
+    return { ref, live: null, desired: job, afterRelease: job, request };
   };
   return {
     migrations: sources.map((source) =>
@@ -85,7 +85,7 @@ export const listChartHookJobs = (
 /** Names the Jobs that the canary cannot rely on, and those that do not run at all. */
 export const checkJobSchedule = (
   { migrations }: DesiredRelease,
-  plan: PlannedApplication,
+  plan: PlannedWholeRelease,
   report: ReportFinding,
 ): void => {
   const lateJobs = listJobsAfterPromotion(plan);
@@ -125,8 +125,8 @@ export const checkHooksReplacingStableConfig = (
   migrations: readonly PlannedMigration[],
   report: ReportFinding,
 ): void => {
-  for (const { ref, live, next } of configHooks) {
-    if (serializeConfigData(live) === serializeConfigData(next)) continue;
+  for (const { ref, live, afterRelease } of configHooks) {
+    if (serializeConfigData(live) === serializeConfigData(afterRelease)) continue;
     if (!stables.some((stable) => workloadReadsConfig(stable, ref))) continue;
     if (!migrations.some((hook) => hook.when === 'before' && toCacheKey(hook.ref) === toCacheKey(ref))) continue;
     const message = `${ref.kind} ${ref.name} is a pre-upgrade hook and stable reads it. It changes before the canary starts, so a new pod of stable gets its new content`;

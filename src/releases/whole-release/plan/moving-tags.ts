@@ -6,7 +6,7 @@ import { findRegistryDigest } from '../../../base/kube/objects/image-id.ts';
 import { hasMovingTag, withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { createListRef, POD } from '../../../base/kube/objects/objects.ts';
-import type { ImagePin, PlannedApplication } from '../../../base/model/application.ts';
+import type { ImagePin, PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
 import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
@@ -17,8 +17,8 @@ import {
   isRollingWorkloadKind,
   listWorkloadImages,
 } from '../objects/workloads.ts';
-import type { ApplicationPlan, NamedDeployment, PlannedCanary } from './application-plan.ts';
 import type { PlanningContext } from './planning.ts';
+import type { NamedDeployment, PlannedCanary, WholeReleasePlan } from './release-plan.ts';
 
 const OWN_TAG_ADVICE = 'Give each build its own tag, such as the commit, or use its digest';
 
@@ -53,13 +53,13 @@ const findRunningBuild = (image: string, pods: readonly KubeObject[]): ImagePin 
 };
 
 const readRunningBuilds = async (
-  { application, namespace, signal }: PlanningContext,
+  { wholeRelease, namespace, signal }: PlanningContext,
   workloads: readonly KubeObject[],
 ): Promise<readonly ImagePin[]> => {
   const builds = await mapInBatches(workloads, async (workload) => {
     const images = listMovingTags([workload]);
     if (images.length === 0) return [];
-    const pods = await application.cluster.list(
+    const pods = await wholeRelease.cluster.list(
       createListRef(POD, namespace, formatPodLabelSelector(workload)),
       signal,
     );
@@ -74,7 +74,7 @@ const checkReleasedTag = (
   canaries: readonly PlannedCanary[],
   report: ReportFinding,
 ): void => {
-  for (const image of listUnpinnedMovingTags(item?.next ?? null)) {
+  for (const image of listUnpinnedMovingTags(item?.afterRelease ?? null)) {
     const message = canaries.some((canary) => canary.ref === ref)
       ? `${image} is a moving tag. A stable pod that restarts may pull the new build, even after a failed canary`
       : `If ${image} was pushed again, that build was not released`;
@@ -98,9 +98,9 @@ const checkBuildIsKnown = (
 
 export const planMovingTags = async (
   planning: PlanningContext,
-  { plan, items, named, canaries }: Omit<ApplicationPlan, 'warnings'>,
+  { plan, items, namedDeployments, canaries }: Omit<WholeReleasePlan, 'warnings'>,
   report: ReportFinding,
-): Promise<Pick<PlannedApplication, 'previousBuilds' | 'pins'>> => {
+): Promise<Pick<PlannedWholeRelease, 'previousBuilds' | 'imagePins'>> => {
   if (plan.via === 'followers' || plan.isFirst) return {};
   const changedWorkloads = items
     .filter(({ ref }) => isRollingWorkloadKind(ref) && ref.namespace === planning.namespace)
@@ -114,18 +114,18 @@ export const planMovingTags = async (
       : await readRunningBuilds(planning, [...canaries.map(({ stable }) => stable), ...changedWorkloads]);
   const fields = previousBuilds.length > 0 ? { previousBuilds } : {};
   if (planning.spec.command !== 'rollback') {
-    for (const deployment of named) checkReleasedTag(deployment, canaries, report);
+    for (const deployment of namedDeployments) checkReleasedTag(deployment, canaries, report);
     return fields;
   }
 
-  const pins = (readRecordToUndo(planning.stable) ?? record)?.previousBuilds ?? [];
+  const imagePins = (readRecordToUndo(planning.stable) ?? record)?.previousBuilds ?? [];
   for (const { ref, stable } of canaries) {
-    const next = named.find((deployment) => deployment.ref === ref)?.item?.next ?? stable;
-    checkBuildIsKnown(stable, next, pins, report);
+    const next = namedDeployments.find((deployment) => deployment.ref === ref)?.item?.afterRelease ?? stable;
+    checkBuildIsKnown(stable, next, imagePins, report);
   }
-  for (const { image } of plan.via === 'helm' ? pins : []) {
+  for (const { image } of plan.via === 'helm' ? imagePins : []) {
     const message = `\`helm rollback\` writes ${image} without its digest. The digest is added at once, but a pod of the current build may start in between`;
     report('image-mutable-tag', { where: 'image', message, advice: OWN_TAG_ADVICE });
   }
-  return { ...fields, ...(pins.length > 0 && { pins }) };
+  return { ...fields, ...(imagePins.length > 0 && { imagePins }) };
 };

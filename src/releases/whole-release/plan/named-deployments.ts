@@ -5,10 +5,10 @@ import { createObjectRef, DEPLOYMENT, toCacheKey } from '../../../base/kube/obje
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import { computePodTemplateDigest, readRecordToUndo } from '../objects/record.ts';
 import { workloadReadsConfig } from '../objects/workloads.ts';
-import type { NamedDeployment, PlannedCanary } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
 import { hasStaleConfig } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
+import type { NamedDeployment, PlannedCanary } from './release-plan.ts';
 
 export const findNamedDeployments = (
   { spec, namespace, deployments }: PlanningContext,
@@ -27,9 +27,9 @@ export const isRolledBackWithStable = ({ spec, stable }: PlanningContext, live: 
 };
 
 /** An `image` input is assumed to be new until the pre-flight checks have compared it. */
-const hasNewPodVersion = ({ via, undoes }: DesiredRelease, { item }: NamedDeployment): boolean => {
-  if (item === undefined) return via === 'followers' && undoes === undefined;
-  return computePodTemplateDigest(item.live) !== computePodTemplateDigest(item.next);
+const hasNewPodVersion = ({ via, undoneDigest }: DesiredRelease, { item }: NamedDeployment): boolean => {
+  if (item === undefined) return via === 'followers' && undoneDigest === undefined;
+  return computePodTemplateDigest(item.live) !== computePodTemplateDigest(item.afterRelease);
 };
 
 /** Returns null if the Deployment is new or is removed, or if its pods stay as they are. */
@@ -41,10 +41,10 @@ export const planCanary = (
 ): PlannedCanary | null => {
   const { ref, live, item } = deployment;
   if (live === null || (item === undefined && desiredRelease.via === 'helm')) return null;
-  const next = item?.next ?? null;
-  if (hasNewPodVersion(desiredRelease, deployment)) return { ref, stable: live, next, restartsStable: false };
-  if (next === null) return null;
+  const nextStable = item?.afterRelease ?? null;
+  if (hasNewPodVersion(desiredRelease, deployment)) return { ref, stable: live, nextStable, restartsStable: false };
+  if (nextStable === null) return null;
   const hasNewConfig =
-    changedConfig.some((config) => workloadReadsConfig(next, config)) || hasStaleConfig(planning, live);
-  return hasNewConfig ? { ref, stable: live, next, restartsStable: true } : null;
+    changedConfig.some((config) => workloadReadsConfig(nextStable, config)) || hasStaleConfig(planning, live);
+  return hasNewConfig ? { ref, stable: live, nextStable, restartsStable: true } : null;
 };

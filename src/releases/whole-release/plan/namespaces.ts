@@ -8,13 +8,13 @@ import type { DesiredRelease, PlanningContext } from './planning.ts';
  * exempt, because Helm honours their namespaces.
  */
 export const checkObjectNamespaces = (
-  { application, namespace }: PlanningContext,
+  { wholeRelease, namespace }: PlanningContext,
   desiredRelease: DesiredRelease,
   locate: ObjectLocator,
   report: ReportFinding,
 ): void => {
-  const isNamespaceGiven = application.spec?.isNamespaceGiven === true || desiredRelease.via === 'helm';
-  if (!isNamespaceGiven || desiredRelease.undoes !== undefined) return;
+  const isNamespaceGiven = wholeRelease.spec?.isNamespaceGiven === true || desiredRelease.via === 'helm';
+  if (!isNamespaceGiven || desiredRelease.undoneDigest !== undefined) return;
   const isFromChart = desiredRelease.via === 'helm';
   const migrations = desiredRelease.migrations
     .filter(({ origin }) => !isFromChart || origin === 'file')

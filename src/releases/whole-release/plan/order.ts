@@ -1,7 +1,7 @@
 import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import type { ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { getApiGroup, type KubeObject, type ResourceKind } from '../../../base/kube/objects/objects.ts';
-import type { ApplicationChange, ConfigCopy } from '../../../base/model/application.ts';
+import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
 import { computePodTemplateDigest } from '../objects/record.ts';
 import { serializeConfigData } from '../objects/secret-data.ts';
 import {
@@ -17,9 +17,9 @@ import { listPortChanges, listRemovedServicePorts } from './service-ports.ts';
 export interface OrderingInput {
   readonly items: readonly PlannedObject[];
   /** The Deployments in `deployment`, as they will be after the release. */
-  readonly apps: readonly KubeObject[];
+  readonly nextStables: readonly KubeObject[];
   /** The same Deployments as they are now. */
-  readonly stables: readonly KubeObject[];
+  readonly liveStables: readonly KubeObject[];
   /** All Deployments in `deployment`, including those that are new. */
   readonly namedItems: readonly PlannedObject[];
   /** Returns true if a release that was rolled back created this object. */
@@ -36,7 +36,7 @@ export interface OrderingInput {
 }
 
 export interface ReleaseOrder {
-  readonly changes: readonly ApplicationChange[];
+  readonly changes: readonly ObjectChange[];
   readonly copies: readonly ConfigCopy[];
   /** The ConfigMaps and Secrets whose content changes for pods that are running. */
   readonly changedConfig: readonly ObjectRef[];
@@ -58,27 +58,29 @@ const AUTOSCALER_KINDS = ['HorizontalPodAutoscaler', 'ScaledObject', 'VerticalPo
  * Ranks an object for the apply order. Kinds that pods depend on, such as Namespaces and ConfigMaps, come first, in the
  * order of `PREREQUISITE_KINDS`. Workloads and Jobs come last.
  */
-const getApplyOrderRank = ({ ref }: Pick<ApplicationChange, 'ref'>): number => {
+const getApplyOrderRank = ({ ref }: Pick<ObjectChange, 'ref'>): number => {
   if (PREREQUISITE_KINDS.includes(ref.kind)) return PREREQUISITE_KINDS.indexOf(ref.kind);
   return ['apps', 'batch'].includes(getApiGroup(ref)) ? 101 : 100;
 };
 
-const workloadRunsAppImage = ({ apps }: OrderingInput, workload: KubeObject): boolean =>
-  matchImagesByRepository(workload, apps.map(getAppImage)).length > 0;
+const workloadRunsAppImage = ({ nextStables }: OrderingInput, workload: KubeObject): boolean =>
+  matchImagesByRepository(workload, nextStables.map(getAppImage)).length > 0;
 
 /**
  * True if a new object must be created before the canary starts. Besides config and other prerequisites, that includes
  * a new backend such as Redis. A workload counts as a backend if a Service selects it, and it is named in
  * `deployment` or does not run the app's image.
  */
-const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObject): boolean => {
+const isNeededBeforeCanary = (ordering: OrderingInput, { ref, afterRelease }: PlannedObject): boolean => {
   if (ordering.permissivePolicies.some((policy) => policy.ref === ref)) return true;
   if (ref.apiVersion === 'v1' && ref.kind === 'Service')
-    return !ordering.apps.some((app) => serviceSelectsWorkload(next, app));
+    return !ordering.nextStables.some((app) => serviceSelectsWorkload(afterRelease, app));
   if (!isRollingWorkloadKind(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
   return (
-    (ordering.namedItems.some((item) => item.ref === ref) || !workloadRunsAppImage(ordering, next)) &&
-    ordering.items.some((item) => item.ref.kind === 'Service' && serviceSelectsWorkload(item.next, next))
+    (ordering.namedItems.some((item) => item.ref === ref) || !workloadRunsAppImage(ordering, afterRelease)) &&
+    ordering.items.some(
+      (item) => item.ref.kind === 'Service' && serviceSelectsWorkload(item.afterRelease, afterRelease),
+    )
   );
 };
 
@@ -94,56 +96,57 @@ const isReadByAny = (workloads: readonly KubeObject[], { ref }: PlannedObject): 
  * included.
  */
 export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder => {
-  const { items, apps, stables, isLeftOver, namespace, migrations, rolloutId } = ordering;
+  const { items, nextStables, liveStables, isLeftOver, namespace, migrations, rolloutId } = ordering;
   // New objects that the canary needs are applied before it starts. An object that a rolled-back release left behind
   // counts as new. Config that stable already refers to, as `optional`, is tested in a copy instead.
   const earlyItems = items.filter(
     (item) =>
       (item.live === null || isLeftOver(item.live)) &&
-      !isReadByAny(stables, item) &&
+      !isReadByAny(liveStables, item) &&
       isNeededBeforeCanary(ordering, item),
   );
   // A hook that is immutable can only be replaced, so it runs like any other hook.
   const testedHooks = ordering.configHooks.filter(
-    (hook) => isReadByAny(stables, hook) && isReadByAny(apps, hook) && hook.live?.['immutable'] !== true,
+    (hook) => isReadByAny(liveStables, hook) && isReadByAny(nextStables, hook) && hook.live?.['immutable'] !== true,
   );
   const changedConfig = [...items, ...testedHooks]
     .filter((item) => !earlyItems.includes(item))
     .filter(
-      ({ ref, live, next }) =>
+      ({ ref, live, afterRelease }) =>
         ref.apiVersion === 'v1' &&
         ref.namespace === namespace &&
-        serializeConfigData(live) !== serializeConfigData(next),
+        serializeConfigData(live) !== serializeConfigData(afterRelease),
     );
   const changedHooks = testedHooks.filter((hook) => changedConfig.includes(hook));
-  const chooseApplyPhase = (item: PlannedObject): ApplicationChange['when'] => {
+  const chooseApplyPhase = (item: PlannedObject): ObjectChange['when'] => {
     if (earlyItems.includes(item)) return 'before';
-    if (changedConfig.includes(item) && isReadByAny(apps, item)) return 'canary';
+    if (changedConfig.includes(item) && isReadByAny(nextStables, item)) return 'canary';
     // A Service that loses a port changes right before the routes, which may still send to that port.
     const losesPort =
-      stables.flatMap((stable) => listPortChanges([item], stable)).flatMap(listRemovedServicePorts).length > 0;
+      liveStables.flatMap((stable) => listPortChanges([item], stable)).flatMap(listRemovedServicePorts).length > 0;
     return losesPort || isAutoscalerOrRouteObject(ordering, item) ? 'last' : 'after';
   };
   const writes = [...items, ...changedHooks]
     .filter((item) => item.request !== null || earlyItems.includes(item))
     .map(
-      (item): ApplicationChange => ({
+      (item): ObjectChange => ({
         ref: item.ref,
         action: item.live === null ? 'create' : 'update',
         when: chooseApplyPhase(item),
       }),
     );
-  // A workload would keep the old values of changed config if it starts before the canary, or if its pods do not change.
-  // Of the latter, only those that run the app's image are restarted.
-  const isUnchangedAppWorkload = ({ live, next }: PlannedObject): boolean =>
-    computePodTemplateDigest(live) === computePodTemplateDigest(next) && workloadRunsAppImage(ordering, next);
+  // A workload would keep the old values of changed config if it starts before the canary, or if its pods do not
+  // change. Of the latter, only those that run the app's image are restarted.
+  const isUnchangedAppWorkload = ({ live, afterRelease }: PlannedObject): boolean =>
+    computePodTemplateDigest(live) === computePodTemplateDigest(afterRelease) &&
+    workloadRunsAppImage(ordering, afterRelease);
   const restarts = items
     .filter(({ ref }) => isRollingWorkloadKind(ref) && ref.namespace === namespace)
     .filter((item) => earlyItems.includes(item) || isUnchangedAppWorkload(item))
-    .filter(({ next }) => changedConfig.some((configItem) => workloadReadsConfig(next, configItem.ref)))
-    .map(({ ref }): ApplicationChange => ({ ref, action: 'restart', when: 'after' }));
+    .filter(({ afterRelease }) => changedConfig.some((configItem) => workloadReadsConfig(afterRelease, configItem.ref)))
+    .map(({ ref }): ObjectChange => ({ ref, action: 'restart', when: 'after' }));
   const copies = changedConfig
-    .filter((item) => isReadByAny([...apps, ...migrations], item))
+    .filter((item) => isReadByAny([...nextStables, ...migrations], item))
     .map(
       ({ ref: { kind, name } }): ConfigCopy => ({
         kind: kind === 'Secret' ? 'Secret' : 'ConfigMap',

@@ -5,8 +5,8 @@ import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import type { ApplicationChange, DeploymentVersion } from '../../../base/model/application.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
+import type { DeploymentVersion, ObjectChange } from '../../../base/model/whole-release.ts';
 import { isMetricsOnlyService } from '../../../core/workloads/deployment/read/ports.ts';
 import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
 import {
@@ -16,10 +16,10 @@ import {
   workloadReadsConfig,
 } from '../objects/workloads.ts';
 import { formatObjectNames } from '../tasks/early-objects.ts';
-import type { ApplicationPlan, NamedDeployment } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
 import { isSameKubeObject } from './compare.ts';
 import type { PlanningContext } from './planning.ts';
+import type { NamedDeployment, WholeReleasePlan } from './release-plan.ts';
 
 const toDeploymentVersion = (deployment: KubeObject): DeploymentVersion => ({
   name: deployment.metadata.name,
@@ -45,7 +45,7 @@ export interface OtherDeployments {
 
 export interface ReleaseEffects {
   readonly items: readonly PlannedObject[];
-  readonly changes: readonly ApplicationChange[];
+  readonly changes: readonly ObjectChange[];
   readonly changedConfig: readonly ObjectRef[];
 }
 
@@ -54,11 +54,11 @@ const listReplacedWorkloads = (
   { namespace, rolloutId }: PlanningContext,
   { items, changes }: ReleaseEffects,
 ): readonly KubeObject[] =>
-  items.flatMap(({ ref, live, next }) => {
+  items.flatMap(({ ref, live, afterRelease }) => {
     if (!isRollingWorkloadKind(ref) || ref.namespace !== namespace || live === null) return [];
     if (changes.some((change) => change.ref === ref && change.action === 'restart'))
-      return [withPodTemplateAnnotation(next, CONFIG_VERSION_ANNOTATION, rolloutId)];
-    return computePodTemplateDigest(live) === computePodTemplateDigest(next) ? [] : [next];
+      return [withPodTemplateAnnotation(afterRelease, CONFIG_VERSION_ANNOTATION, rolloutId)];
+    return computePodTemplateDigest(live) === computePodTemplateDigest(afterRelease) ? [] : [afterRelease];
   });
 
 const checkServicesWithoutCanary = (
@@ -118,7 +118,7 @@ export const findAffectedOtherDeployments = (
 export const checkReleasedByOtherStep = (
   planning: PlanningContext,
   { ref, live }: NamedDeployment,
-  { plan, hasChanges }: ApplicationPlan,
+  { plan, hasChanges }: WholeReleasePlan,
   report: ReportFinding,
 ): void => {
   const { spec, deployments } = planning;

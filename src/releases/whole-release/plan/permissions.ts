@@ -13,7 +13,7 @@ import {
   SECRET,
 } from '../../../base/kube/objects/objects.ts';
 import { toConditionalPermission } from '../../../base/kube/objects/rbac.ts';
-import type { PlannedMigration } from '../../../base/model/application.ts';
+import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { mayOwnVolumeClaims } from '../objects/retention.ts';
 import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
 import { VOLUME_CLAIM } from '../tasks/delete.ts';
@@ -60,7 +60,7 @@ const COMMON_CHART_KINDS: readonly NamespacedKind[] = [
  * are left out because a Role cannot grant them.
  */
 const listNamespacedKindsInRelease = async (planning: PlanningContext): Promise<readonly NamespacedKind[] | null> => {
-  const source = await planning.application.loadSource(planning.namespace);
+  const source = await planning.wholeRelease.loadSource(planning.namespace);
   if (!source.ok) return null;
   const objects = [...source.value.objects, ...source.value.migrations.map(({ object }) => object)];
   const locate = await createObjectRefResolver(planning, objects);
@@ -87,11 +87,12 @@ const listPermissionsForFollowersInput = (text: string | null): readonly Permiss
  * `listPermissionsForPlannedChanges`, this works without access to the cluster's objects.
  */
 export const listPermissionsForReleaseKinds = async (planning: PlanningContext): Promise<readonly Permission[]> => {
-  const { application, namespace } = planning;
-  if (application.spec === undefined) return [];
-  const { followers, prune } = application.spec;
-  const helm = application.getHelmClient(namespace);
-  const waitsForWorkloads = helm?.ok === true && helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
+  const { wholeRelease, namespace } = planning;
+  if (wholeRelease.spec === undefined) return [];
+  const { followers, prune } = wholeRelease.spec;
+  const helm = wholeRelease.getHelmClient(namespace);
+  const waitsForWorkloads =
+    helm?.ok === true && helm.value.command.hasFlag('--wait', '--atomic', '--rollback-on-failure');
   const verbs = [...WRITE_VERBS];
   if (waitsForWorkloads) verbs.push('list', 'watch');
   const kinds = await listNamespacedKindsInRelease(planning);
@@ -123,7 +124,7 @@ export const listPermissionsForReleaseKinds = async (planning: PlanningContext):
         ),
       );
   }
-  if (application.spec.apply.length > 0) permissions.push(ROLLBACK_RECORD_PERMISSION);
+  if (wholeRelease.spec.apply.length > 0) permissions.push(ROLLBACK_RECORD_PERMISSION);
   if (prune !== null || kinds?.some(mayOwnVolumeClaims)) permissions.push(LIST_CLAIMS_PERMISSION);
   permissions.push(...listPermissionsForFollowersInput(followers));
   return permissions;
@@ -131,13 +132,13 @@ export const listPermissionsForReleaseKinds = async (planning: PlanningContext):
 
 /** Helm stores its history in Secrets. Helm 4 also patches every object, and watches them with `--wait`. */
 const listHelmPermissions = (
-  { application, namespace }: PlanningContext,
+  { wholeRelease, namespace }: PlanningContext,
   { rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
 ): readonly Permission[] => {
-  const helm = application.getHelmClient(namespace);
+  const helm = wholeRelease.getHelmClient(namespace);
   if (!helm?.ok) return [];
-  const waitsForWorkloads = helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
+  const waitsForWorkloads = helm.value.command.hasFlag('--wait', '--atomic', '--rollback-on-failure');
   const verbs: string[] = [];
   if (rendered?.isServerSide) {
     verbs.push('patch');
@@ -187,8 +188,8 @@ export const listPermissionsForPlannedChanges = (
   }
   if (
     desiredRelease.via === 'apply' &&
-    desiredRelease.undoes === undefined &&
-    planning.application.spec?.prune != null
+    desiredRelease.undoneDigest === undefined &&
+    planning.wholeRelease.spec?.prune != null
   ) {
     for (const type of listKindsSearchedByPrune(refs, planning.namespace))
       permissions.push(

@@ -4,17 +4,12 @@
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { recordFieldOwners } from '../../../base/kube/objects/field-owners.ts';
 import type { ResourceKind } from '../../../base/kube/objects/objects.ts';
-import {
-  type ApplicationChange,
-  MAX_APPLICATION_CHANGES,
-  type PlannedApplication,
-} from '../../../base/model/application.ts';
+import { MAX_OBJECT_CHANGES, type ObjectChange, type PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
 import { isFirstReleaseDue, listRollbackRecordNames, readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
 import { isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
 import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
-import type { ApplicationPlan, NamedDeployment } from './application-plan.ts';
 import { checkFieldsOfOtherApplyManagers } from './apply-managers.ts';
 import { checkAutoscaledReplicas } from './autoscaled.ts';
 import { type ClusterComparison, compareReleaseObjectsWithCluster } from './cluster-comparison.ts';
@@ -28,9 +23,10 @@ import type { OtherDeployments } from './other-deployments.ts';
 import { findAffectedOtherDeployments } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { checkLatePrerequisites, listExtensions } from './prerequisites.ts';
+import type { NamedDeployment, WholeReleasePlan } from './release-plan.ts';
 import { aboutSkippedAction } from './rollback.ts';
 
-interface PlannedChanges extends ReleaseOrder, Pick<ApplicationPlan, 'named' | 'canaries'> {}
+interface PlannedChanges extends ReleaseOrder, Pick<WholeReleasePlan, 'namedDeployments' | 'canaries'> {}
 
 const isFirstRelease = ({ stable }: PlanningContext, { via }: DesiredRelease): boolean =>
   via !== 'followers' && isFirstReleaseDue(stable);
@@ -50,13 +46,13 @@ const planChanges = (
 ): PlannedChanges => {
   const { via } = desiredRelease;
   const isFirst = isFirstRelease(planning, desiredRelease);
-  const named = findNamedDeployments(planning, items);
+  const namedDeployments = findNamedDeployments(planning, items);
   // A service that joins an existing application is ordered like any other new workload. It is still new if an attempt
   // that was rolled back has created it.
   const { isLeftOver = () => false } = desiredRelease;
   const isReleased = ({ ref, live }: NamedDeployment): boolean =>
     live !== null && (ref.name === planning.stable?.metadata.name || !isLeftOver(live));
-  const apps = planning.stable === null ? named : named.filter(isReleased);
+  const apps = planning.stable === null ? namedDeployments : namedDeployments.filter(isReleased);
   const otherItems = items.filter((item) => !apps.some((app) => app.item === item));
   const order = orderReleaseObjectChanges({
     namespace: planning.namespace,
@@ -64,12 +60,14 @@ const planChanges = (
     items: otherItems,
     configHooks: isFirst ? [] : configHooks,
     permissivePolicies,
-    apps: [
-      ...apps.flatMap(({ item, live }) => item?.next ?? live ?? []),
-      ...otherItems.filter(({ live }) => isRolledBackWithStable(planning, live)).map(({ next }) => next),
+    nextStables: [
+      ...apps.flatMap(({ item, live }) => item?.afterRelease ?? live ?? []),
+      ...otherItems
+        .filter(({ live }) => isRolledBackWithStable(planning, live))
+        .map(({ afterRelease }) => afterRelease),
     ],
-    stables: apps.flatMap(({ live }) => live ?? []),
-    namedItems: named.flatMap(({ item }) => item ?? []),
+    liveStables: apps.flatMap(({ live }) => live ?? []),
+    namedItems: namedDeployments.flatMap(({ item }) => item ?? []),
     isLeftOver,
     migrations: desiredRelease.migrations
       .filter(({ when }) => via !== 'helm' && when === 'before')
@@ -80,7 +78,7 @@ const planChanges = (
     ? []
     : apps.flatMap((app) => planCanary(planning, desiredRelease, app, order.changedConfig) ?? []);
 
-  const changes: ApplicationChange[] = [];
+  const changes: ObjectChange[] = [];
   for (const { ref, live, item } of apps) {
     const action = live === null ? 'create' : 'update';
     if (canaries.some((canary) => canary.ref === ref)) changes.push({ ref, action, when: 'canary' });
@@ -89,13 +87,13 @@ const planChanges = (
   const retriedChanges = otherItems
     .filter((item) => isRetryOfIncompleteRelease(planning) && item.request === null && isRollingWorkloadKind(item.ref))
     .filter((item) => !order.changes.some((change) => change.ref === item.ref && change.when === 'before'))
-    .map(({ ref }): ApplicationChange => ({ ref, action: 'update', when: 'after' }));
+    .map(({ ref }): ObjectChange => ({ ref, action: 'update', when: 'after' }));
   for (const change of [...order.changes, ...retriedChanges]) {
-    const next = otherItems.find((item) => item.ref === change.ref)?.next ?? null;
+    const next = otherItems.find((item) => item.ref === change.ref)?.afterRelease ?? null;
     changes.push(via === 'followers' ? { ...change, images: listWorkloadImages(next) } : change);
   }
   for (const ref of deletions.deleted) changes.push({ ref, action: 'delete', when: 'last' });
-  return { ...order, changes, named, canaries };
+  return { ...order, changes, namedDeployments, canaries };
 };
 
 const checkRollbackKeepsMigrations = ({ spec, stable }: PlanningContext, report: ReportFinding): void => {
@@ -113,11 +111,11 @@ const buildReleasePlanFromClusterDiff = (
   comparison: ClusterComparison,
   routeKinds: readonly ResourceKind[],
   report: ReportFinding,
-): Omit<ApplicationPlan, 'warnings'> => {
+): Omit<WholeReleasePlan, 'warnings'> => {
   const { stable, spec } = planning;
-  const { via, digest, undoes, unrestored, helm } = desiredRelease;
+  const { via, digest, undoneDigest, haltMessage, helm } = desiredRelease;
   const { items, deletions, permissions, autoscaled, configHooks } = comparison;
-  const { changes, changedConfig, copies, named, canaries } = planChanges(
+  const { changes, changedConfig, copies, namedDeployments, canaries } = planChanges(
     planning,
     desiredRelease,
     comparison,
@@ -126,29 +124,29 @@ const buildReleasePlanFromClusterDiff = (
   const isFirst = isFirstRelease(planning, desiredRelease);
   const migrations = withTestedHooksDeferred(comparison.migrations, copies);
 
-  const stables = named.map(({ live }) => live);
+  const stables = namedDeployments.map(({ live }) => live);
   checkHooksReplacingStableConfig(stables, configHooks, migrations, report);
   for (const workload of autoscaled) checkAutoscaledReplicas(desiredRelease, workload, report);
-  if (via === 'apply' && undoes === undefined) checkFieldsOfOtherApplyManagers(items, report);
+  if (via === 'apply' && undoneDigest === undefined) checkFieldsOfOtherApplyManagers(items, report);
   checkRollbackKeepsMigrations(planning, report);
   const others =
     via === 'followers' || isFirst
       ? NO_OTHER_DEPLOYMENTS
       : findAffectedOtherDeployments(planning, { items, changes, changedConfig }, report);
 
-  const extensions = listExtensions(items, changes);
+  const extendedObjects = listExtensions(items, changes);
   const { keptConfig = [], kept = [] } = deletions;
-  const earlierRecords = [...new Set(named.flatMap(({ live }) => listRollbackRecordNames(live)))];
+  const earlierRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
   const record = readReleaseRecord(stable);
   const changesNoObject =
     items.every(({ request }) => request === null) && deletions.deleted.length + canaries.length === 0;
-  const runsOnlyJobs = via === 'apply' && undoes === undefined && !isFirst && changesNoObject;
+  const runsOnlyJobs = via === 'apply' && undoneDigest === undefined && !isFirst && changesNoObject;
   const isKubectlServerSide =
     via === 'apply' && stable !== null && listApplyManagers(stable).includes(KUBECTL_APPLY_MANAGER);
-  const plan: PlannedApplication = {
+  const plan: PlannedWholeRelease = {
     ...{ via, digest, changes, migrations, copies },
-    ...(undoes !== undefined && { undoes }),
-    ...(helm !== undefined && { helm: { ...helm, ...(kept.length > 0 && { kept }) } }),
+    ...(undoneDigest !== undefined && { undoneDigest }),
+    ...(helm !== undefined && { helm: { ...helm, ...(kept.length > 0 && { keptObjects: kept }) } }),
     ...(isFirst && { isFirst }),
     ...(runsOnlyJobs && { runsOnlyJobs }),
     fieldOwners: recordFieldOwners([
@@ -158,11 +156,11 @@ const buildReleasePlanFromClusterDiff = (
     ]),
     ...(isKubectlServerSide && { isKubectlServerSide }),
     ...(keptConfig.length > 0 && { keptConfig }),
-    ...(extensions.length > 0 && { extensions }),
+    ...(extendedObjects.length > 0 && { extendedObjects }),
     ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
     ...(spec.group !== undefined && { group: spec.group }),
     ...(earlierRecords.length > 0 && { earlierRecords }),
-    ...(unrestored !== undefined && { unrestored }),
+    ...(haltMessage !== undefined && { haltMessage }),
     ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
     ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
   };
@@ -171,9 +169,9 @@ const buildReleasePlanFromClusterDiff = (
     migrations.some(({ isHook }) => isHook !== true);
   const hasChangedObjects = changes.some(({ when }) => via !== 'followers' || when !== 'canary');
   const hasChanges =
-    desiredRelease.isDue === true || isRetryOfIncompleteRelease(planning) || hasNewJobs || hasChangedObjects;
+    desiredRelease.mustRun === true || isRetryOfIncompleteRelease(planning) || hasNewJobs || hasChangedObjects;
   checkJobSchedule(desiredRelease, plan, report);
-  return { plan, items, configHooks, named, canaries, hasChanges, permissions };
+  return { plan, items, configHooks, namedDeployments, canaries, hasChanges, permissions };
 };
 
 /**
@@ -183,7 +181,7 @@ const buildReleasePlanFromClusterDiff = (
 export const planMultiObjectRelease = async (
   planning: PlanningContext,
   routeKinds: readonly ResourceKind[],
-): Promise<ResultOrFindings<ApplicationPlan | null>> => {
+): Promise<ResultOrFindings<WholeReleasePlan | null>> => {
   const warnings: Finding[] = [];
   const report = reportTo(warnings);
   const desiredResult = await loadDesiredRelease(planning, report);
@@ -193,7 +191,7 @@ export const planMultiObjectRelease = async (
   if (!comparison.ok) return comparison;
   const planned = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds, report);
   const { via, changes, migrations, copies } = planned.plan;
-  if (changes.length > MAX_APPLICATION_CHANGES || Math.max(migrations.length, copies.length) > 200) {
+  if (changes.length > MAX_OBJECT_CHANGES || Math.max(migrations.length, copies.length) > 200) {
     const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
     const advice = 'Release a part of it in a separate step';
     return problem([createFinding('application-too-large', { where: via, message, advice })]);
@@ -207,17 +205,17 @@ export const planMultiObjectRelease = async (
  * Adapts the plan of a release that has nothing for a canary to test. Helm runs the chart's hooks itself in that case,
  * unless a hook may hold data.
  */
-export const toPlanWithoutCanary = (plan: PlannedApplication, deployments: readonly string[]): PlannedApplication => {
+export const toPlanWithoutCanary = (plan: PlannedWholeRelease, deployments: readonly string[]): PlannedWholeRelease => {
   const runsHooks = plan.helm?.guardsHooks === true || plan.helm?.rollbackTo !== undefined;
   const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
-  const isStableDeploymentChange = ({ ref }: ApplicationChange): boolean =>
+  const isStableDeploymentChange = ({ ref }: ObjectChange): boolean =>
     ref.kind === 'Deployment' && deployments.includes(ref.name);
   const adoptsObjects = plan.changes.some(({ action, when }) => action === 'update' && when === 'before');
   const writesBeforeUpgrade = plan.via !== 'helm' || migrations.length > 0 || adoptsObjects;
   const changes = plan.changes
     .filter((change) => plan.via !== 'followers' || !isStableDeploymentChange(change))
     .map(
-      (change): ApplicationChange =>
+      (change): ObjectChange =>
         change.when === 'canary' || (change.when === 'before' && !writesBeforeUpgrade)
           ? { ...change, when: 'after' }
           : change,
@@ -232,12 +230,12 @@ export const toPlanWithoutCanary = (plan: PlannedApplication, deployments: reado
     migrations,
     changes: orderedChanges,
     copies: migrations.length === 0 ? [] : plan.copies,
-    extensions:
-      plan.extensions?.filter(({ kind }) => migrations.length > 0 || kind === 'CustomResourceDefinition') ?? [],
+    extendedObjects:
+      plan.extendedObjects?.filter(({ kind }) => migrations.length > 0 || kind === 'CustomResourceDefinition') ?? [],
   };
   if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
   // If the action writes no object before `helm upgrade`, Helm may generate the chart's random values itself. The
   // values that were generated during planning need not be reused.
-  const { hasGenerated: _hasGenerated, ...helm } = plan.helm;
+  const { generatesValues: _hasGenerated, ...helm } = plan.helm;
   return { ...directPlan, helm };
 };

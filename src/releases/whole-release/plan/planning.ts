@@ -1,16 +1,16 @@
 // The context for planning a release of several objects, such as a Helm chart or a folder of manifests.
 import type { KubeObject, ObjectRef, ResourceKind } from '../../../base/kube/objects/objects.ts';
 import { createListRef } from '../../../base/kube/objects/objects.ts';
-import type { PlannedApplication } from '../../../base/model/application.ts';
 import type { Spec } from '../../../base/model/spec.ts';
+import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
-import type { Application } from '../application.ts';
 import type { HelmRelease } from '../helm/release.ts';
+import type { WholeRelease } from '../session.ts';
 import type { ReleaseSource, ResultOrFindings } from '../source.ts';
 
 export interface PlanningContext {
-  readonly application: Application;
+  readonly wholeRelease: WholeRelease;
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;
@@ -25,7 +25,7 @@ export interface PlanningContext {
 
 export interface DesiredRelease
   extends ReleaseSource,
-    Pick<PlannedApplication, 'via' | 'undoes' | 'unrestored' | 'helm' | 'isFirst'> {
+    Pick<PlannedWholeRelease, 'via' | 'undoneDigest' | 'haltMessage' | 'helm' | 'isFirst'> {
   /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
@@ -42,12 +42,12 @@ export interface DesiredRelease
   /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver?: (live: KubeObject) => boolean;
   /** True if the release must run even if no object changes. */
-  readonly isDue?: boolean;
+  readonly mustRun?: boolean;
 }
 
 /** Lists the objects of a kind. Without permission the list is empty, and the pre-flight checks report that. */
 export const listLiveObjects = async (
-  { application: { cluster }, namespace, signal }: Pick<PlanningContext, 'application' | 'namespace' | 'signal'>,
+  { wholeRelease: { cluster }, namespace, signal }: Pick<PlanningContext, 'wholeRelease' | 'namespace' | 'signal'>,
   kind: ResourceKind,
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const result = await cluster.list(createListRef(kind, namespace), signal);

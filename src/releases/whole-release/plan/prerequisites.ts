@@ -7,7 +7,7 @@ import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.t
 import { getApiGroup, POD } from '../../../base/kube/objects/objects.ts';
 import { listRequiredConfigReferences } from '../../../base/kube/objects/references.ts';
 import { asStringMap } from '../../../base/kube/objects/selecting.ts';
-import type { ApplicationChange } from '../../../base/model/application.ts';
+import type { ObjectChange } from '../../../base/model/whole-release.ts';
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
 import {
@@ -23,10 +23,10 @@ import {
 } from '../objects/additions.ts';
 import { getWorkloadPodTemplate, isRollingWorkloadKind, workloadReadsConfig } from '../objects/workloads.ts';
 import type { ResultOrFindings } from '../source.ts';
-import type { ApplicationPlan } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import { listLiveObjects } from './planning.ts';
+import type { WholeReleasePlan } from './release-plan.ts';
 
 const isNetworkPolicy = ({ ref }: PlannedObject): boolean =>
   ref.kind === 'NetworkPolicy' && getApiGroup(ref) === 'networking.k8s.io';
@@ -65,38 +65,45 @@ export const findPermissiveNewPolicies = async (
       getNetworkPolicyDirections(policy).some((direction) => !isolated.includes(direction))
     );
   };
-  return ok(candidates.filter(({ next }) => !podLabels.some((labels) => isolatesPod(next, labels))));
+  return ok(candidates.filter(({ afterRelease }) => !podLabels.some((labels) => isolatesPod(afterRelease, labels))));
 };
 
-const isAppliedEarly = ({ ref }: PlannedObject, changes: readonly ApplicationChange[]): boolean =>
+const isAppliedEarly = ({ ref }: PlannedObject, changes: readonly ObjectChange[]): boolean =>
   changes.some((change) => change.ref === ref && change.when === 'before');
 
 export const listExtensions = (
   items: readonly PlannedObject[],
-  changes: readonly ApplicationChange[],
+  changes: readonly ObjectChange[],
 ): readonly ObjectRef[] =>
   items
     .filter((item) => item.request !== null && !isAppliedEarly(item, changes))
-    .filter(({ live, next }) => live !== null && toCanonicalJson(withAdditions(live, next)) !== toCanonicalJson(live))
+    .filter(
+      ({ live, afterRelease }) =>
+        live !== null && toCanonicalJson(withAdditions(live, afterRelease)) !== toCanonicalJson(live),
+    )
     .map(({ ref }) => ref);
 
 /** Returns the NetworkPolicies as they will be while the canary runs. The canary's copies are made from those. */
 export const withEarlyNetworkPolicies = (
   livePolicies: readonly KubeObject[],
   namespace: string,
-  { items, plan }: ApplicationPlan,
+  { items, plan }: WholeReleasePlan,
 ): readonly KubeObject[] => {
   const policies = new Map(livePolicies.map((policy) => [policy.metadata.name, policy]));
   for (const item of items.filter((candidate) => isNetworkPolicy(candidate) && candidate.ref.namespace === namespace)) {
-    if (isAppliedEarly(item, plan.changes)) policies.set(item.ref.name, item.next);
-    else if (item.live !== null) policies.set(item.ref.name, withAdditions(item.live, item.next));
+    if (isAppliedEarly(item, plan.changes)) policies.set(item.ref.name, item.afterRelease);
+    else if (item.live !== null) policies.set(item.ref.name, withAdditions(item.live, item.afterRelease));
   }
   return [...policies.values()];
 };
 
-const checkLatePolicy = (item: PlannedObject, changes: readonly ApplicationChange[], report: ReportFinding): void => {
-  const { ref, live, next } = item;
-  if (!isNetworkPolicy(item) || isAppliedEarly(item, changes) || (live !== null && hasSamePodSelector(live, next)))
+const checkLatePolicy = (item: PlannedObject, changes: readonly ObjectChange[], report: ReportFinding): void => {
+  const { ref, live, afterRelease } = item;
+  if (
+    !isNetworkPolicy(item) ||
+    isAppliedEarly(item, changes) ||
+    (live !== null && hasSamePodSelector(live, afterRelease))
+  )
     return;
   const where = `NetworkPolicy ${ref.name}`;
   const message = `${where} could block running pods, so it is applied only at promotion. The canary runs without it`;
@@ -117,11 +124,11 @@ const aboutLatePrerequisite = ({ kind, metadata }: KubeObject, need: string, sou
 
 /** Reports the workloads that need a generated Secret, or one of its keys, which only the promotion would add. */
 const checkLateGeneratedSecret = (
-  { ref, live, next }: Pick<PlannedObject, 'ref' | 'live' | 'next'>,
+  { ref, live, afterRelease }: Pick<PlannedObject, 'ref' | 'live' | 'afterRelease'>,
   workloads: readonly KubeObject[],
   report: ReportFinding,
 ): void => {
-  const name = findGeneratedSecretName(next);
+  const name = findGeneratedSecretName(afterRelease);
   if (live === null || name === null) return;
   const secret = { kind: 'Secret', name };
   const readers = workloads.filter((workload) => workloadReadsConfig(workload, secret));
@@ -131,8 +138,8 @@ const checkLateGeneratedSecret = (
     return;
   }
 
-  const earlyKeys = listGeneratedSecretKeys(withAdditions(live, next));
-  const lateKeys = listGeneratedSecretKeys(next).filter((key) => !earlyKeys.includes(key));
+  const earlyKeys = listGeneratedSecretKeys(withAdditions(live, afterRelease));
+  const lateKeys = listGeneratedSecretKeys(afterRelease).filter((key) => !earlyKeys.includes(key));
   const severity = hasUnlistedSecretKeys(live) ? 'warning' : 'error';
   for (const reader of readers) {
     const keys = listRequiredConfigKeys(reader, secret).filter((key) => lateKeys.includes(key));
@@ -143,14 +150,14 @@ const checkLateGeneratedSecret = (
 };
 
 export const checkLatePrerequisites = (
-  { items, plan, canaries }: Omit<ApplicationPlan, 'warnings'>,
+  { items, plan, canaries }: Omit<WholeReleasePlan, 'warnings'>,
   report: ReportFinding,
 ): void => {
   if (canaries.length === 0) return;
   const backends = items
     .filter((item) => isRollingWorkloadKind(item.ref) && isAppliedEarly(item, plan.changes))
-    .map(({ next }) => next);
-  const workloads = [...backends, ...canaries.flatMap(({ next }) => next ?? [])];
+    .map(({ afterRelease }) => afterRelease);
+  const workloads = [...backends, ...canaries.flatMap(({ nextStable }) => nextStable ?? [])];
   for (const item of items) checkLatePolicy(item, plan.changes, report);
   for (const item of items) {
     const { ref, live, request } = item;

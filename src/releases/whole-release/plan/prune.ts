@@ -74,11 +74,11 @@ export const listConfigForRollback = (
   { digest }: DesiredRelease,
   items: readonly PlannedObject[],
 ): readonly ConfigName[] => {
-  const listConfig = (version: 'live' | 'next'): readonly ConfigName[] =>
+  const listConfig = (version: 'live' | 'afterRelease'): readonly ConfigName[] =>
     items
       .filter(({ ref }) => ref.namespace === namespace)
       .flatMap((item) => listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(item[version])));
-  const nextConfig = listConfig('next');
+  const nextConfig = listConfig('afterRelease');
   const droppedConfig = listConfig('live').filter(
     (config) => !nextConfig.some((other) => isSameConfigMapOrSecret(config, other)),
   );
@@ -106,12 +106,12 @@ export const listKindsSearchedByPrune = (
 
 /** Finds the objects to prune in the release's namespace. */
 export const planPruning = async (
-  { application, namespace, signal }: PlanningContext,
+  { wholeRelease, namespace, signal }: PlanningContext,
   releasedRefs: readonly ObjectRef[],
   rollbackConfig: readonly ConfigName[],
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
-  const { cluster, spec } = application;
+  const { cluster, spec } = wholeRelease;
   const selector = spec?.prune ?? null;
   if (selector === null) return ok({ deleted: [] });
   const namespacedRefs = releasedRefs.filter((ref) => ref.namespace === namespace);
@@ -144,7 +144,7 @@ export const planPruning = async (
       let reason: string | null = 'kubectl does not prune its kind';
       // A running Job is still planned for pruning, because it may have ended by the time it is deleted.
       if (isObjectPrunable(live))
-        reason = type.kind === JOB.kind ? null : await findReasonToKeepObject(application, live);
+        reason = type.kind === JOB.kind ? null : await findReasonToKeepObject(wholeRelease, live);
       if (reason === null) {
         obsoleteRefs.set(live, ref);
         continue;

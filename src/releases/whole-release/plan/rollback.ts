@@ -16,9 +16,9 @@ import {
   toCacheKey,
 } from '../../../base/kube/objects/objects.ts';
 import { mergePermissions } from '../../../base/kube/objects/rbac.ts';
-import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../../base/model/application.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -37,10 +37,10 @@ import { findCreatedObjectsToKeep } from '../tasks/created-objects.ts';
 import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
 import type { LiveObject } from '../tasks/keep.ts';
-import type { ApplicationPlan } from './application-plan.ts';
 import { buildObjectPermission, isSameKubeObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 import type { Deletions } from './prune.ts';
+import type { WholeReleasePlan } from './release-plan.ts';
 
 export const aboutSkippedAction = (action: string): FindingDetails => ({
   where: 'command',
@@ -56,7 +56,7 @@ export const buildReleasedApartFinding = (names: readonly string[]): Finding =>
 
 /** Reports the missing permissions together, with their Role. If none is missing, reports the errors as they are. */
 const rejectUnreadable = async (
-  { application: { cluster }, namespace, signal }: PlanningContext,
+  { wholeRelease: { cluster }, namespace, signal }: PlanningContext,
   forbiddenRefs: readonly Omit<ObjectRef, 'name'>[],
   errors: readonly Finding[],
 ): Promise<ResultOrFindings<never>> => {
@@ -75,11 +75,11 @@ export const readRecordedEntries = async (
   planning: PlanningContext,
   { rollbackRecords = [] }: ReleaseRecord,
 ): Promise<ResultOrFindings<readonly ReplacedObject[] | null>> => {
-  const { application, namespace } = planning;
-  const result = await readRollbackRecords(application, namespace, rollbackRecords);
+  const { wholeRelease, namespace } = planning;
+  const result = await readRollbackRecords(wholeRelease, namespace, rollbackRecords);
   if (result.kind === 'ok') return ok(result.value);
   if (result.kind === 'missing') return ok(null);
-  const error = toApiErrorFinding(result, 'the rollback record', application.cluster.server);
+  const error = toApiErrorFinding(result, 'the rollback record', wholeRelease.cluster.server);
   return rejectUnreadable(planning, result.kind === 'forbidden' ? [{ ...SECRET, namespace }] : [], [error]);
 };
 
@@ -95,7 +95,7 @@ const readUndoneObjects = async (
   release: UndoneRelease,
 ): Promise<ResultOrFindings<readonly UndoneObject[]>> => {
   const {
-    application: { cluster },
+    wholeRelease: { cluster },
     signal,
   } = planning;
   const forbiddenRefs: ObjectRef[] = [];
@@ -172,7 +172,7 @@ interface SortedObjects {
 }
 
 const sortUndoneObjects = async (
-  { application }: PlanningContext,
+  { wholeRelease }: PlanningContext,
   { changes }: ReleaseRecord,
   undoneObjects: readonly UndoneObject[],
 ): Promise<SortedObjects> => {
@@ -195,7 +195,7 @@ const sortUndoneObjects = async (
       lostServices.some((service) => refersToObject(restored, service));
     if (isUnknown(undone) || routesToLostService) sorted.unknownObjects.push(undone);
     else if (restored === null) continue;
-    else if (live !== null && (await isClaimOperatorResource(application, live))) sorted.dataRefs.push(ref);
+    else if (live !== null && (await isClaimOperatorResource(wholeRelease, live))) sorted.dataRefs.push(ref);
     else {
       const preserved = withDataPreserved(restored, live);
       sorted.objects.push(preserved);
@@ -210,11 +210,11 @@ export const buildRollbackFromRecord = async (
   record: ReleaseRecord,
   report: ReportFinding,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
-  const { application, spec, namespace, rolloutId } = planning;
+  const { wholeRelease, spec, namespace, rolloutId } = planning;
   const entries = await readRecordedEntries(planning, record);
   if (!entries.ok) return entries;
   const stable = createObjectRef(DEPLOYMENT, namespace, spec.deployment);
-  const release = { application, stable, record, entries: entries.value ?? [] };
+  const release = { wholeRelease, stable, record, entries: entries.value ?? [] };
   const undoneObjects = await readUndoneObjects(planning, release);
   if (!undoneObjects.ok) return undoneObjects;
   const releasedApart = listDeploymentsReleasedApart(planning, record, undoneObjects.value);
@@ -238,14 +238,14 @@ export const buildRollbackFromRecord = async (
   return ok({
     via: record.via,
     digest: computeReleaseDigest(rolloutId),
-    undoes: record.digest,
-    ...(unrestoredNames.length > 0 && { unrestored: `The rollback could not restore ${unrestored}. ${advice}` }),
+    undoneDigest: record.digest,
+    ...(unrestoredNames.length > 0 && { haltMessage: `The rollback could not restore ${unrestored}. ${advice}` }),
     objects,
     created: listCreatedRefs(release),
     migrations: [],
     merge: (_desired, live) => withDataPreserved(restoreReplacedObject(findWrites(live), live) ?? live, live),
     isLeftOver: (live) => readCreatingRolloutId(live) !== undefined,
-    isDue: record.openRollback !== undefined,
+    mustRun: record.openRollback !== undefined,
   });
 };
 
@@ -257,12 +257,12 @@ export const checkDataPreserved = (refs: readonly Pick<ObjectRef, 'kind' | 'name
 
 /** Plans the removal of the objects that the undone release created. `remaining` has the others as they will be. */
 export const planRollbackDeletions = async (
-  { application, namespace, signal }: PlanningContext,
+  { wholeRelease, namespace, signal }: PlanningContext,
   createdRefs: readonly ObjectRef[],
   remaining: readonly KubeObject[],
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
-  const { cluster } = application;
+  const { cluster } = wholeRelease;
   const results = await mapInBatches(createdRefs, async (ref) => ({ ref, result: await cluster.read(ref, signal) }));
   const created: LiveObject[] = [];
   for (const { ref, result } of results) {
@@ -270,7 +270,7 @@ export const planRollbackDeletions = async (
     else if (result.kind !== 'missing')
       return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
   }
-  const kept = await findCreatedObjectsToKeep(application, namespace, created, { remaining });
+  const kept = await findCreatedObjectsToKeep(wholeRelease, namespace, created, { remaining });
   if (kept === null) {
     const error = { kind: 'unreachable', message: 'a list request failed' } as const;
     return problem([toApiErrorFinding(error, `the objects in ${namespace}`, cluster.server)]);
@@ -283,8 +283,8 @@ export const planRollbackDeletions = async (
   return ok({ deleted: deleted.toReversed(), kept });
 };
 
-export const checkRollbackRestoresSomething = ({ plan, hasChanges }: ApplicationPlan, report: ReportFinding): void => {
-  if (plan.undoes === undefined || hasChanges || plan.changes.length > 0) return;
+export const checkRollbackRestoresSomething = ({ plan, hasChanges }: WholeReleasePlan, report: ReportFinding): void => {
+  if (plan.undoneDigest === undefined || hasChanges || plan.changes.length > 0) return;
   const message = 'The rollback cannot undo any change of the last release';
   const advice = 'Release the earlier commit with `command: run`';
   report('rollback-restores-nothing', { where: 'command', message, advice });

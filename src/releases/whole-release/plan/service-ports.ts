@@ -2,17 +2,17 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import type { PlannedApplication } from '../../../base/model/application.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
 import { isSameServicePort, listTargetPortMoves, servicePortSchema } from '../../../base/model/service-ports.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
+import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
 import { getWorkloadPodSpec, serviceSelectsWorkload } from '../objects/workloads.ts';
-import type { ApplicationPlan, PlannedCanary } from './application-plan.ts';
 import type { PlannedObject } from './compare.ts';
+import type { PlannedCanary, WholeReleasePlan } from './release-plan.ts';
 
 const readServicePorts = (service: KubeObject): PortChange['before'] =>
   servicePortSchema.array().safeParse(asRecord(service['spec'])['ports']).data ?? [];
@@ -20,22 +20,22 @@ const readServicePorts = (service: KubeObject): PortChange['before'] =>
 const isCoreService = ({ apiVersion, kind }: ObjectRef): boolean => apiVersion === 'v1' && kind === 'Service';
 
 export const listPortChanges = (items: readonly PlannedObject[], stable: KubeObject): readonly PortChange[] =>
-  items.flatMap(({ ref, live, next }) => {
+  items.flatMap(({ ref, live, afterRelease }) => {
     if (!isCoreService(ref) || ref.namespace !== stable.metadata.namespace) return [];
     if (live === null || !serviceSelectsWorkload(live, stable)) return [];
-    const [before, after] = [readServicePorts(live), readServicePorts(next)];
+    const [before, after] = [readServicePorts(live), readServicePorts(afterRelease)];
     return toCanonicalJson(before) === toCanonicalJson(after) ? [] : [{ service: ref.name, before, after }];
   });
 
 export const listRemovedServicePorts = ({ before, after }: PortChange): readonly number[] =>
   before.filter((port) => !after.some((other) => isSameServicePort(port, other))).map(({ port }) => port);
 
-const isServiceDeleted = ({ changes }: PlannedApplication, name: string | null): boolean =>
+const isServiceDeleted = ({ changes }: PlannedWholeRelease, name: string | null): boolean =>
   changes.some(({ ref, action }) => action === 'delete' && isCoreService(ref) && ref.name === name);
 
 /** True if the release removes the Service or a port to which the route sends today. */
 export const removesRouteBackend = (
-  { plan, items }: ApplicationPlan,
+  { plan, items }: WholeReleasePlan,
   { service }: Target,
   stable: KubeObject,
 ): boolean =>
@@ -55,13 +55,13 @@ const NAMED_PORT_ADVICE =
 
 const checkTargetPortMoves = (
   change: PortChange,
-  { stable, next }: PlannedCanary,
+  { stable, nextStable }: PlannedCanary,
   plan: Plan,
   report: ReportFinding,
 ): void => {
   // A switch between a port's number and its name moves nothing.
   const moves = listTargetPortMoves(change).filter(({ from, to }) =>
-    [stable, next ?? stable].some(
+    [stable, nextStable ?? stable].some(
       (workload) => resolveContainerPort(workload, from) !== resolveContainerPort(workload, to),
     ),
   );
@@ -79,16 +79,16 @@ const checkTargetPortMoves = (
 };
 
 export const checkServiceChanges = (
-  applicationPlan: ApplicationPlan,
+  releasePlan: WholeReleasePlan,
   canary: PlannedCanary,
   plan: Plan,
   report: ReportFinding,
 ): void => {
-  for (const change of listPortChanges(applicationPlan.items, canary.stable))
+  for (const change of listPortChanges(releasePlan.items, canary.stable))
     checkTargetPortMoves(change, canary, plan, report);
-  if (!removesRouteBackend(applicationPlan, plan.target, canary.stable)) return;
+  if (!removesRouteBackend(releasePlan, plan.target, canary.stable)) return;
   const where = `Service ${plan.target.service}`;
-  const subject = isServiceDeleted(applicationPlan.plan, plan.target.service) ? where : `a port of ${where}`;
+  const subject = isServiceDeleted(releasePlan.plan, plan.target.service) ? where : `a port of ${where}`;
   const message = `The release removes ${subject}. Requests to it fail until their route or client has switched`;
   const advice =
     'To lose none, use two releases. First add the new Service or port and switch to it. Then remove the old one';

@@ -5,10 +5,10 @@ import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
-import type { Application, InstalledRevision } from '../application.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { undoObjectChange } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject } from '../plan/compare.ts';
+import type { InstalledRevision, WholeRelease } from '../session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source.ts';
 import { createApiTimeoutSignal } from '../tasks/task.ts';
 import {
@@ -19,7 +19,7 @@ import {
 } from './replaced.ts';
 
 export interface HookRollback {
-  readonly application: Application;
+  readonly wholeRelease: WholeRelease;
   readonly namespace: string;
   readonly target: InstalledRevision;
   readonly current: InstalledRevision;
@@ -73,14 +73,14 @@ const findEarlierManifest = ({ namespace, target, entries }: HookRollback, hook:
 export const restoreRevisionHooks = async (
   rollback: HookRollback,
 ): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
-  const { application, namespace, target, current, entries } = rollback;
+  const { wholeRelease, namespace, target, current, entries } = rollback;
   const hooks = [
     ...target.lastingHooks,
     ...listAddedHooks(rollback).flatMap((hook) => findEarlierManifest(rollback, hook) ?? []),
   ];
-  const { cluster } = application;
+  const { cluster } = wholeRelease;
   const signal = createApiTimeoutSignal();
-  const locate = await createObjectRefResolver({ application, namespace, rolloutId: '', signal }, hooks);
+  const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, hooks);
   if (!locate.ok) return locate;
   const results = await mapInBatches(hooks, async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
     const currentManifest = [...current.lastingHooks, ...current.objects].find((object) =>

@@ -7,13 +7,13 @@ import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
-import type { Application } from '../application.ts';
 import { readStoredHelmRevision } from '../helm/storage.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { withDataPreserved } from '../objects/retention.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { undoObjectChange } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject, withNameAndNamespace } from '../plan/compare.ts';
+import type { WholeRelease } from '../session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source.ts';
 import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { predictStoredObject } from '../tasks/dry-run.ts';
@@ -26,7 +26,7 @@ import {
 } from './replaced.ts';
 
 export interface HelmRollback {
-  readonly application: Application;
+  readonly wholeRelease: WholeRelease;
   readonly namespace: string;
   readonly release: string;
   readonly revision: number;
@@ -44,7 +44,7 @@ const isSameContent = (a: KubeObject, b: KubeObject): boolean =>
 
 /** Returns the manifest itself if Helm makes the wanted object of it. */
 const correctManifest = async (
-  { application, namespace, installed, entries }: HelmRollback,
+  { wholeRelease, namespace, installed, entries }: HelmRollback,
   ref: ObjectRef,
   manifest: KubeObject,
   live: KubeObject | null,
@@ -58,12 +58,12 @@ const correctManifest = async (
   const isRecorded = entries.length > 0 && (live === null || current?.apiVersion === manifest.apiVersion);
   let wanted = (isRecorded ? restoreReplacedObject(listEntriesOfObject(entries, ref), live) : null) ?? helmResult;
   wanted = withDataPreserved(wanted, live);
-  if (live !== null && !isSameContent(wanted, live) && (await isClaimOperatorResource(application, live)))
+  if (live !== null && !isSameContent(wanted, live) && (await isClaimOperatorResource(wholeRelease, live)))
     wanted = { ...wanted, spec: live['spec'] };
   if (isSameContent(wanted, helmResult)) return manifest;
 
-  const stored = await predictStoredObject(application.cluster, ref, live, helmResult);
-  const storedWanted = live === null ? wanted : await predictStoredObject(application.cluster, ref, live, wanted);
+  const stored = await predictStoredObject(wholeRelease.cluster, ref, live, helmResult);
+  const storedWanted = live === null ? wanted : await predictStoredObject(wholeRelease.cluster, ref, live, wanted);
   const corrected = undoObjectChange(toComparable(storedWanted), toComparable(stored), target);
   return toCanonicalJson(corrected) === toCanonicalJson(target) ? manifest : corrected;
 };
@@ -72,10 +72,10 @@ const correctManifest = async (
 export const correctRevisionObjects = async (
   rollback: HelmRollback,
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
-  const { application, namespace, objects } = rollback;
-  const { cluster } = application;
+  const { wholeRelease, namespace, objects } = rollback;
+  const { cluster } = wholeRelease;
   const signal = createApiTimeoutSignal();
-  const locate = await createObjectRefResolver({ application, namespace, rolloutId: '', signal }, objects);
+  const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, objects);
   if (!locate.ok) return locate;
   // Helm's SQL driver keeps the revisions where the action cannot correct them.
   const storedRevision = await readStoredHelmRevision(cluster, rollback, createApiTimeoutSignal());

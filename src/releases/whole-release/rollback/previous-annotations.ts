@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../../base/kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../base/kube/objects/restarts.ts';
-import type { ReleaseRecord } from '../../../base/model/application.ts';
+import type { ReleaseRecord } from '../../../base/model/whole-release.ts';
 import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord, asString, parseJsonObject, type UnknownRecord } from '../../../base/util/shape.ts';
 import { getObjectAnnotation, readLastAppliedConfig, withSpecFields } from '../objects/apply.ts';

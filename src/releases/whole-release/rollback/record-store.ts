@@ -11,12 +11,12 @@ import {
   type ResourceKind,
   SECRET,
 } from '../../../base/kube/objects/objects.ts';
-import type { RollbackRecordRef } from '../../../base/model/application.ts';
 import { type ReplacedObject, replacedObjectsSchema } from '../../../base/model/rollback-record.ts';
+import type { RollbackRecordRef } from '../../../base/model/whole-release.ts';
 import type { CallResult } from '../../../base/ports/cluster.ts';
 import { asRecord, asString, parseJson } from '../../../base/util/shape.ts';
-import type { Application } from '../application.ts';
 import { buildCreateObjectRequest, buildMergePatchRequest } from '../objects/apply.ts';
+import type { WholeRelease } from '../session.ts';
 import { computeReleaseDigest } from '../source.ts';
 import { createApiTimeoutSignal } from '../tasks/task.ts';
 
@@ -64,7 +64,7 @@ const buildRecordObject = (ref: ObjectRef, owners: readonly KubeObject[]): KubeO
 });
 
 const createRecordObject = async (
-  { cluster }: Application,
+  { cluster }: WholeRelease,
   ref: ObjectRef,
   object: KubeObject,
 ): Promise<CallResult<KubeObject>> => {
@@ -75,19 +75,19 @@ const createRecordObject = async (
 
 /** Returns the ConfigMap that lists a record's pieces, and creates it if needed. It is deleted with its last owner. */
 export const openRollbackRecord = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   ref: ObjectRef,
   owners: readonly KubeObject[],
 ): Promise<CallResult<KubeObject>> => {
-  const index = await application.cluster.read(ref, createApiTimeoutSignal());
-  return index.kind === 'missing' ? createRecordObject(application, ref, buildRecordObject(ref, owners)) : index;
+  const index = await wholeRelease.cluster.read(ref, createApiTimeoutSignal());
+  return index.kind === 'missing' ? createRecordObject(wholeRelease, ref, buildRecordObject(ref, owners)) : index;
 };
 
 export const hasRecordedStep = (index: KubeObject, step: RecordedStep): boolean => step in asRecord(index['data']);
 
 /** Adds one step's entries to a record, in objects of this kind. The entries of Secrets go only into Secrets. */
 export const appendToRollbackRecord = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   index: KubeObject,
   step: RecordedStep,
   entries: readonly ReplacedObject[],
@@ -103,7 +103,7 @@ export const appendToRollbackRecord = async (
     const digest = computeReleaseDigest(piece);
     const ref = buildPieceRef(kind, index, digest);
     const object = { ...buildRecordObject(ref, [index]), [isSecret ? 'data' : 'binaryData']: { piece } };
-    const result = await createRecordObject(application, ref, object);
+    const result = await createRecordObject(wholeRelease, ref, object);
     if (result.kind !== 'ok') return result;
     digests.push(digest);
   }
@@ -111,11 +111,11 @@ export const appendToRollbackRecord = async (
   const data = { ...asRecord(index['data']), [step]: [kind.kind, ...digests].join(' ') };
   const request = buildMergePatchRequest(ref, index, { ...index, data });
   if (request === null) return { kind: 'ok', value: index };
-  return application.cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
+  return wholeRelease.cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
 };
 
 const readRecordedStep = async (
-  { cluster }: Application,
+  { cluster }: WholeRelease,
   index: KubeObject,
   step: RecordedStep,
 ): Promise<CallResult<readonly ReplacedObject[]>> => {
@@ -138,15 +138,15 @@ const readRecordedStep = async (
 };
 
 const readRecordedSteps = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   index: KubeObject,
   steps: readonly RecordedStep[],
 ): Promise<CallResult<readonly ReplacedObject[]>> => {
   const entries: ReplacedObject[] = [];
   for (const step of steps.filter((candidate) => hasRecordedStep(index, candidate))) {
-    const result = await readRecordedStep(application, index, step);
+    const result = await readRecordedStep(wholeRelease, index, step);
     if (result.kind !== 'ok') return result;
-    application.secrets.addObjects(result.value.flatMap(({ before }) => before ?? []));
+    wholeRelease.secrets.addObjects(result.value.flatMap(({ before }) => before ?? []));
     entries.push(...result.value);
   }
   return { kind: 'ok', value: entries };
@@ -157,19 +157,19 @@ const readRecordedSteps = async (
  * only ConfigMaps or Secrets cannot choose what a rollback applies.
  */
 export const readRollbackRecords = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   namespace: string,
   records: readonly RollbackRecordRef[],
 ): Promise<CallResult<readonly ReplacedObject[]>> => {
   const entries: ReplacedObject[] = [];
   for (const { name, digest } of records) {
-    const index = await application.cluster.read(
+    const index = await wholeRelease.cluster.read(
       createObjectRef(CONFIG_MAP, namespace, name),
       createApiTimeoutSignal(),
     );
     if (index.kind !== 'ok') return index;
     if (toRollbackRecordRef(index.value).digest !== digest) return DAMAGED;
-    const result = await readRecordedSteps(application, index.value, RECORDED_STEPS);
+    const result = await readRecordedSteps(wholeRelease, index.value, RECORDED_STEPS);
     if (result.kind !== 'ok') return result;
     entries.push(...result.value);
   }
@@ -181,15 +181,15 @@ export const readRollbackRecords = async (
  * may restore only ConfigMaps.
  */
 export const readOpenRollbackRecord = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   ref: ObjectRef,
   steps: readonly RecordedStep[],
 ): Promise<CallResult<readonly ReplacedObject[]>> => {
-  const index = await application.cluster.read(ref, createApiTimeoutSignal());
+  const index = await wholeRelease.cluster.read(ref, createApiTimeoutSignal());
   if (index.kind !== 'ok') return index;
   const entries: ReplacedObject[] = [];
   for (const step of steps) {
-    const result = await readRecordedSteps(application, index.value, [step]);
+    const result = await readRecordedSteps(wholeRelease, index.value, [step]);
     if (result.kind !== 'ok') return result;
     const isInSecrets = asString(asRecord(index.value['data'])[step])?.startsWith(SECRET.kind);
     entries.push(...result.value.filter((entry) => isInSecrets || entry.ref.kind === CONFIG_MAP.kind));

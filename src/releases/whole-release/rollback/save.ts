@@ -68,7 +68,7 @@ const buildEntry = async (
     return ok({ ref, before, after: toContent(withoutAnnotationKeys(live.value, [ADDED_ENTRIES_ANNOTATION])) });
   }
   if (next.value === null) return ok({ ref, before, after: before });
-  const stored = await predictStoredObject(context.application.cluster, ref, live.value, next.value);
+  const stored = await predictStoredObject(context.wholeRelease.cluster, ref, live.value, next.value);
   return ok({ ref, before, after: toContent(stored) });
 };
 
@@ -89,7 +89,7 @@ const saveEntries = async (
   step: RecordedStep,
   writes: readonly UpcomingWrite[],
 ): Promise<TaskResult> => {
-  const { application, stable, plan, rolloutId } = context;
+  const { wholeRelease, stable, plan, rolloutId } = context;
   const ref = buildRollbackRecordRef(stable, rolloutId);
   const reportFailure = (error: CallProblem): TaskResult => {
     if (!isRefusal(error)) return toTaskErrorResult(ref, error);
@@ -98,7 +98,7 @@ const saveEntries = async (
   };
   const owners = await readRecordOwners(context);
   if (!owners.ok) return owners.problem;
-  const index = await openRollbackRecord(application, ref, owners.value);
+  const index = await openRollbackRecord(wholeRelease, ref, owners.value);
   if (index.kind !== 'ok') return reportFailure(index);
   if (hasRecordedStep(index.value, step)) return TASK_DONE;
 
@@ -108,11 +108,11 @@ const saveEntries = async (
   const entries = results.flatMap((result) => (result.ok ? [result.value] : []));
 
   const kind = plan.via === 'followers' ? CONFIG_MAP : SECRET;
-  const result = await appendToRollbackRecord(application, index.value, step, entries, kind);
+  const result = await appendToRollbackRecord(wholeRelease, index.value, step, entries, kind);
   if (result.kind === 'ok') return TASK_DONE;
   if (kind === CONFIG_MAP || !isRefusal(result)) return reportFailure(result);
   // The Roles that commit bbafa646 printed cannot create Secrets.
-  const fallback = await appendToRollbackRecord(application, index.value, step, entries, CONFIG_MAP);
+  const fallback = await appendToRollbackRecord(wholeRelease, index.value, step, entries, CONFIG_MAP);
   if (fallback.kind !== 'ok') return reportFailure(fallback);
   // An earlier step has given the warning already.
   if (JSON.stringify(index.value['data'] ?? {}).includes(CONFIG_MAP.kind)) return TASK_DONE;
@@ -131,8 +131,8 @@ export const listSaveReplacedObjectsTasks = (
     : [{ key: `save-${step}`, run: () => saveEntries(context, step, writes) }];
 
 const listRecordsInUse = async (context: TaskContext): Promise<TaskInput<readonly string[]>> => {
-  const { application, stable } = context;
-  const result = await application.cluster.list(createListRef(DEPLOYMENT, stable.namespace), createApiTimeoutSignal());
+  const { wholeRelease, stable } = context;
+  const result = await wholeRelease.cluster.list(createListRef(DEPLOYMENT, stable.namespace), createApiTimeoutSignal());
   if (result.kind !== 'ok') return problem(toTaskErrorResult(stable, result));
   return ok(result.value.flatMap(listRollbackRecordNames));
 };

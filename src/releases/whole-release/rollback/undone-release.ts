@@ -13,10 +13,10 @@ import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { readReplicaSetTemplate } from '../../../core/workloads/deployment/read/template.ts';
 import { findPreviousReplicaSet } from '../../../core/workloads/deployment/version/version.ts';
-import type { Application } from '../application.ts';
 import { readLastAppliedConfig, simulateKubectlApply, withSpecFields } from '../objects/apply.ts';
 import { parseReleaseRecord } from '../objects/record.ts';
 import { getWorkloadPodTemplate, listWorkloadImages, withWorkloadImages } from '../objects/workloads.ts';
+import type { WholeRelease } from '../session.ts';
 import {
   createApiTimeoutSignal,
   createTaskFailure,
@@ -30,7 +30,7 @@ import { readRollbackRecords } from './record-store.ts';
 import { groupReplacedObjects, listEntriesOfObject, toRecordedContent } from './replaced.ts';
 
 export interface UndoneRelease extends RecordedRelease {
-  readonly application: Application;
+  readonly wholeRelease: WholeRelease;
   readonly stable: ObjectRef;
 }
 
@@ -42,7 +42,7 @@ const hasSamePodTemplate = (a: KubeObject | null, b: KubeObject | null): boolean
  * from its ReplicaSet, because its last-applied manifest lacks hand edits and `image` releases.
  */
 const reconstructEarlierVersion = async (
-  { application: { cluster }, stable, record }: UndoneRelease,
+  { wholeRelease: { cluster }, stable, record }: UndoneRelease,
   ref: ObjectRef,
   live: KubeObject,
 ): Promise<CallResult<KubeObject | null>> => {
@@ -97,29 +97,29 @@ export const listCreatedRefs = ({ record, entries }: UndoneRelease): readonly Ob
 
 /** Stable's annotation describes the undone release until the rollback is complete. */
 const readUndoneRelease = async (context: TaskContext): Promise<TaskInput<UndoneRelease>> => {
-  const { application, stable, plan } = context;
-  const digest = plan.undoes ?? plan.helm?.undoes ?? '';
+  const { wholeRelease, stable, plan } = context;
+  const digest = plan.undoneDigest ?? plan.helm?.undoneDigest ?? '';
   for (const name of new Set([stable.name, ...(plan.group ?? [])])) {
     const live = await readLiveObject(context, { ...stable, name });
     if (!live.ok) return live;
     const record = parseReleaseRecord(live.value);
     if (record?.digest !== digest) continue;
-    const entries = await readRollbackRecords(application, stable.namespace, record.rollbackRecords ?? []);
-    if (entries.kind === 'ok') return ok({ application, stable, record, entries: entries.value });
+    const entries = await readRollbackRecords(wholeRelease, stable.namespace, record.rollbackRecords ?? []);
+    if (entries.kind === 'ok') return ok({ wholeRelease, stable, record, entries: entries.value });
     if (entries.kind !== 'missing') return problem(toTaskErrorResult(stable, entries));
-    if (plan.unrestored !== undefined) return ok({ application, stable, record, entries: [] });
+    if (plan.haltMessage !== undefined) return ok({ wholeRelease, stable, record, entries: [] });
     return problem(createTaskFailure('release-incomplete', 'The rollback record was deleted during the rollback'));
   }
   const record = { via: plan.via, digest, changes: [], ...(plan.keyOwner && { keyOwner: plan.keyOwner }) };
-  return ok({ application, stable, record, entries: [] });
+  return ok({ wholeRelease, stable, record, entries: [] });
 };
 
 export const loadUndoneRelease = async (context: TaskContext): Promise<TaskInput<UndoneRelease>> => {
-  const { application, stable } = context;
-  const { undoneReleases } = application;
+  const { wholeRelease, stable } = context;
+  const { undoneReleases } = wholeRelease;
   const cachedRelease = undoneReleases.get(context.plan.digest);
   const release =
-    cachedRelease === undefined ? await readUndoneRelease(context) : ok({ ...cachedRelease, application, stable });
+    cachedRelease === undefined ? await readUndoneRelease(context) : ok({ ...cachedRelease, wholeRelease, stable });
   if (release.ok) undoneReleases.set(context.plan.digest, release.value);
   return release;
 };

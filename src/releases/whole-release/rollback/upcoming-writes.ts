@@ -2,9 +2,9 @@
 import { withEnvValuesRestored } from '../../../base/kube/objects/env-digests.ts';
 import { createObjectRef, type KubeObject, type ObjectRef, SERVICE } from '../../../base/kube/objects/objects.ts';
 import { withLiveRestartMarkers } from '../../../base/kube/objects/restarts.ts';
-import type { ApplicationChange, ConfigCopy } from '../../../base/model/application.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
 import type { Target } from '../../../base/model/target.ts';
+import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
 import { withSpecFields } from '../objects/apply.ts';
@@ -85,10 +85,7 @@ export const listPromotionWrites = (
   return writes;
 };
 
-export const listChangeWrites = (
-  context: TaskContext,
-  changes: readonly ApplicationChange[],
-): readonly UpcomingWrite[] =>
+export const listChangeWrites = (context: TaskContext, changes: readonly ObjectChange[]): readonly UpcomingWrite[] =>
   changes.map((change) => {
     const { ref, action, when } = change;
     if (action === 'delete') return { ref, predict: 'deleted' };

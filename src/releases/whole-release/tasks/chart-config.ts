@@ -4,7 +4,7 @@
 import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import type { ConfigCopy } from '../../../base/model/application.ts';
+import type { ConfigCopy } from '../../../base/model/whole-release.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
 import {

@@ -11,7 +11,7 @@ import {
   SECRET,
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
-import type { ConfigCopy } from '../../../base/model/application.ts';
+import type { ConfigCopy } from '../../../base/model/whole-release.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import {
@@ -109,7 +109,8 @@ export const loadPromotedConfig = async (
   live: KubeObject | null,
 ): Promise<TaskInput<KubeObject | null>> => {
   const ref = buildConfigMapOrSecretRef(context, kind, name);
-  if (context.plan.via === 'helm' || context.plan.undoes !== undefined) return loadNextVersion(context, ref, live);
+  if (context.plan.via === 'helm' || context.plan.undoneDigest !== undefined)
+    return loadNextVersion(context, ref, live);
   const liveCopy = await readLiveObject(context, buildConfigMapOrSecretRef(context, kind, copy));
   if (!liveCopy.ok) return liveCopy;
   const isOwnCopy = getObjectAnnotation(liveCopy.value, CREATED_BY_ANNOTATION) === context.rolloutId;
@@ -136,14 +137,14 @@ export const buildPromoteConfigCopyTask = (context: TaskContext, copy: ConfigCop
 
 /** Puts back a ConfigMap or Secret that an undone promotion has written. */
 export const buildRevertConfigTask = (context: TaskContext, { kind, name }: ConfigCopy, wasPromoted: boolean): Task => {
-  const { application, stable, plan, rolloutId } = context;
+  const { wholeRelease, stable, plan, rolloutId } = context;
   const ref = buildConfigMapOrSecretRef(context, kind, name);
   const note = `${formatObjectName(ref)} keeps its new content. To restore it, apply the earlier manifest`;
   const revertConfig = async (): Promise<TaskResult> => {
-    const saved = await readOpenRollbackRecord(application, buildRollbackRecordRef(stable, rolloutId), ['promote']);
+    const saved = await readOpenRollbackRecord(wholeRelease, buildRollbackRecordRef(stable, rolloutId), ['promote']);
     if (saved.kind !== 'ok' && saved.kind !== 'missing') return toTaskErrorResult(ref, saved);
     const release = {
-      application,
+      wholeRelease,
       stable,
       record: { ...plan, changes: [] },
       entries: saved.kind === 'ok' ? saved.value : [],

@@ -12,10 +12,10 @@ import {
 } from '../../../base/kube/objects/objects.ts';
 import { getPodPhase } from '../../../base/kube/objects/pods.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
-import type { Application } from '../application.ts';
 import { selectObjectsToKeep } from '../objects/retention.ts';
 import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
 import { isSameKubeObject } from '../plan/compare.ts';
+import type { WholeRelease } from '../session.ts';
 import type { LiveObject } from './keep.ts';
 import { createApiTimeoutSignal } from './task.ts';
 
@@ -40,7 +40,7 @@ const mayUseObjects = (object: KubeObject): boolean => {
 
 /** Lists the objects that may use a new one. Kinds that these credentials cannot list are left out. */
 const listPossibleUsers = async (
-  { cluster }: Application,
+  { cluster }: WholeRelease,
   namespace: string,
 ): Promise<readonly KubeObject[] | null> => {
   const lists = await mapInBatches(USER_KINDS, (kind) =>
@@ -59,7 +59,7 @@ interface RemovalOptions {
 
 /** Lists the new objects that must stay. Returns null if the cluster could not be asked who uses them. */
 export const findCreatedObjectsToKeep = async (
-  application: Application,
+  wholeRelease: WholeRelease,
   namespace: string,
   created: readonly LiveObject[],
   { remaining = [], rejectedDeployments = [] }: RemovalOptions,
@@ -67,7 +67,7 @@ export const findCreatedObjectsToKeep = async (
   const candidates = created.map(({ live }) => live);
   const users = [...remaining];
   for (const candidateNamespace of new Set(created.map(({ ref }) => ref.namespace || namespace))) {
-    const liveUsers = await listPossibleUsers(application, candidateNamespace);
+    const liveUsers = await listPossibleUsers(wholeRelease, candidateNamespace);
     if (liveUsers === null) return null;
     const isKnown = (user: KubeObject): boolean =>
       [...candidates, ...remaining].some((object) => isSameKubeObject(namespace, object, user));

@@ -10,7 +10,6 @@ import {
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
-import type { Application } from '../application.ts';
 import {
   hasActiveJobs,
   hasKeepResourcePolicy,
@@ -20,6 +19,7 @@ import {
 } from '../objects/retention.ts';
 import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
+import type { WholeRelease } from '../session.ts';
 import { readMigrationRunState } from './job-state.ts';
 import { createApiTimeoutSignal, type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
 
@@ -83,7 +83,7 @@ const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Prom
  * True for a custom resource from which an operator makes volume claims, such as a database. Any of its fields could
  * remove one. If the claims cannot be listed, a field about storage counts as proof.
  */
-export const isClaimOperatorResource = async ({ cluster }: Application, live: KubeObject): Promise<boolean> => {
+export const isClaimOperatorResource = async ({ cluster }: WholeRelease, live: KubeObject): Promise<boolean> => {
   if (!mayOwnVolumeClaims(live) || isDataHoldingKind(live) || live.kind === 'StatefulSet') return false;
   return (
     (await ownsVolumeClaim(cluster, live)) ??
@@ -92,14 +92,14 @@ export const isClaimOperatorResource = async ({ cluster }: Application, live: Ku
 };
 
 /** Returns a clause that completes "It was not deleted, because …", or null if the object may be deleted. */
-export const findReasonToKeepObject = async (application: Application, live: KubeObject): Promise<string | null> => {
+export const findReasonToKeepObject = async (wholeRelease: WholeRelease, live: KubeObject): Promise<string | null> => {
   if (isJobOrPod(live)) {
-    const { isRunning } = await readMigrationRunState(application, live);
+    const { isRunning } = await readMigrationRunState(wholeRelease, live);
     return isRunning ? 'it is still running' : null;
   }
   if (isDataHoldingKind(live)) return 'it may hold data';
   if (hasKeepResourcePolicy(live)) return 'it is marked `helm.sh/resource-policy: keep`';
-  const isOwner = isStatefulSetThatDeletesItsPvcs(live) || (await ownsVolumeClaim(application.cluster, live));
+  const isOwner = isStatefulSetThatDeletesItsPvcs(live) || (await ownsVolumeClaim(wholeRelease.cluster, live));
   if (isOwner === true) return 'its volume claims would be deleted with it';
   if (isOwner === null && mayOwnVolumeClaims(live) && live.kind !== 'StatefulSet')
     return 'it may own volume claims, which these credentials cannot list';
@@ -141,7 +141,7 @@ export const deleteObjectIfSafe = (
       if (live === null || live.metadata.deletionTimestamp !== undefined) return null;
       if (!(await shouldDelete(live))) return null;
       if (!isOwnCopy) {
-        const reason = await findReasonToKeepObject(context.application, live);
+        const reason = await findReasonToKeepObject(context.wholeRelease, live);
         if (reason !== null)
           return { kind: 'done', note: `${formatObjectName(ref)} was not deleted, because ${reason}` };
       }

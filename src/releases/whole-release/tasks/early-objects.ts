@@ -1,6 +1,6 @@
 // Creates the new objects that the canary needs before it starts, or adopts those that a rejected release has left.
 import { getApiGroup, type KubeObject, type ObjectRef, type WriteRequest } from '../../../base/kube/objects/objects.ts';
-import type { ApplicationChange } from '../../../base/model/application.ts';
+import type { ObjectChange } from '../../../base/model/whole-release.ts';
 import {
   buildWriteRequestAsHelmFieldManager,
   HELM_RELEASE_NAME_ANNOTATION,
@@ -47,7 +47,7 @@ export const withHelmOrKubectlOwnershipMetadata = (
 
 const writeObjectLikeKubectl = (
   context: TaskContext,
-  { ref, action }: ApplicationChange,
+  { ref, action }: ObjectChange,
   logLine: string,
 ): Promise<TaskResult> => {
   const buildWriteRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
@@ -67,7 +67,7 @@ const writeObjectLikeKubectl = (
  */
 const writeObjectLikeHelm = async (
   context: TaskContext,
-  { ref, action }: ApplicationChange,
+  { ref, action }: ObjectChange,
   desired: KubeObject,
   logLine: string,
 ): Promise<TaskResult> => {
@@ -98,7 +98,7 @@ const writeObjectLikeHelm = async (
  * Creates an object that the canary needs before it starts. If a rolled-back release left the object behind, it is
  * updated and adopted instead.
  */
-export const buildCreateBeforeCanaryTask = (context: TaskContext, change: ApplicationChange): Task => {
+export const buildCreateBeforeCanaryTask = (context: TaskContext, change: ObjectChange): Task => {
   const { ref, action } = change;
   const logLine = `${action === 'update' ? 'Adopted' : 'Created'} ${formatObjectName(ref)}`;
   const writeEarlyObject = async (): Promise<TaskResult> => {
@@ -114,7 +114,7 @@ export const buildCreateBeforeCanaryTask = (context: TaskContext, change: Applic
  * Removes the action's annotations from an object that was created before the canary. This runs after the promotion,
  * when the object becomes a regular part of the release.
  */
-export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }: ApplicationChange): Task => ({
+export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }: ObjectChange): Task => ({
   key: buildTaskKey('release', ref),
   run: () =>
     writeWithConflictRetry(context, ref, (live) => {

@@ -40,7 +40,7 @@ const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskR
     if (trial === null) return null;
     // Entries can only be compared once they have the API server's defaults.
     const options = { dryRun: true, signal: createApiTimeoutSignal() };
-    const defaulted = await context.application.cluster.send({ ...trial, isLenient: true }, options);
+    const defaulted = await context.wholeRelease.cluster.send({ ...trial, isLenient: true }, options);
     if (defaulted.kind !== 'ok') return toTaskErrorResult(ref, defaulted);
     const extended = withAdditions(live, defaulted.value);
     const existingIds = listAdditiveEntryIds(live);
@@ -79,10 +79,12 @@ const waitForSecretKeys = async (context: TaskContext, ref: ObjectRef, elapsedMs
 };
 
 export const listExtensionTasks = (context: TaskContext): readonly Task[] => {
-  const { extensions = [] } = context.plan;
+  const { extendedObjects = [] } = context.plan;
   return [
-    ...extensions.map((ref): Task => ({ key: buildTaskKey('extend', ref), run: () => extendObject(context, ref) })),
-    ...extensions.map(
+    ...extendedObjects.map(
+      (ref): Task => ({ key: buildTaskKey('extend', ref), run: () => extendObject(context, ref) }),
+    ),
+    ...extendedObjects.map(
       (ref): Task => ({
         key: buildTaskKey('await', ref),
         run: (elapsedMs) => waitForSecretKeys(context, ref, elapsedMs),

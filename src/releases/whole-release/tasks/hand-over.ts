@@ -3,7 +3,7 @@
 import { giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/objects/field-owners.ts';
 import type { KubeObject, ManagedFieldsEntry, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { createObjectRef, SERVICE, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { isHelmPlannedLast } from '../../../base/model/application.ts';
+import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { updateManagedFields } from '../../../core/rollout/reconciler/give-back-fields.ts';
@@ -36,7 +36,7 @@ import {
  * `kubectl edit` of an earlier hotfix, with which that tool would conflict.
  */
 const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: boolean): Promise<TaskResult> => {
-  const { application, plan, members } = context;
+  const { wholeRelease, plan, members } = context;
   const key = toCacheKey(ref);
   const recorded = [plan, ...members].find(({ fieldOwners }) => fieldOwners?.[key])?.fieldOwners?.[key] ?? [];
   const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] => {
@@ -47,7 +47,7 @@ const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: 
     const owners = plan.isKubectlServerSide ? listOwnFieldsAsKubectl(live) : recorded.filter(isDeployToolEntry);
     return giveFieldsToOwners(live, owners);
   };
-  const problem = await updateManagedFields(application.cluster, ref, buildEntries, createApiTimeoutSignal());
+  const problem = await updateManagedFields(wholeRelease.cluster, ref, buildEntries, createApiTimeoutSignal());
   return problem === null ? TASK_DONE : toTaskErrorResult(ref, problem);
 };
 
@@ -56,10 +56,10 @@ export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Prom
 
 /** Lists the objects that the release's tasks may have written. */
 const listWrittenObjects = ({ plan, stable, members }: TaskContext, isRolledBack: boolean): readonly ObjectRef[] => {
-  const refs = [stable, ...(plan.extensions ?? [])];
+  const refs = [stable, ...(plan.extendedObjects ?? [])];
   for (const { target } of members) {
     refs.push({ ...stable, name: target.deployment });
-    for (const { service } of target.application?.portChanges ?? [])
+    for (const { service } of target.wholeRelease?.portChanges ?? [])
       refs.push(createObjectRef(SERVICE, stable.namespace, service));
   }
   for (const { ref, action, when } of plan.changes) {
@@ -103,7 +103,7 @@ export const resolveFieldConflicts = async (
   helm: HelmClient,
   objects: readonly KubeObject[],
 ): Promise<TaskResult> => {
-  const { application, stable, plan } = context;
+  const { wholeRelease, stable, plan } = context;
   if (plan.helm?.isServerSide !== true) return TASK_DONE;
   const liveObjects = await readLiveObjectsExcept(context, objects, []);
   if (!liveObjects.ok) return liveObjects.problem;
@@ -113,7 +113,7 @@ export const resolveFieldConflicts = async (
     desired: withNameAndNamespace(findObjectByRef(objects, ref, stable.namespace) ?? live, ref),
   }));
   const conflictingObjects = await findServerSideApplyConflicts(
-    application.cluster,
+    wholeRelease.cluster,
     helm.command,
     stable.namespace,
     candidates,

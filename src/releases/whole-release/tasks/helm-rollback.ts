@@ -1,8 +1,7 @@
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import type { GeneratedDocument } from '../../../base/model/application.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import type { InstalledRevision } from '../application.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildDocumentId, restoreSavedDocumentsInHelmRelease } from '../helm/generated.ts';
 import { toYamlSafeJson } from '../helm/inputs.ts';
@@ -12,6 +11,7 @@ import { buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.t
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
 import { isHookRetainedOnRollback } from '../objects/retention.ts';
 import { formatObjectName, isSameKubeObject } from '../plan/compare.ts';
+import type { InstalledRevision } from '../session.ts';
 import { findCreatedObjectsToKeep } from './created-objects.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { correctWorkloadsAfterRollback, readAutoscaledWorkloads } from './helm-workloads.ts';
@@ -39,7 +39,7 @@ export const loadRevisionContent = async (
   number: number | undefined,
 ): Promise<TaskInput<RevisionContent>> => {
   if (number === undefined) return ok({ objects: [], rollbackHooks: [] });
-  const revision = await context.application.readRevision(helm, number);
+  const revision = await context.wholeRelease.readRevision(helm, number);
   return revision.ok ? revision : problem({ kind: 'unreachable', why: revision.problem[0]?.message ?? '' });
 };
 
@@ -76,7 +76,7 @@ const findReasonToSkipRollbackHooks = async (
   for (const { ref, live } of hooks) {
     const reason = isHookRetainedOnRollback(live)
       ? 'it may hold data'
-      : await findReasonToKeepObject(context.application, live);
+      : await findReasonToKeepObject(context.wholeRelease, live);
     if (reason !== null)
       return `The rollback hooks did not run. Helm would have deleted ${formatObjectName(ref)}, and ${reason}`;
   }
@@ -85,7 +85,7 @@ const findReasonToSkipRollbackHooks = async (
 
 /** Gives a stored revision the manifest that `chooseManifest` returns. With null, it stays as it is. */
 const storeManifest = async (
-  { application: { cluster }, stable }: TaskContext,
+  { wholeRelease: { cluster }, stable }: TaskContext,
   helm: HelmClient,
   revision: number,
   chooseManifest: (stored: StoredRevision) => string | null,
@@ -118,7 +118,7 @@ const runWithCorrectedManifest = async (
     return corrected === object ? [] : [{ id: buildDocumentId(object, false), text, keys: [] }];
   });
   if (release === undefined || documents.length === 0) return run();
-  const { manifest } = await restoreSavedDocumentsInHelmRelease(context.application.tools, release, documents);
+  const { manifest } = await restoreSavedDocumentsInHelmRelease(context.wholeRelease.tools, release, documents);
   const storeResult = await storeManifest(context, helm, revision, () => manifest);
   if (storeResult.kind !== 'done') return storeResult;
   const result = await run();
@@ -196,14 +196,14 @@ export const rollBackHelmRelease = async (
   const objects = await correctRevision(context, helm, rollback.target, installed.value.objects, rollback.entries);
   if (!objects.ok) return objects.problem;
 
-  const { application, stable } = context;
+  const { wholeRelease, stable } = context;
   const isInstalled = (object: KubeObject): boolean =>
     installed.value.objects.some((other) => isSameKubeObject(stable.namespace, object, other));
   const presentObjects = [...installed.value.objects, ...latest.value.objects.filter((object) => !isInstalled(object))];
   const droppedObjects = await readLiveObjectsExcept(context, presentObjects, target.value.objects);
   if (!droppedObjects.ok) return droppedObjects.problem;
   const options = { remaining: objects.value };
-  const retainedRefs = await findCreatedObjectsToKeep(application, stable.namespace, droppedObjects.value, options);
+  const retainedRefs = await findCreatedObjectsToKeep(wholeRelease, stable.namespace, droppedObjects.value, options);
   if (retainedRefs === null) return { kind: 'unreachable', why: 'the users of the objects that Helm would delete' };
   const keptRefs = droppedObjects.value
     .map(({ ref }) => ref)

@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import { toCacheKey } from '../../../base/kube/objects/objects.ts';
-import type { GeneratedDocument, ImagePin } from '../../../base/model/application.ts';
+import type { GeneratedDocument, ImagePin } from '../../../base/model/whole-release.ts';
 import { ok } from '../../../base/util/units.ts';
 import { buildDocumentId } from '../helm/generated.ts';
 import { toYamlSafeJson } from '../helm/inputs.ts';

@@ -3,8 +3,8 @@ import { withEnvValuesHashed } from '../../../base/kube/objects/env-digests.ts';
 import { isSameImage } from '../../../base/kube/objects/image-name.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import type { PlannedApplication } from '../../../base/model/application.ts';
-import { isHelmPlannedLast } from '../../../base/model/application.ts';
+import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
+import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
 import { asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import { hashTemplateIgnoringRestarts } from '../../../core/workloads/deployment/read/template.ts';
@@ -37,7 +37,7 @@ import {
   type TaskResult,
 } from './task.ts';
 
-type HelmPlan = NonNullable<PlannedApplication['helm']>;
+type HelmPlan = NonNullable<PlannedWholeRelease['helm']>;
 
 const stableRunsAnalysedImages = ({ rollout }: TaskContext, stable: KubeObject): boolean => {
   const analysedImages = listWorkloadImages({ ...stable, spec: { template: rollout?.target.template } });
@@ -50,7 +50,7 @@ const stableRunsAnalysedImages = ({ rollout }: TaskContext, stable: KubeObject):
 
 const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boolean =>
   stable !== null &&
-  hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplate &&
+  hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplateHash &&
   stableRunsAnalysedImages(context, stable);
 
 const hasHelmMadeRevision = async (context: TaskContext, helmPlan: HelmPlan): Promise<boolean> => {
@@ -107,7 +107,7 @@ const waitForEarlierHelmRun = async (
 
   const releaseRef = { namespace: context.stable.namespace, release: helmPlan.release };
   const options = { timeoutMs: helmPlan.timeoutMs ?? DEFAULT_HELM_TIMEOUT_MS, log: context.log };
-  const recovery = await recoverOwnPendingRevision(context.application, releaseRef, stable, options);
+  const recovery = await recoverOwnPendingRevision(context.wholeRelease, releaseRef, stable, options);
   if (recovery.kind === 'blocked') return problem(createTaskFailure('release-incomplete', recovery.advice));
   if (recovery.kind !== 'settled') return problem(recovery);
   return ok({ ownRevision: recovery.revision, stable });
@@ -132,13 +132,13 @@ const renderChartWithKeptValues = async (
   autoscaled: readonly LiveObject[],
 ): AsyncHelmResult<RenderedManifests | null> => {
   const resized = listResizedDocuments(context, objects, autoscaled);
-  const generated = context.plan.helm?.hasGenerated === true ? (chart?.generated ?? []) : [];
+  const generated = context.plan.helm?.generatesValues === true ? (chart?.generated ?? []) : [];
   const documents = [...resized, ...generated.filter(({ id }) => !resized.some((document) => document.id === id))];
   if (chart === undefined || documents.length === 0) return ok(null);
   const renderResult = await helm.render(chart.isInstall);
   if (!renderResult.ok) return renderResult;
   if (renderResult.value === null) return ok(null);
-  const release = await restoreSavedDocumentsInHelmRelease(context.application.tools, renderResult.value, documents);
+  const release = await restoreSavedDocumentsInHelmRelease(context.wholeRelease.tools, renderResult.value, documents);
   if (release === renderResult.value) return ok(null);
   return ok({
     manifest: release.manifest,
@@ -166,7 +166,7 @@ const upgradeHelmRelease = async (
       const rendering = await renderChartWithKeptValues(context, helm, source.value, autoscaled.value);
       return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
     });
-  if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
+  if (!helm.command.hasFlag(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
 
   // Existing objects that this upgrade adopts get a temporary `keep` resource policy. If the upgrade fails, Helm's
   // automatic rollback would otherwise delete them, along with any data that the canary wrote to them.
@@ -183,7 +183,7 @@ const upgradeHelmRelease = async (
 const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
   const { rollbackTo, release } = helmPlan;
   const isTargetRevisionDeployed = (revision: HelmRevision | null): boolean =>
-    revision?.status === 'deployed' && revision.restores === (rollbackTo ?? null);
+    revision?.status === 'deployed' && revision.restoredRevision === (rollbackTo ?? null);
   const earlierRun = await waitForEarlierHelmRun(context, helmPlan);
   if (!earlierRun.ok) return earlierRun.problem;
   const { ownRevision, stable } = earlierRun.value;
@@ -212,7 +212,7 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
   if (!undone.ok) return undone.problem;
   return rollBackHelmRelease(context, helm, {
     ...{ latest: latest?.number ?? 0, target: rollbackTo, isKept: () => false },
-    ...{ installed: helmPlan.installed ?? helmPlan.revision, entries: undone.value.entries },
+    ...{ installed: helmPlan.installedRevision ?? helmPlan.revision, entries: undone.value.entries },
   });
 };
 
@@ -256,9 +256,9 @@ export const buildAdoptTemplateTask = (context: TaskContext): Task => ({
 
 export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => {
   const tasks: Task[] = [{ key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) }];
-  const { pins } = context.plan;
-  if (pins !== undefined)
-    tasks.push({ key: 'pin-images', run: () => correctWorkloadsAfterRollback(context, [], pins) });
+  const { imagePins } = context.plan;
+  if (imagePins !== undefined)
+    tasks.push({ key: 'pin-images', run: () => correctWorkloadsAfterRollback(context, [], imagePins) });
   if (context.rollout !== null) tasks.push(buildAdoptTemplateTask(context));
   return tasks;
 };
@@ -281,7 +281,7 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   const target = history.value.findLast(({ number, wasLive }) => number <= helmPlan.revision && wasLive);
   if (latest === undefined || target === undefined || latest.number <= helmPlan.revision) return TASK_DONE;
   if (!isRevisionStartedByThisAction(stable, latest)) return TASK_DONE;
-  if (latest.status === 'deployed' && latest.restores === target.number) return TASK_DONE;
+  if (latest.status === 'deployed' && latest.restoredRevision === target.number) return TASK_DONE;
 
   // The Helm rollback may delete only the objects that the upgrade itself created, such as a new worker of the failed
   // version.
@@ -289,7 +289,7 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   const shouldKeepObject = (ref: ObjectRef): boolean =>
     !createdChanges.some((change) => toCacheKey(change.ref) === toCacheKey(ref));
   const recordRef = buildRollbackRecordRef(context.stable, context.rolloutId);
-  const saved = await readOpenRollbackRecord(context.application, recordRef, ['promote', 'upgrade']);
+  const saved = await readOpenRollbackRecord(context.wholeRelease, recordRef, ['promote', 'upgrade']);
   return rollBackHelmRelease(context, helm, {
     ...{ latest: latest.number, target: target.number, isKept: shouldKeepObject },
     ...{ installed: latest.number, entries: saved.kind === 'ok' ? saved.value : [] },

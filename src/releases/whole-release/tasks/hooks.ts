@@ -1,7 +1,7 @@
 // Updates a Helm hook that is no Job or Pod in place. Helm would delete it and create it again, but stable is still
 // serving: its tokens name their ServiceAccount's UID, and it needs the rules that a Role is about to lose.
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import type { PlannedMigration } from '../../../base/model/application.ts';
+import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import {
   ADDED_ENTRIES_ANNOTATION,
   listAdditiveEntryIds,
@@ -61,7 +61,7 @@ export const updateHookInPlace = async (
     mustBeReplaced = live === null;
     if (live === null || trial === null) return null;
     const options = { dryRun: true, signal: createApiTimeoutSignal() };
-    const stored = await context.application.cluster.send({ ...trial, isLenient: true }, options);
+    const stored = await context.wholeRelease.cluster.send({ ...trial, isLenient: true }, options);
     mustBeReplaced = stored.kind === 'invalid';
     if (stored.kind !== 'ok') return mustBeReplaced ? null : toTaskErrorResult(ref, stored);
 

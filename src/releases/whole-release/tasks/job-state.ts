@@ -6,8 +6,8 @@ import { getPodPhase } from '../../../base/kube/objects/pods.ts';
 import type { JobOutcome } from '../../../base/model/checks.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord } from '../../../base/util/shape.ts';
-import type { Application } from '../application.ts';
 import { isJobKind, isJobOrPod } from '../objects/workloads.ts';
+import type { WholeRelease } from '../session.ts';
 import { createApiTimeoutSignal } from './task.ts';
 
 export interface RunState extends Pick<JobOutcome, 'state' | 'why'> {
@@ -54,7 +54,7 @@ const readJobState = async (cluster: Cluster, job: KubeObject, now: number): Pro
 
 /** Helm waits only for Jobs and Pods. Any other hook counts as passed once it exists. */
 export const readMigrationRunState = async (
-  { cluster, clock }: Pick<Application, 'cluster' | 'clock'>,
+  { cluster, clock }: Pick<WholeRelease, 'cluster' | 'clock'>,
   live: KubeObject,
 ): Promise<RunState> => {
   if (isJobKind(live)) return readJobState(cluster, live, clock.now());

@@ -37,19 +37,19 @@ export const readLiveObjectsExcept = async (
   objects: readonly KubeObject[],
   excludedObjects: readonly KubeObject[],
 ): Promise<TaskInput<readonly LiveObject[]>> => {
-  const { application, stable, rolloutId } = context;
+  const { wholeRelease, stable, rolloutId } = context;
   const selectedObjects = objects.filter(
     (object) => !excludedObjects.some((other) => isSameKubeObject(stable.namespace, object, other)),
   );
   const locate = await createObjectRefResolver(
-    { application, namespace: stable.namespace, rolloutId, signal: createApiTimeoutSignal() },
+    { wholeRelease, namespace: stable.namespace, rolloutId, signal: createApiTimeoutSignal() },
     selectedObjects,
   );
   if (!locate.ok) return problem({ kind: 'unreachable', why: locate.problem[0]?.message ?? 'API discovery failed' });
   const refs = selectedObjects.flatMap((object) => locate.value(object) ?? []);
   const results = await mapInBatches(refs, async (ref) => ({
     ref,
-    answer: await application.cluster.read(ref, createApiTimeoutSignal()),
+    answer: await wholeRelease.cluster.read(ref, createApiTimeoutSignal()),
   }));
   const liveObjects: LiveObject[] = [];
   for (const { ref, answer } of results) {

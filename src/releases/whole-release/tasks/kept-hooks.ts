@@ -1,6 +1,6 @@
 // A hook that must not be deleted is merged with its manifest, because a Job or a person may have written to it too.
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import type { PlannedMigration } from '../../../base/model/application.ts';
+import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
@@ -15,12 +15,12 @@ import type { TaskContext, TaskInput } from './task.ts';
  * rollback's manifest is made from the live hook, so it needs no merge.
  */
 export const findReasonToKeepHook = async (
-  { application, plan }: TaskContext,
+  { wholeRelease, plan }: TaskContext,
   { replaces }: PlannedMigration,
   live: KubeObject,
 ): Promise<string | null> => {
   if (plan.helm?.rollbackTo !== undefined) return null;
-  return replaces ? findReasonToKeepObject(application, live) : 'its delete policy keeps it';
+  return replaces ? findReasonToKeepObject(wholeRelease, live) : 'its delete policy keeps it';
 };
 
 export const isKeptHook = async (context: TaskContext, ref: ObjectRef, live: KubeObject): Promise<boolean> => {

@@ -3,7 +3,7 @@ import { findStatusCondition } from '../../../base/kube/objects/conditions.ts';
 import { withReferencesToConfigCopies } from '../../../base/kube/objects/config-names.ts';
 import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import type { PlannedMigration } from '../../../base/model/application.ts';
+import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Ms, ok, problem } from '../../../base/util/units.ts';
@@ -51,8 +51,8 @@ const READS_COPIES_ANNOTATION = `${ANNOTATION_PREFIX}reads-copies`;
  */
 const RESULT_READ_GRACE_MS: Ms = 5_000;
 
-const belongsToMigration = (live: KubeObject, { mark }: PlannedMigration): boolean =>
-  getObjectAnnotation(live, MIGRATION_ANNOTATION) === mark;
+const belongsToMigration = (live: KubeObject, { runId }: PlannedMigration): boolean =>
+  getObjectAnnotation(live, MIGRATION_ANNOTATION) === runId;
 
 /**
  * Builds the manifest with which a migration is created. A Job's `ttlSecondsAfterFinished` is removed, so that
@@ -60,7 +60,7 @@ const belongsToMigration = (live: KubeObject, { mark }: PlannedMigration): boole
  */
 const buildMigrationManifest = (
   context: TaskContext,
-  { ref, mark, when }: PlannedMigration,
+  { ref, runId, when }: PlannedMigration,
   { object, origin }: Pick<SourceMigration, 'object' | 'origin'>,
 ): KubeObject => {
   const baseObject =
@@ -68,7 +68,7 @@ const buildMigrationManifest = (
       ? withHelmOrKubectlOwnershipMetadata(context, withNameAndNamespace(object, ref))
       : withNameAndNamespace(object, ref);
   const annotatedObject = withAddedAnnotations(baseObject, {
-    [MIGRATION_ANNOTATION]: mark,
+    [MIGRATION_ANNOTATION]: runId,
     [CREATED_BY_ANNOTATION]: context.rolloutId,
   });
   // Helm runs a pre-upgrade hook before it writes the chart's ordinary config, so such a hook sees only new hooks.
@@ -134,7 +134,7 @@ export const predictHookContent = async (
   const request = buildMigrationWriteRequest(context, hook, manifest.value, live);
   if (request === null || isVolumeOrClaim(hook.ref)) return ok(null);
   const options = { dryRun: true, signal: createApiTimeoutSignal() };
-  const stored = await context.application.cluster.send({ ...request, isLenient: true }, options);
+  const stored = await context.wholeRelease.cluster.send({ ...request, isLenient: true }, options);
   return stored.kind === 'ok' ? ok(stored.value) : problem(toTaskErrorResult(hook.ref, stored));
 };
 
@@ -160,7 +160,7 @@ const checkExistingMigrationRun = async (
   elapsedMs: Ms,
 ): Promise<TaskResult | null> => {
   const { ref, replaces } = migration;
-  const run = await readMigrationRunState(context.application, live);
+  const run = await readMigrationRunState(context.wholeRelease, live);
   const isThisRollout = getObjectAnnotation(live, CREATED_BY_ANNOTATION) === context.rolloutId;
   if (belongsToMigration(live, migration) && (isThisRollout || run.state === 'passed' || run.isRunning))
     return TASK_DONE;
@@ -170,7 +170,7 @@ const checkExistingMigrationRun = async (
       elapsedMs,
       `the earlier ${formatObjectName(ref)}, which is still running`,
     );
-  if (!isThisRollout && hasJobJustEnded(live, context.application.clock.now()))
+  if (!isThisRollout && hasJobJustEnded(live, context.wholeRelease.clock.now()))
     return { kind: 'waiting', why: `the earlier ${formatObjectName(ref)}, which has just ended` };
   if (replaces || shouldDeleteByHookPolicy(migration, run)) return null;
   const command = `kubectl delete ${ref.kind.toLowerCase()} ${ref.name} --namespace ${ref.namespace}`;
@@ -261,7 +261,7 @@ const waitForMigrationEnd = async (
       'migration-failed',
       `${name} was replaced by another ${ref.kind} of that name before its result was read`,
     );
-  const { state, why, isRunning } = await readMigrationRunState(context.application, live);
+  const { state, why, isRunning } = await readMigrationRunState(context.wholeRelease, live);
   const cause = why === null ? '' : ` (${why})`;
   if (state === 'passed') {
     context.log(`${name} completed`);
@@ -297,7 +297,7 @@ export const buildAwaitEarlierHooksTask = (context: TaskContext, timeoutMs: Ms):
     const hooks = await readLiveObjectsExcept(context, jobs, []);
     if (!hooks.ok) return hooks.problem;
     for (const { ref, live } of hooks.value) {
-      const { isRunning } = await readMigrationRunState(context.application, live);
+      const { isRunning } = await readMigrationRunState(context.wholeRelease, live);
       if (isRunning)
         return buildMigrationWaitOrTimeoutResult(
           timeoutMs,
@@ -338,12 +338,12 @@ export const buildMigrationCleanupTask = (
   step: string,
   isPromoted = false,
 ): Task => {
-  const { ref, ttl } = migration;
+  const { ref, ttlSeconds } = migration;
   const shouldDeleteMigration = async (live: KubeObject): Promise<boolean> => {
     // A CRD hook is kept without a note to the user, because Helm's hook delete policies never delete a CRD either
     // (pkg/action/hooks.go).
     if (!belongsToMigration(live, migration) || ref.kind === 'CustomResourceDefinition') return false;
-    const run = await readMigrationRunState(context.application, live);
+    const run = await readMigrationRunState(context.wholeRelease, live);
     const readsCopies = getObjectAnnotation(live, READS_COPIES_ANNOTATION) !== undefined;
     return shouldDeleteByHookPolicy(migration, run) || (run.state === 'passed' && isPromoted && readsCopies);
   };
@@ -352,7 +352,7 @@ export const buildMigrationCleanupTask = (
       return null;
     return buildMergePatchRequest(ref, live, {
       ...live,
-      spec: { ...asRecord(live['spec']), ttlSecondsAfterFinished: ttl },
+      spec: { ...asRecord(live['spec']), ttlSecondsAfterFinished: ttlSeconds },
     });
   };
   return {
@@ -366,8 +366,8 @@ export const buildMigrationCleanupTask = (
       });
       // A warning that the migration could not be deleted is dropped here, because the final clean-up repeats this task
       // and reports it then.
-      if (deleteResult.kind === 'done' && step !== 'clean-up' && ttl === undefined) return TASK_DONE;
-      if (deleteResult !== TASK_DONE || ttl === undefined) return deleteResult;
+      if (deleteResult.kind === 'done' && step !== 'clean-up' && ttlSeconds === undefined) return TASK_DONE;
+      if (deleteResult !== TASK_DONE || ttlSeconds === undefined) return deleteResult;
       return writeWithConflictRetry(context, ref, buildRestoreTtlRequest);
     },
   };

@@ -44,10 +44,10 @@ export const loadNextVersion = async (
   ref: ObjectRef,
   live: KubeObject | null,
 ): Promise<TaskInput<KubeObject | null>> => {
-  const { undoes, pins, autoscaled = [] } = context.plan;
-  const version = await (undoes === undefined ? loadVersionFromFiles : loadEarlierVersion)(context, ref, live);
+  const { undoneDigest, imagePins, autoscaled = [] } = context.plan;
+  const version = await (undoneDigest === undefined ? loadVersionFromFiles : loadEarlierVersion)(context, ref, live);
   if (!version.ok || version.value === null) return version;
-  const next = withPinnedImages(version.value, pins);
+  const next = withPinnedImages(version.value, imagePins);
   const isAutoscaled = autoscaled.some((other) => toCacheKey(other) === toCacheKey(ref));
   return ok(isAutoscaled && live !== null ? withAutoscaledReplicas(next, live) : next);
 };

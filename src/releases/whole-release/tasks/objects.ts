@@ -9,7 +9,7 @@ import {
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import type { ApplicationChange, ReleaseRecord } from '../../../base/model/application.ts';
+import type { ObjectChange, ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import {
@@ -46,7 +46,7 @@ const serializeFirstReleaseRecord = ({ plan: { via, digest } }: TaskContext): st
  * input may do so, because the saved state alone is not trusted to choose objects for deletion.
  */
 const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
-  const { cluster, spec } = context.application;
+  const { cluster, spec } = context.wholeRelease;
   const selector = spec?.prune ?? null;
   if (selector === null || (await loadChartOrManifestsMatchingPlan(context)) === null)
     return createTaskFailure('release-incomplete', describeMissingChartOrManifests(context));
@@ -80,7 +80,7 @@ const deleteCreatedObject = async (context: TaskContext, ref: ObjectRef): Promis
 /** Returns the object as this change leaves it, or null if it stays as it is. */
 export const loadChangedVersion = async (
   context: TaskContext,
-  { ref, action, when, images }: ApplicationChange,
+  { ref, action, when, images }: ObjectChange,
   live: KubeObject | null,
 ): Promise<TaskInput<KubeObject | null>> => {
   if (action === 'restart' || images !== undefined) {
@@ -98,10 +98,10 @@ export const loadChangedVersion = async (
 
 const LOG_VERB_BY_ACTION = { create: 'Created', update: 'Applied', restart: 'Restarted' } as const;
 
-const applyPlannedChange = (context: TaskContext, change: ApplicationChange): Promise<TaskResult> => {
+const applyPlannedChange = (context: TaskContext, change: ObjectChange): Promise<TaskResult> => {
   const { ref, action } = change;
   const { plan, stable } = context;
-  if (action === 'delete') return (plan.undoes === undefined ? pruneObject : deleteCreatedObject)(context, ref);
+  if (action === 'delete') return (plan.undoneDigest === undefined ? pruneObject : deleteCreatedObject)(context, ref);
   const buildRequest = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
     const next = await loadChangedVersion(context, change, live);
     if (!next.ok) return next.problem;
@@ -114,7 +114,7 @@ const applyPlannedChange = (context: TaskContext, change: ApplicationChange): Pr
   return writeWithConflictRetry(context, ref, buildRequest, `${LOG_VERB_BY_ACTION[action]} ${formatObjectName(ref)}`);
 };
 
-export const buildApplyChangeTask = (context: TaskContext, change: ApplicationChange): Task => ({
+export const buildApplyChangeTask = (context: TaskContext, change: ObjectChange): Task => ({
   key: buildTaskKey(change.action, change.ref),
   title: `${change.action} ${change.ref.kind} ${change.ref.name}`,
   run: () => applyPlannedChange(context, change),

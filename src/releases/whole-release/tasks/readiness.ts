@@ -38,7 +38,7 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     const replicas =
       Number(asRecord(live['spec'])['replicas'] ?? asRecord(live['status'])['desiredNumberScheduled']) || 1;
     const limitMs = context.readyMs * Math.max(1, replicas);
-    const podList = await context.application.cluster.list(
+    const podList = await context.wholeRelease.cluster.list(
       createListRef(POD, ref.namespace, formatPodLabelSelector(live)),
       createApiTimeoutSignal(),
     );

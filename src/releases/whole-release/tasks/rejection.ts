@@ -43,13 +43,16 @@ import {
 const MAY_BE_NEEDED = 'Stable was deployed by other means during the rollout, and may need that';
 
 /** True if stable's new pod template came from the team's own `helm upgrade` or `kubectl apply`, or may have. */
-const wasDeployedFromFiles = async ({ application, plan, stable }: TaskContext, live: KubeObject): Promise<boolean> => {
+const wasDeployedFromFiles = async (
+  { wholeRelease, plan, stable }: TaskContext,
+  live: KubeObject,
+): Promise<boolean> => {
   if (plan.helm === undefined) {
     const applied = readLastAppliedConfig(live) ?? live;
     return toCanonicalJson(listWorkloadImages(applied)) === toCanonicalJson(listWorkloadImages(live));
   }
   const next = { namespace: stable.namespace, release: plan.helm.release, revision: plan.helm.revision + 1 };
-  return (await readStoredHelmRevision(application.cluster, next, createApiTimeoutSignal())).kind !== 'missing';
+  return (await readStoredHelmRevision(wholeRelease.cluster, next, createApiTimeoutSignal())).kind !== 'missing';
 };
 
 const runsRejectedImages = ({ target }: Plan, live: KubeObject): boolean =>
@@ -61,7 +64,8 @@ const mayStableNeedRelease = async (context: TaskContext): Promise<TaskInput<boo
     const stable = await readLiveObject(context, { ...context.stable, name: member.target.deployment });
     if (!stable.ok) return stable;
     const live = stable.value;
-    if (live === null || hashTemplateIgnoringRestarts(getWorkloadPodTemplate(live)) === member.stableTemplate) continue;
+    if (live === null || hashTemplateIgnoringRestarts(getWorkloadPodTemplate(live)) === member.stableTemplateHash)
+      continue;
     if (runsRejectedImages(member, live) || (await wasDeployedFromFiles(context, live))) return ok(true);
   }
   return ok(false);
@@ -88,7 +92,7 @@ const removeAddedEntries = async (context: TaskContext, ref: ObjectRef): Promise
 const readReplacedHooks = async (context: TaskContext): Promise<TaskInput<readonly ReplacedObject[]>> => {
   if (listEarlyHooks(context).length === 0) return ok([]);
   const ref = buildRollbackRecordRef(context.stable, context.rolloutId);
-  const saved = await readOpenRollbackRecord(context.application, ref, ['prepare']);
+  const saved = await readOpenRollbackRecord(context.wholeRelease, ref, ['prepare']);
   if (saved.kind === 'ok') return ok(saved.value);
   return saved.kind === 'missing' ? ok([]) : problem(toTaskErrorResult(ref, saved));
 };
@@ -116,7 +120,7 @@ const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
         if (entries.length === 0) return reportStillChanged(ref, 'Its earlier content was not recorded');
         if (mayBeNeeded.value) return reportStillChanged(ref, MAY_BE_NEEDED);
         const next = withDataPreserved(restored, live);
-        if (next !== restored || (await isClaimOperatorResource(context.application, live)))
+        if (next !== restored || (await isClaimOperatorResource(context.wholeRelease, live)))
           return reportStillChanged(ref, 'It may hold data');
         return buildMergePatchRequest(ref, live, withoutHookMarks(next));
       },
@@ -147,7 +151,7 @@ const readOwnObjects = async (
 };
 
 const removeNewObjects = async (context: TaskContext, earlyRefs: readonly ObjectRef[]): Promise<TaskResult> => {
-  const { application, stable, plan } = context;
+  const { wholeRelease, stable, plan } = context;
   const hooks = await readReplacedHooks(context);
   if (!hooks.ok) return hooks.problem;
   const refs = [...earlyRefs, ...hooks.value.filter(({ before }) => before === null).map(({ ref }) => ref)];
@@ -162,7 +166,7 @@ const removeNewObjects = async (context: TaskContext, earlyRefs: readonly Object
   }
 
   const options = { rejectedDeployments: plan.group ?? [] };
-  const keptRefs = await findCreatedObjectsToKeep(application, stable.namespace, created.value, options);
+  const keptRefs = await findCreatedObjectsToKeep(wholeRelease, stable.namespace, created.value, options);
   if (keptRefs === null) return { kind: 'unreachable', why: "the users of the release's new objects" };
   for (const { ref, live } of created.value.toReversed()) {
     if (keptRefs.includes(ref)) continue;
@@ -186,11 +190,11 @@ const removeNewObjects = async (context: TaskContext, earlyRefs: readonly Object
 };
 
 export const listUndoEarlyWritesTasks = (context: TaskContext): readonly Task[] => {
-  const { extensions = [], changes } = context.plan;
+  const { extendedObjects = [], changes } = context.plan;
   const hookRefs = listEarlyHooks(context).map(({ ref }) => ref);
   const earlyRefs = changes.filter(({ when }) => when === 'before').map(({ ref }) => ref);
   const tasks: Task[] = [];
-  for (const ref of extensions)
+  for (const ref of extendedObjects)
     tasks.push({
       key: buildTaskKey('end-extension', ref),
       title: `restore ${formatObjectName(ref)}`,

@@ -4,8 +4,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../../base/kube/objects/objects.ts';
-import { type GeneratedDocument, generatedDocumentsSchema } from '../../../base/model/application.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
+import { type GeneratedDocument, generatedDocumentsSchema } from '../../../base/model/whole-release.ts';
 import { asRecord, asString, parseJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
@@ -32,7 +32,7 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-type ReleaseContext = Pick<TaskContext, 'application' | 'plan' | 'stable'>;
+type ReleaseContext = Pick<TaskContext, 'wholeRelease' | 'plan' | 'stable'>;
 
 const MAX_GENERATED_BYTES = 64 * 1024 * 1024;
 
@@ -43,8 +43,8 @@ export const describeMissingChartOrManifests = ({ plan }: Pick<TaskContext, 'pla
  * Returns the Helm client if this workflow job's `helm` input names the planned Helm release. Returns null otherwise,
  * so that no other job runs Helm for it.
  */
-export const findHelmClientForPlannedRelease = ({ application, stable, plan }: ReleaseContext): HelmClient | null => {
-  const helm = application.getHelmClient(stable.namespace);
+export const findHelmClientForPlannedRelease = ({ wholeRelease, stable, plan }: ReleaseContext): HelmClient | null => {
+  const helm = wholeRelease.getHelmClient(stable.namespace);
   return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
 };
 
@@ -53,11 +53,11 @@ export const findHelmClientForPlannedRelease = ({ application, stable, plan }: R
  * was planned.
  */
 export const loadChartOrManifestsMatchingPlan = async ({
-  application,
+  wholeRelease,
   plan,
   stable,
 }: ReleaseContext): Promise<ReleaseSource | null> => {
-  const source = await application.loadSource(stable.namespace, plan.helm?.revision === 0);
+  const source = await wholeRelease.loadSource(stable.namespace, plan.helm?.revision === 0);
   return source.ok && hasSameReleaseDigest(source.value, plan.digest) ? source.value : null;
 };
 
@@ -73,7 +73,7 @@ export const buildGeneratedValuesSecretRef = ({ stable, rolloutId }: TaskContext
   );
 
 export const shouldSaveGeneratedValues = ({ plan, rollout }: TaskContext): boolean =>
-  rollout !== null && plan.helm?.hasGenerated === true;
+  rollout !== null && plan.helm?.generatesValues === true;
 
 const parseGeneratedValuesSecret = (secret: KubeObject): readonly GeneratedDocument[] | null => {
   try {
@@ -90,7 +90,7 @@ const parseGeneratedValuesSecret = (secret: KubeObject): readonly GeneratedDocum
  * before that Secret was created, it renders the chart again to find those values.
  */
 export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
-  const { application, stable, rolloutId } = context;
+  const { wholeRelease, stable, rolloutId } = context;
   const ref = buildGeneratedValuesSecretRef(context);
   const createGeneratedValuesSecret = (): Promise<TaskResult> =>
     writeWithConflictRetry(context, ref, async (live) => {
@@ -100,7 +100,7 @@ export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
       if (source === null || helm === null)
         return createTaskFailure('release-incomplete', describeMissingChartOrManifests(context));
       if (source.chart?.generated.length === 0) {
-        const renderResult = await application.renderForPlan(helm, stable.namespace, false);
+        const renderResult = await wholeRelease.renderForPlan(helm, stable.namespace, false);
         if (renderResult.ok) source = renderResult.value;
       }
       const documents = gzipSync(JSON.stringify(source.chart?.generated ?? [])).toString('base64');
@@ -128,7 +128,7 @@ export const loadReleaseSource = async (context: TaskContext): Promise<TaskInput
     const lostValuesText = `Secret ${ref.name}, which has the values that the chart generated, was deleted or changed`;
     const documents = secret.value === null ? null : parseGeneratedValuesSecret(secret.value);
     if (documents === null) return problem(createTaskFailure('release-incomplete', lostValuesText));
-    const pinnedSource = await context.application.useGenerated(documents);
+    const pinnedSource = await context.wholeRelease.useGenerated(documents);
     if (!pinnedSource.ok) return problem(createTaskFailure('release-incomplete', lostValuesText));
     source = pinnedSource.value;
   }
@@ -143,9 +143,9 @@ export const correctRevision = async (
   installed: readonly KubeObject[],
   entries: readonly ReplacedObject[],
 ): Promise<TaskInput<readonly KubeObject[]>> => {
-  const { application, stable } = context;
-  const target = await application.readRevision(helm, revision);
-  const rollback = { application, namespace: stable.namespace, release: helm.command.release, revision };
+  const { wholeRelease, stable } = context;
+  const target = await wholeRelease.readRevision(helm, revision);
+  const rollback = { wholeRelease, namespace: stable.namespace, release: helm.command.release, revision };
   const objects = target.ok
     ? await correctRevisionObjects({ ...rollback, objects: target.value.objects, installed, entries })
     : target;
@@ -166,11 +166,14 @@ const loadCorrectedRevision = async (
   helm: HelmClient,
   revision: number,
 ): Promise<TaskInput<readonly KubeObject[]>> => {
-  const { application, stable, plan } = context;
-  const cachedObjects = application.correctedRevisions.get(revision);
+  const { wholeRelease, stable, plan } = context;
+  const cachedObjects = wholeRelease.correctedRevisions.get(revision);
   if (cachedObjects !== undefined) return ok(cachedObjects);
-  const target = await application.readRevision(helm, revision);
-  const current = await application.readRevision(helm, plan.helm?.installed ?? plan.helm?.revision ?? revision);
+  const target = await wholeRelease.readRevision(helm, revision);
+  const current = await wholeRelease.readRevision(
+    helm,
+    plan.helm?.installedRevision ?? plan.helm?.revision ?? revision,
+  );
   if (!target.ok || !current.ok)
     return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
   const release = await loadUndoneRelease(context);
@@ -178,11 +181,11 @@ const loadCorrectedRevision = async (
   const { entries } = release.value;
   const objects = await correctRevision(context, helm, revision, current.value.objects, entries);
   if (!objects.ok) return objects;
-  const rollback = { application, namespace: stable.namespace, target: target.value, current: current.value, entries };
+  const rollback = { wholeRelease, namespace: stable.namespace, target: target.value, current: current.value, entries };
   const hooks = toTaskInput(await restoreRevisionHooks(rollback));
   if (!hooks.ok) return hooks;
   const corrected = [...hooks.value.map(({ object }) => object), ...objects.value];
-  application.correctedRevisions.set(revision, corrected);
+  wholeRelease.correctedRevisions.set(revision, corrected);
   return ok(corrected);
 };
 
@@ -204,9 +207,9 @@ export const loadInstalledObjects = async (
   context: TaskContext,
   part: 'objects' | 'configHooks' = 'objects',
 ): Promise<readonly KubeObject[]> => {
-  const revision = context.plan.helm?.installed ?? context.plan.helm?.revision ?? 0;
+  const revision = context.plan.helm?.installedRevision ?? context.plan.helm?.revision ?? 0;
   const helm = revision === 0 ? null : findHelmClientForPlannedRelease(context);
-  const installed = helm === null ? null : await context.application.readRevision(helm, revision);
+  const installed = helm === null ? null : await context.wholeRelease.readRevision(helm, revision);
   return installed?.ok ? installed.value[part] : [];
 };
 

@@ -7,14 +7,14 @@ import {
   RELEASE_RECORD_ANNOTATION,
 } from '../../../base/kube/objects/last-release.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
 import {
-  type ApplicationChange,
   isRollbackPlan,
   MAX_ANNOTATED_CHANGES,
+  type ObjectChange,
   type ReleaseRecord,
   type RollbackRecordRef,
-} from '../../../base/model/application.ts';
-import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
+} from '../../../base/model/whole-release.ts';
 import { ok } from '../../../base/util/units.ts';
 import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
 import {
@@ -39,7 +39,7 @@ import {
  * Converts a change to its entry in the annotation on stable that lists the release's changes. An object that a
  * rolled-back release left behind is recorded as created, not as updated, because the previous version never had it.
  */
-const toReleaseRecordEntry = ({ ref, action, when }: ApplicationChange): ReleaseRecord['changes'][number] => ({
+const toReleaseRecordEntry = ({ ref, action, when }: ObjectChange): ReleaseRecord['changes'][number] => ({
   ref,
   action: when === 'before' ? 'create' : action,
   when,
@@ -52,9 +52,9 @@ interface Attempt {
   readonly helmRevision: number | null;
 }
 
-const describeStable = ({ plan, application }: TaskContext, live: KubeObject): Partial<ReleaseRecord> => ({
+const describeStable = ({ plan, wholeRelease }: TaskContext, live: KubeObject): Partial<ReleaseRecord> => ({
   template: computePodTemplateDigest(live),
-  promotedAt: Math.round(application.clock.now()),
+  promotedAt: Math.round(wholeRelease.clock.now()),
   ...(plan.via === 'apply' && { version: computeVersionDigest(live) }),
 });
 
@@ -66,14 +66,14 @@ const joinRecords = (
 /** Returns the record that a rollback has undone, or that an earlier attempt of it has left. */
 const findUndoneRecord = ({ plan }: TaskContext, live: KubeObject): ReleaseRecord | null => {
   const record = parseReleaseRecord(live);
-  const digests = [plan.undoes, plan.helm?.undoes, plan.digest];
+  const digests = [plan.undoneDigest, plan.helm?.undoneDigest, plan.digest];
   return isRollbackPlan(plan) && record !== null && digests.includes(record.digest) ? record : null;
 };
 
 /** Until a rollback is complete, the undone release stays on record, so that the next rollback does not reverse it. */
 const buildOpenRollbackRecord = (context: TaskContext, live: KubeObject, attempt: Attempt): ReleaseRecord => {
-  const { via, digest, undoes = digest, helm } = context.plan;
-  const undone = findUndoneRecord(context, live) ?? { via, digest: undoes, changes: [], migrations: [] };
+  const { via, digest, undoneDigest = digest, helm } = context.plan;
+  const undone = findUndoneRecord(context, live) ?? { via, digest: undoneDigest, changes: [], migrations: [] };
   const { isComplete: _wasComplete, ...record }: ReleaseRecord = undone;
   const records = joinRecords(record.openRollback?.records, attempt.records);
   const openRollback = { records, ...(helm?.rollbackTo !== undefined && { revision: helm.rollbackTo }) };
@@ -103,7 +103,8 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
   const addedChanges = changes.filter(
     (change) => !earlierChanges.some(({ ref }) => buildTaskKey('', ref) === buildTaskKey('', change.ref)),
   );
-  // No changes are listed for Helm, which has its own history, or for a first release, which has nothing to roll back to.
+  // No changes are listed for Helm, which has its own history, or for a first release, which has nothing to roll back
+  // to.
   const listedChanges = via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges];
   return {
     ...{ via, digest, ...describeStable(context, live) },
@@ -141,8 +142,8 @@ const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject
 };
 
 /**
- * Lists the Deployments whose `last-release` annotation gets this run. A rollback uses only the one that it writes last,
- * because its re-run stops at any of them. That is the first one that it has not deleted.
+ * Lists the Deployments whose `last-release` annotation gets this run. A rollback uses only the one that it writes
+ * last, because its re-run stops at any of them. That is the first one that it has not deleted.
  */
 const listLastReleaseHolders = async (
   context: TaskContext,

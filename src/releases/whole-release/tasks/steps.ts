@@ -2,15 +2,15 @@
 // `helm`, `apply`, `followers` or `migrations` input.
 import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
 import type { ObjectRef } from '../../../base/kube/objects/objects.ts';
-import type {
-  ApplicationChange,
-  ApplicationProgress,
-  ApplicationStep,
-  ConfigCopy,
-  PlannedMigration,
-} from '../../../base/model/application.ts';
-import { isHelmPlannedLast } from '../../../base/model/application.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
+import type {
+  ConfigCopy,
+  ObjectChange,
+  PlannedMigration,
+  WholeReleaseProgress,
+  WholeReleaseStep,
+} from '../../../base/model/whole-release.ts';
+import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
 import { isJobOrPod, isRollingWorkloadKind } from '../objects/workloads.ts';
 import { buildDeleteUnusedRecordsTask, listSaveReplacedObjectsTasks } from '../rollback/save.ts';
 import {
@@ -53,8 +53,8 @@ import { buildTaskKey, createTaskFailure, type Task, type TaskContext, undoingOn
 
 const listChangesInPhases = (
   { plan }: TaskContext,
-  ...when: readonly ApplicationChange['when'][]
-): readonly ApplicationChange[] => plan.changes.filter((change) => when.includes(change.when));
+  ...when: readonly ObjectChange['when'][]
+): readonly ObjectChange[] => plan.changes.filter((change) => when.includes(change.when));
 
 const listCanaryConfigCopies = (context: TaskContext): readonly ConfigCopy[] =>
   context.plan.copies.filter((copy) =>
@@ -74,7 +74,7 @@ const withoutDuplicateRefs = (refs: readonly ObjectRef[]): readonly ObjectRef[] 
   ...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values(),
 ];
 
-const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly ObjectRef[] => {
+const listWorkloadsToAwait = (changes: readonly ObjectChange[]): readonly ObjectRef[] => {
   const refs = changes
     .filter(({ ref, action }) => isRollingWorkloadKind(ref) && action !== 'delete')
     .map(({ ref }) => ref);
@@ -87,7 +87,7 @@ const listStableRefs = ({ stable, members }: TaskContext): readonly ObjectRef[] 
 /** Lists the port changes that the action makes itself. Helm makes them if it writes stable. */
 const listOwnPortChanges = ({ plan, members }: TaskContext): readonly PortChange[] =>
   plan.helm === undefined || isHelmPlannedLast(plan)
-    ? members.flatMap(({ target }) => target.application?.portChanges ?? [])
+    ? members.flatMap(({ target }) => target.wholeRelease?.portChanges ?? [])
     : [];
 
 /** Lists the chart's config that the action promotes itself. */
@@ -142,10 +142,10 @@ const listPromoteConfigTasks = (context: TaskContext): readonly Task[] => {
   return listCanaryConfigCopies(context).map((copy) => buildPromoteConfigCopyTask(context, copy));
 };
 
-const listPromoteTasks = (context: TaskContext, { started }: ApplicationProgress): readonly Task[] => {
+const listPromoteTasks = (context: TaskContext, { startTimes }: WholeReleaseProgress): readonly Task[] => {
   const runsHelmLast = isHelmPlannedLast(context.plan);
   // Once Helm has begun, it alone writes the chart's objects.
-  if ('helm' in started) return listHelmTasks(context);
+  if ('helm' in startTimes) return listHelmTasks(context);
   const writesStable = context.plan.helm === undefined || runsHelmLast;
   const copies = listCanaryConfigCopies(context);
   const writes = [...listTestedHookWrites(context, copies)];
@@ -159,7 +159,7 @@ const listPromoteTasks = (context: TaskContext, { started }: ApplicationProgress
   return runsHelmLast ? tasks : [...tasks, ...listHelmTasks(context)];
 };
 
-const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): readonly Task[] => {
+const listRevertTasks = (context: TaskContext, { finishedTasks }: WholeReleaseProgress): readonly Task[] => {
   const portTasks = listOwnPortChanges(context).map((change) => buildRetargetServiceTask(context, change, 'revert'));
   if (context.plan.helm !== undefined)
     return [
@@ -168,7 +168,7 @@ const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): r
       buildHelmRevertTask(context, context.plan.helm),
     ];
   const configTasks = listCanaryConfigCopies(context).map((copy) => {
-    const wasPromoted = done.includes(
+    const wasPromoted = finishedTasks.includes(
       buildTaskKey('promote', buildConfigMapOrSecretRef(context, copy.kind, copy.name)),
     );
     return buildRevertConfigTask(context, copy, wasPromoted);
@@ -180,12 +180,12 @@ const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): r
  * Lists the tasks that run after the promotion. All workloads are updated before the action waits for any of them,
  * because one may need another to become ready.
  */
-const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationProgress): readonly Task[] => {
+const listTasksAfterPromotion = (context: TaskContext, { failure }: WholeReleaseProgress): readonly Task[] => {
   const recordTask = buildWriteReleaseRecordTask(context, 'record');
   if (failure !== undefined) return [recordTask];
 
-  const { via, unrestored, helm } = context.plan;
-  const isAppliedByAction = ({ action }: ApplicationChange): boolean => via !== 'helm' || action === 'restart';
+  const { via, haltMessage, helm } = context.plan;
+  const isAppliedByAction = ({ action }: ObjectChange): boolean => via !== 'helm' || action === 'restart';
   // The promotion wrote only stable's pod template, so the rest of its manifest is applied here.
   const stableChanges =
     via === 'apply' ? listChangesInPhases(context, 'canary').filter(({ ref }) => isRollingWorkloadKind(ref)) : [];
@@ -206,8 +206,8 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
     ({ action }) => action === 'delete' && helm?.rollbackTo !== undefined,
   );
   const failureTasks: Task[] = [];
-  if (unrestored !== undefined)
-    failureTasks.push({ key: 'unrestored', run: async () => createTaskFailure('release-incomplete', unrestored) });
+  if (haltMessage !== undefined)
+    failureTasks.push({ key: 'unrestored', run: async () => createTaskFailure('release-incomplete', haltMessage) });
   return [
     ...listSaveReplacedObjectsTasks(context, 'finish', listChangeWrites(context, recordedChanges)),
     recordTask,
@@ -229,13 +229,13 @@ const listTasksAfterPromotion = (context: TaskContext, { failure }: ApplicationP
 
 const listCleanUpTasks = (
   context: TaskContext,
-  { started }: ApplicationProgress,
+  { startTimes }: WholeReleaseProgress,
   isRolledBack: boolean,
 ): readonly Task[] => {
-  const { copies, migrations, helm, changes, extensions = [] } = context.plan;
+  const { copies, migrations, helm, changes, extendedObjects = [] } = context.plan;
   const tasks = isRolledBack
     ? [...listUndoEarlyWritesTasks(context)]
-    : extensions.map((ref) => buildKeepExtensionTask(context, ref));
+    : extendedObjects.map((ref) => buildKeepExtensionTask(context, ref));
   for (const { kind, copy } of copies)
     tasks.push(buildDeleteTemporaryConfigTask(context, buildConfigMapOrSecretRef(context, kind, copy)));
   for (const copy of listOwnChartConfig(context))
@@ -248,11 +248,11 @@ const listCleanUpTasks = (
   // A delete policy finds its hook by the marks, so they are removed after it.
   const hookRefs = withoutDuplicateRefs(listObjectHooks(context).map(({ ref }) => ref));
   if (!isRolledBack) tasks.push(...hookRefs.map((ref) => buildFinishHookTask(context, ref)));
-  if (helm !== undefined && 'helm' in started) {
+  if (helm !== undefined && 'helm' in startTimes) {
     const possiblyKeptChanges = changes.filter(
       ({ action, when }) => when === 'before' || action === 'create' || action === 'delete',
     );
-    for (const ref of [...possiblyKeptChanges.map(({ ref }) => ref), ...(helm.kept ?? [])])
+    for (const ref of [...possiblyKeptChanges.map(({ ref }) => ref), ...(helm.keptObjects ?? [])])
       tasks.push(buildRemoveKeepPolicyTask(context, ref));
   }
   tasks.push(buildHandOverTask(context, 'clean-up', isRolledBack));
@@ -260,7 +260,7 @@ const listCleanUpTasks = (
   if (!isRolledBack) return tasks;
 
   const startedMigrations = migrations
-    .filter((migration) => isJobOrPod(migration.ref) && buildStartMigrationTaskKey(migration) in started)
+    .filter((migration) => isJobOrPod(migration.ref) && buildStartMigrationTaskKey(migration) in startTimes)
     .map(({ ref }) => `${ref.kind} ${ref.name}`);
   const note = `The migration is not rolled back. The old version keeps running against any changes made by ${startedMigrations.join(', ')}`;
   if (startedMigrations.length > 0) tasks.push({ key: 'migration-stays', run: async () => ({ kind: 'done', note }) });
@@ -268,15 +268,15 @@ const listCleanUpTasks = (
 };
 
 /** The lead runs the release's tasks. Another member only reads what Helm has written to its own stable. */
-const listFollowerTasks = (context: TaskContext, step: ApplicationStep): readonly Task[] => {
+const listFollowerTasks = (context: TaskContext, step: WholeReleaseStep): readonly Task[] => {
   if (context.plan.helm === undefined) return [];
   return step === (isHelmPlannedLast(context.plan) ? 'upgrade' : 'promote') ? [buildAdoptTemplateTask(context)] : [];
 };
 
 export const listTasksForReleasePhase = (
   context: TaskContext,
-  step: ApplicationStep,
-  progress: ApplicationProgress,
+  step: WholeReleaseStep,
+  progress: WholeReleaseProgress,
   isRolledBack: boolean,
 ): readonly Task[] => {
   if (context.plan.followsLead) return listFollowerTasks(context, step);

@@ -1,18 +1,18 @@
 // Defines the tasks, such as running a migration or `helm upgrade`, that make up a release of a chart or manifests. A
 // task reads before it writes, so any run can safely repeat it.
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import type { ApplicationProgress, PlannedApplication } from '../../../base/model/application.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import type { RunAttempt } from '../../../base/model/run-order.ts';
+import type { PlannedWholeRelease, WholeReleaseProgress } from '../../../base/model/whole-release.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
 import { type Json, type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
-import type { Application } from '../application.ts';
 import { formatObjectName } from '../plan/compare.ts';
+import type { WholeRelease } from '../session.ts';
 
 export interface TaskContext {
-  readonly application: Application;
-  readonly plan: PlannedApplication;
+  readonly wholeRelease: WholeRelease;
+  readonly plan: PlannedWholeRelease;
   readonly stable: ObjectRef;
   readonly rolloutId: string;
   readonly readyMs: Ms;
@@ -71,7 +71,7 @@ export type TaskInput<Value> = Result<Value, TaskResult>;
 
 /** Reads an object from the cluster. The value is null if the object does not exist. */
 export const readLiveObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskInput<KubeObject | null>> => {
-  const result = await context.application.cluster.read(ref, createApiTimeoutSignal());
+  const result = await context.wholeRelease.cluster.read(ref, createApiTimeoutSignal());
   if (result.kind === 'ok') return ok(result.value);
   if (result.kind === 'missing') return ok(null);
   return problem(toTaskErrorResult(ref, result));
@@ -103,7 +103,10 @@ export const writeWithConflictRetry = async (
     // The requests of a Helm release tolerate unknown fields, because planning has already validated the objects as
     // strictly as Helm does.
     const request = context.plan.via === 'helm' ? { ...decision, isLenient: true as const } : decision;
-    const result = await context.application.cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
+    const result = await context.wholeRelease.cluster.send(request, {
+      dryRun: false,
+      signal: createApiTimeoutSignal(),
+    });
     if (result.kind === 'ok') {
       if (logLine !== null) context.log(logLine);
       return TASK_DONE;
@@ -114,7 +117,7 @@ export const writeWithConflictRetry = async (
 };
 
 export interface TaskRunResult {
-  readonly progress: ApplicationProgress;
+  readonly progress: WholeReleaseProgress;
   /**
    * The result of the last task that ran. If it is `done` and tasks remain, the progress must be saved before they run.
    */
@@ -124,25 +127,29 @@ export interface TaskRunResult {
 
 /** Runs tasks in order until one has to wait or fails, or until the progress has to be saved. */
 export const runTasksUntilBlocked = async (
-  { application: { clock } }: TaskContext,
+  { wholeRelease: { clock } }: TaskContext,
   tasks: readonly Task[],
-  initialProgress: ApplicationProgress,
+  initialProgress: WholeReleaseProgress,
   shouldContinue: () => boolean,
 ): Promise<TaskRunResult> => {
   let progress = initialProgress;
-  const remainingTasks = tasks.filter(({ key }) => !initialProgress.done.includes(key));
-  const withTaskStarted = (key: string): ApplicationProgress => ({
+  const remainingTasks = tasks.filter(({ key }) => !initialProgress.finishedTasks.includes(key));
+  const withTaskStarted = (key: string): WholeReleaseProgress => ({
     ...progress,
-    started: { [key]: clock.now(), ...progress.started },
+    startTimes: { [key]: clock.now(), ...progress.startTimes },
   });
   for (let task = remainingTasks[0]; task !== undefined && shouldContinue(); task = remainingTasks[0]) {
-    const startedAt = progress.started[task.key];
+    const startedAt = progress.startTimes[task.key];
     if (task.isSavedFirst && startedAt === undefined)
       return { progress: withTaskStarted(task.key), result: TASK_DONE, remainingTasks };
     const result = await task.run(clock.now() - (startedAt ?? clock.now()));
     if (result.kind === 'waiting') return { progress: withTaskStarted(task.key), result, remainingTasks };
     if (result.kind !== 'done') return { progress, result, remainingTasks };
-    progress = { ...progress, done: [...progress.done, task.key], ...(result.failure && { failure: result.failure }) };
+    progress = {
+      ...progress,
+      finishedTasks: [...progress.finishedTasks, task.key],
+      ...(result.failure && { failure: result.failure }),
+    };
     remainingTasks.shift();
     if (result !== TASK_DONE) return { progress, result, remainingTasks };
   }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { patchClusterObject } from '../../../sandbox/engines/mock-controller.ts';
+import { patchClusterObject } from '../../../sandbox/controllers/mock-controller.ts';
 import { buildCommentEvent, buildPullRequestEvent } from '../../../sandbox/github/events.ts';
 import { ERRORS_METRIC } from '../../../sandbox/shop.ts';
 import {
@@ -141,7 +141,7 @@ describe.each(CONTROLLERS)('a release that %s runs', (name) => {
   test(
     'under GitOps, waits for its own image despite an earlier failure, and writes nothing',
     inControllerShop(name, async (shop) => {
-      patchClusterObject(shop.cluster, shop.engine.holder(), {
+      patchClusterObject(shop.cluster, shop.controller.holder(), {
         metadata: { labels: { 'kustomize.toolkit.fluxcd.io/name': 'apps' } },
       });
       shop.setImage(BAD_IMAGE);

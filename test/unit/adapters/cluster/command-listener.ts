@@ -13,9 +13,9 @@ export const TEST_COMMAND_ID_ANNOTATION = `${TEST_COMMAND_ANNOTATION}-id`;
 export const ANONYMOUS_ABORT_COMMAND: RolloutCommand = {
   name: 'abort',
   rolloutId: null,
-  by: null,
+  sender: null,
   id: null,
-  raw: 'abort',
+  annotationValue: 'abort',
 };
 
 /** Sets up a run that holds the lock and has saved a rollout. Records the verb of every later API request. */

@@ -23,7 +23,7 @@ const buildEventContext = (event: string, payload: unknown): RunContext =>
   buildTestRunContext({
     event,
     repository: { owner: 'acme', name: 'checkout' },
-    cause: classifyEventSender(event, payload),
+    sender: classifyEventSender(event, payload),
   });
 
 const buildWorkflowRunContext = (event: string, actor: string): RunContext =>
@@ -54,7 +54,7 @@ describe('a command from a `workflow_run` event', () => {
       expect(await authorizeCommand(buildWorkflowRunContext(event, 'helper[bot]'))).toBe('ok');
       expect(await authorizeCommandActor(buildWorkflowRunContext(event, 'mona'), null, 'promote')).toMatchObject({
         ok: true,
-        value: { by: 'mona' },
+        value: { login: 'mona' },
       });
       expect(sandbox.github.requests).toEqual([]);
     },
@@ -202,10 +202,10 @@ describe('a release from a `workflow_run` event', () => {
   });
 
   test('never allows a release from a fork or from an unknown origin', async () => {
-    expect(await authorizeRelease({ ...buildWorkflowRunContext('pull_request', 'mona'), origin: 'fork' })).toMatch(
+    expect(await authorizeRelease({ ...buildWorkflowRunContext('pull_request', 'mona'), codeOrigin: 'fork' })).toMatch(
       /comes from a fork/,
     );
-    expect(await authorizeRelease({ ...buildWorkflowRunContext('push', 'mona'), origin: 'unknown' })).toMatch(
+    expect(await authorizeRelease({ ...buildWorkflowRunContext('push', 'mona'), codeOrigin: 'unknown' })).toMatch(
       /comes from a fork/,
     );
   });

@@ -7,6 +7,7 @@ import {
 } from '../../../../src/adapters/github/chatops.ts';
 import type { RunContext } from '../../../../src/adapters/github/context.ts';
 import type { RecordedCommand } from '../../../../src/base/model/command.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 import type { MockGitHub } from '../../../sandbox/github/index.ts';
 import {
@@ -75,7 +76,7 @@ describe('verifyCommentCommand', () => {
     expect(await verifyComment(buildCommentRunContext(comment))).toEqual({
       ok: true,
       value: {
-        by: 'mona',
+        author: 'mona',
         id: `comment-${comment.id}`,
         commentId: comment.id,
         createdAt: COMMENT_CREATED_AT,
@@ -263,7 +264,7 @@ describe('verifyCommentCommand', () => {
 
 describe('findCommentRolloutMismatch', () => {
   const verifiedComment: VerifiedComment = {
-    by: 'mona',
+    author: 'mona',
     id: 'comment-1001',
     commentId: 1001,
     createdAt: COMMENT_CREATED_AT,
@@ -271,17 +272,17 @@ describe('findCommentRolloutMismatch', () => {
     pullRequest: 7,
     rolloutId: null,
   };
-  const rollout = buildTestRollout({ startedAt: COMMENT_CREATED_AT - 1 });
+  const rollout = buildTestRollout({ record: { startedAt: COMMENT_CREATED_AT - 1 } });
   const run = rollout.plan.run;
   const recordedCommand: RecordedCommand = {
     name: 'pause',
     rolloutId: null,
-    by: 'mona',
+    sender: 'mona',
     id: 'comment-1001',
-    raw: 'pause',
+    annotationValue: 'pause',
     at: COMMENT_CREATED_AT,
-    refused: null,
-    acknowledged: true,
+    rejection: null,
+    isAcknowledged: true,
   };
 
   test('matches a verified comment to the rollout of its pull request', () => {
@@ -290,13 +291,17 @@ describe('findCommentRolloutMismatch', () => {
       findCommentRolloutMismatch({ ...verifiedComment, rolloutId: rollout.plan.target.rolloutId }, rollout),
     ).toBeNull();
     expect(
-      findCommentRolloutMismatch(verifiedComment, {
-        ...rollout,
-        asked: [
-          { ...recordedCommand, id: null },
-          { ...recordedCommand, id: 'comment-1000' },
-        ],
-      }),
+      findCommentRolloutMismatch(
+        verifiedComment,
+        updateRollout(rollout, {
+          control: {
+            commands: [
+              { ...recordedCommand, id: null },
+              { ...recordedCommand, id: 'comment-1000' },
+            ],
+          },
+        }),
+      ),
     ).toBeNull();
   });
 
@@ -309,12 +314,16 @@ describe('findCommentRolloutMismatch', () => {
     ['of another repository', { plan: buildTestPlan({ run: { ...run, repository: 'acme/cart' } }) }, /acme\/cart#7/],
     ['without a repository', { plan: buildTestPlan({ run: { ...run, repository: null } }) }, /only comments there/],
     ['without a pull request', { plan: buildTestPlan({ run: { ...run, pullRequest: null } }) }, /has no pull request/],
-    ['that began later', { startedAt: COMMENT_CREATED_AT + 1 }, /older than the rollout/],
-    ['that began in the same second', { startedAt: COMMENT_CREATED_AT }, /older than the rollout/],
-    ['that has already processed it', { asked: [recordedCommand] }, /already processed/],
-    ['that has already refused it', { asked: [{ ...recordedCommand, refused: 'no' }] }, /already processed/],
+    ['that began later', { record: { startedAt: COMMENT_CREATED_AT + 1 } }, /older than the rollout/],
+    ['that began in the same second', { record: { startedAt: COMMENT_CREATED_AT } }, /older than the rollout/],
+    ['that has already processed it', { control: { commands: [recordedCommand] } }, /already processed/],
+    [
+      'that has already refused it',
+      { control: { commands: [{ ...recordedCommand, rejection: 'no' }] } },
+      /already processed/,
+    ],
   ])('does not match a verified comment to a rollout %s', (_, changes, pattern) => {
-    expect(findCommentRolloutMismatch(verifiedComment, { ...rollout, ...changes })).toMatch(pattern);
+    expect(findCommentRolloutMismatch(verifiedComment, updateRollout(rollout, changes))).toMatch(pattern);
   });
 
   test('does not match a comment that names a different rollout id', () => {

@@ -57,7 +57,12 @@ interface ClusterJob {
 const createClusterJob = (client: GitHubClient, cluster: string, clusters = WAVES): ClusterJob => {
   const context = buildTestRunContext();
   const target = { namespace: 'shop', deployment: 'checkout', cluster };
-  const commonOptions = { comment: 'auto', own: null, now: () => toEpochMs('10:10:00'), isNews: () => true } as const;
+  const commonOptions = {
+    comment: 'auto',
+    fallbackReporter: null,
+    now: () => toEpochMs('10:10:00'),
+    shouldReport: () => true,
+  } as const;
   const reporter = createReleaseGroupReporter({
     ...commonOptions,
     client,
@@ -86,7 +91,12 @@ const runServiceJob = async (
   cluster = 'eu',
 ): Promise<void> => {
   const [context, [namespace = '', deployment = '']] = [buildTestRunContext(), name.split('/')];
-  const commonOptions = { comment: 'auto', own: null, now: () => toEpochMs('10:10:00'), isNews: () => true } as const;
+  const commonOptions = {
+    comment: 'auto',
+    fallbackReporter: null,
+    now: () => toEpochMs('10:10:00'),
+    shouldReport: () => true,
+  } as const;
   const target = { namespace, deployment, cluster };
   const reporter = createReleaseGroupReporter({ ...commonOptions, client, context, target, warn: expect.fail });
   const withJobIdentity = ({ plan, ...rollout }: Rollout): Rollout => ({
@@ -204,7 +214,7 @@ describe('the combined report for all clusters', () => {
   test('fits 256 clusters into one comment, and escapes markup and mentions in the rows', () => {
     const row = {
       wave: 1,
-      standing: 'rolled-back',
+      releaseStatus: 'rolled-back',
       text: '<b>|@ann '.repeat(15),
       runUrl: 'javascript:/actions/runs/1',
     } as const;

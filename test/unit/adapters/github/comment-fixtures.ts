@@ -26,7 +26,12 @@ export const resetSandboxGitHub = (github: MockGitHub): void => {
 };
 
 export const createSandboxGitHubClient = (github: MockGitHub): GitHubClient =>
-  createGitHubClient({ token: github.token, apiUrl: github.url, waits: createBackgroundTimeouts(20_000), retryMs: 1 });
+  createGitHubClient({
+    token: github.token,
+    apiUrl: github.url,
+    timeouts: createBackgroundTimeouts(20_000),
+    retryMs: 1,
+  });
 
 export const postUserComment = (github: MockGitHub, body: string, author = 'mona'): Comment =>
   github.say({ issue: 7, body, author, at: COMMENT_CREATED_AT });
@@ -40,6 +45,6 @@ export const buildCommentRunContext = (
     event: 'issue_comment',
     repository: { owner: 'acme', name: 'checkout' },
     pullRequest: comment.issue,
-    origin: 'unknown',
+    codeOrigin: 'unknown',
     comment: parseCommentEvent(buildCommentEvent(comment, changes).payload),
   });

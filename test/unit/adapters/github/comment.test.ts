@@ -28,14 +28,14 @@ const startCommentReporter = async (
   servers.push(server);
   const warnings: string[] = [];
   const reporter = createCommentReporter({
-    client: createGitHubClient({ token: 't', apiUrl: server.url, waits: createBackgroundTimeouts(2_000) }),
+    client: createGitHubClient({ token: 't', apiUrl: server.url, timeouts: createBackgroundTimeouts(2_000) }),
     context: buildTestRunContext({ pullRequest: changes.pullRequest === undefined ? 7 : changes.pullRequest }),
     target: { namespace: 'shop', deployment: 'checkout' },
     isRequired: changes.isRequired ?? false,
-    podLines: false,
+    showsPodLogs: false,
     now: () => toEpochMs('10:04:39'),
     warn: (text) => warnings.push(text),
-    clusterMark: async () => null,
+    clusterHash: async () => null,
     onOtherCluster: async () => {},
   });
   return { server, reporter, warnings };

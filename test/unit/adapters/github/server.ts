@@ -37,8 +37,8 @@ const readJsonBody = async (request: IncomingMessage): Promise<RecordedGitHubCal
 };
 
 /** Creates the default GitHub timeouts, with this timeout for background requests, which do not block the job. */
-export const createBackgroundTimeouts = (unawaitedMs: number): GitHubTimeouts =>
-  createGitHubTimeouts({ ...GITHUB_TIME_LIMITS, unawaitedMs });
+export const createBackgroundTimeouts = (backgroundMs: number): GitHubTimeouts =>
+  createGitHubTimeouts({ ...GITHUB_TIME_LIMITS, backgroundMs });
 
 /** Starts a mock GitHub API server that records each call, and responds with the result of `respond`. */
 export const startScriptedGitHub = async (
@@ -76,7 +76,7 @@ export const buildTestRunContext = (changes: Partial<RunContext> = {}): RunConte
   event: 'push',
   sha: 'c0ffee',
   pullRequest: 7,
-  origin: 'same',
+  codeOrigin: 'same',
   isPrivate: true,
   runId: '812',
   runUrl: 'https://example.invalid/acme/shop/actions/runs/812/attempts/1',
@@ -84,10 +84,10 @@ export const buildTestRunContext = (changes: Partial<RunContext> = {}): RunConte
   triggeringActor: 'mona',
   workflowUrl: 'https://example.invalid/acme/shop/actions/workflows/chatops.yml',
   comment: null,
-  cause: { kind: 'writer' },
+  sender: { kind: 'writer' },
   apiUrl: 'https://api.example.invalid',
   workspace: null,
-  temporary: null,
+  tempFolder: null,
   summaryPath: null,
   actionUrl: null,
   ...changes,

@@ -21,7 +21,7 @@ const createTestStatusReporter = () =>
     target: { namespace: 'shop', deployment: 'checkout' },
     now: () => toEpochMs('10:04:39'),
     warn: () => {},
-    clusterMark: async () => null,
+    clusterHash: async () => null,
     onOtherCluster: async () => {},
   });
 
@@ -51,11 +51,11 @@ describe('the commit status', () => {
     );
     const commentReporter = createCommitStatusReporter({
       client: createGitHubClient({ token: 't', apiUrl: github.url }),
-      context: buildTestRunContext({ origin: 'unknown', sha: 'tip of main' }),
+      context: buildTestRunContext({ codeOrigin: 'unknown', sha: 'tip of main' }),
       target: { namespace: 'shop', deployment: 'checkout' },
       now: () => 0,
       warn: () => {},
-      clusterMark: async () => null,
+      clusterHash: async () => null,
       onOtherCluster: async () => {},
     });
 
@@ -101,7 +101,7 @@ describe('the commit status', () => {
 });
 
 describe('resolvePullRequestHead', () => {
-  const commentContext = buildTestRunContext({ origin: 'unknown', sha: 'tip of main' });
+  const commentContext = buildTestRunContext({ codeOrigin: 'unknown', sha: 'tip of main' });
   const resolveWithPullResponse = async (pull: unknown) => {
     const github = await startScriptedGitHub(() => ({ status: 200, body: pull }));
     const context = await resolvePullRequestHead(
@@ -115,13 +115,13 @@ describe('resolvePullRequestHead', () => {
   test('resolves a comment event to the head commit of its pull request', async () => {
     const pull = { head: { sha: 'head', repo: { full_name: 'acme/shop' } } };
 
-    expect(await resolveWithPullResponse(pull)).toMatchObject({ origin: 'same', sha: 'head' });
+    expect(await resolveWithPullResponse(pull)).toMatchObject({ codeOrigin: 'same', sha: 'head' });
   });
 
   test("marks a comment event on a fork's pull request as coming from a fork", async () => {
     const pull = { head: { sha: 'head', repo: { full_name: 'mallory/shop' } } };
 
-    expect(await resolveWithPullResponse(pull)).toMatchObject({ origin: 'fork', sha: 'head' });
+    expect(await resolveWithPullResponse(pull)).toMatchObject({ codeOrigin: 'fork', sha: 'head' });
   });
 
   test("leaves a comment event's origin unknown if GitHub returns no head or there is no token", async () => {

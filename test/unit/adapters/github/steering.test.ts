@@ -29,7 +29,7 @@ beforeEach(async () => {
 afterEach(() => server.close());
 
 const createTestClient = () =>
-  createGitHubClient({ token: 't', apiUrl: server.url, waits: createBackgroundTimeouts(2_000), retryMs: 1 });
+  createGitHubClient({ token: 't', apiUrl: server.url, timeouts: createBackgroundTimeouts(2_000), retryMs: 1 });
 const buildTestReporters = (context: RunContext, isControlCommand: boolean) =>
   buildGitHubReporters({
     client: createTestClient(),
@@ -39,7 +39,7 @@ const buildTestReporters = (context: RunContext, isControlCommand: boolean) =>
       comment: 'auto',
       commitStatus: 'auto',
       podLogs: 'off',
-      steers: isControlCommand,
+      isControlCommand,
     },
     now: () => toEpochMs('10:04:39'),
     warn: () => {},
@@ -94,7 +94,7 @@ describe('GitHub reports of a control command', () => {
       await reportOutcome(commentEventContext, buildRejectedRunOutcome(code, 'no'), false);
       expect(server.calls).toEqual([]);
       await reportOutcome(
-        { ...commentEventContext, comment: null, origin: 'same' },
+        { ...commentEventContext, comment: null, codeOrigin: 'same' },
         buildRejectedRunOutcome(code, 'no'),
         false,
       );
@@ -178,7 +178,7 @@ describe('fetchPullRequestIntoRunContext', () => {
     const shortTimeoutClient = createGitHubClient({
       token: 't',
       apiUrl: github.url,
-      waits: createBackgroundTimeouts(50),
+      timeouts: createBackgroundTimeouts(50),
       retryMs: 1,
     });
 

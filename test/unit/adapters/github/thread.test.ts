@@ -66,7 +66,7 @@ describe('the actor of a command', () => {
     async (event) => {
       expect(await authorizeCommandActor(buildTestRunContext({ event }), null, 'abort')).toEqual({
         ok: true,
-        value: { by: 'mona', comment: null },
+        value: { login: 'mona', comment: null },
       });
     },
   );
@@ -90,8 +90,8 @@ describe('the actor of a command', () => {
 
   test.each(['fork', 'unknown'] as const)(
     'refuses a command from a pull request whose origin is %s',
-    async (origin) => {
-      const context = buildTestRunContext({ event: 'pull_request_target', origin });
+    async (codeOrigin) => {
+      const context = buildTestRunContext({ event: 'pull_request_target', codeOrigin });
 
       expect(await authorizeCommandActor(context, createSandboxGitHubClient(sandbox.github), 'abort')).toMatchObject({
         ok: false,
@@ -107,7 +107,7 @@ describe('the actor of a command', () => {
       await authorizeCommandActor(buildCommentRunContext(comment), createSandboxGitHubClient(sandbox.github), 'abort'),
     ).toMatchObject({
       ok: true,
-      value: { by: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
+      value: { login: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
     });
   });
 

@@ -24,8 +24,8 @@ const reportWholeRollout = async (apiUrl: string, timeoutMs = 10_000) => {
     client: createGitHubClient({
       token: 'secret-token',
       apiUrl,
-      waits: createBackgroundTimeouts(timeoutMs),
-      patienceMs: 1_000,
+      timeouts: createBackgroundTimeouts(timeoutMs),
+      maxRateLimitWaitMs: 1_000,
       retryMs: 5,
     }),
     context: buildTestRunContext(),
@@ -40,8 +40,8 @@ const reportWholeRollout = async (apiUrl: string, timeoutMs = 10_000) => {
   });
   const apiReporters = all.filter(({ name }) => name !== 'summary');
   for (const step of [1, 2, 3]) {
-    const steps = buildTestRollout().steps.slice(0, step);
-    for (const reporter of apiReporters) await reporter.report(buildTestRollout({ steps }), []);
+    const steps = buildTestRollout().record.steps.slice(0, step);
+    for (const reporter of apiReporters) await reporter.report(buildTestRollout({ record: { steps } }), []);
   }
   for (const reporter of apiReporters) await reporter.conclude({ kind: 'finished', rollout: promotedRollout }, [], []);
   return { warnings, commentUrl: commentUrl() };

@@ -75,7 +75,7 @@ const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) 
   const marks = Array.isArray(mark) ? [...mark] : [mark];
   const { all, reportPath } = buildGitHubReporters({
     client: createGitHubClient({ token: 't', apiUrl: server.url, retryMs: 1 }),
-    context: buildTestRunContext({ temporary: folder, ...context }),
+    context: buildTestRunContext({ tempFolder: folder, ...context }),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout', ...(cluster === undefined ? {} : { cluster }) },
       comment: 'auto',
@@ -84,7 +84,7 @@ const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) 
     },
     now: () => toEpochMs('10:04:39'),
     warn: (text) => warnings.push(text),
-    clusterMark: async () => (marks.length > 1 ? marks.shift() : marks[0]),
+    clusterHash: async () => (marks.length > 1 ? marks.shift() : marks[0]),
   });
   const withRunIdentity = (rollout: Rollout): Rollout => {
     const run = { ...rollout.plan.run, commit: context.sha ?? 'c0ffee', ...(cluster === undefined ? {} : { cluster }) };

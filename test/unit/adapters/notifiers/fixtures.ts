@@ -45,7 +45,7 @@ export const NOTIFIER_SUCCESS_BODY = JSON.stringify({ ok: true, channel: 'C1', t
 export const openTestNotifier = (
   target: NotificationTarget,
   overrides: Partial<NotificationTargetContext> = {},
-  memos = new Map<string, string>(),
+  notifierState = new Map<string, string>(),
 ) => {
   const sent: { url: string; body: string; options: HttpOptions }[] = [];
   const warnings: string[] = [];
@@ -65,7 +65,7 @@ export const openTestNotifier = (
       };
     },
   };
-  const outbox = createNotificationOutbox(target, memos, {
+  const outbox = createNotificationOutbox(target, notifierState, {
     http,
     signal: new AbortController().signal,
     reportFailure: warn,
@@ -79,5 +79,5 @@ export const openTestNotifier = (
   });
   const notify = async (message: string | Notification, timeline: readonly TimelineSpan[] = []) =>
     notifier?.(typeof message === 'string' ? buildFixtureNotification(message) : message, outbox, timeline);
-  return { sent, warnings, answers, memos, notify };
+  return { sent, warnings, answers, memos: notifierState, notify };
 };

@@ -22,7 +22,7 @@ test.each([
 ])('normalises the notification input `%s` given as %j', (name, text, expected) => {
   expect(parseNotifierInputs({ ...NOTIFIER_INPUT_VALUES, [name]: text })).toMatchObject({
     messages: [],
-    settings: { receivers: { values: { [name]: expected } } },
+    settings: { notifiers: { values: { [name]: expected } } },
   });
 });
 
@@ -59,7 +59,7 @@ test('only warns about an empty notification secret in a release, or an invalid 
 test.each(NOTIFIER_INPUTS)('rejects the notification input $name in the config file', ({ name }) => {
   const { messages, settings } = parseNotifierInputs({}, `${name}: https://evil.invalid`);
 
-  expect([messages, settings.receivers]).toEqual([
+  expect([messages, settings.notifiers]).toEqual([
     [expect.stringMatching(/not allowed in the config file/)],
     undefined,
   ]);

@@ -59,7 +59,7 @@ test.each([500, '{"partialSuccess":{"rejectedSpans":"1"}}', '\n\u0002\u0008\u000
   async (response) => {
     const { notify, sent, answers } = openTestNotifier(otlpTracesTarget);
     answers.push(response);
-    await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'refused' });
+    await expect(notify('promoted')).rejects.toMatchObject({ problem: 'refused' });
     await notify('promoted');
 
     expect(sent).toHaveLength(1);

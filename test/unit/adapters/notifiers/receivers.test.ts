@@ -55,7 +55,7 @@ describe('a notification', () => {
     ['halted-promoting', true],
     ['first-release-not-ready', true],
   ])('decides whether the notification for "%s" needs attention: %s', (name, needsAttention) => {
-    expect(buildFixtureNotification(name).moments.some((event) => event.calls)).toBe(needsAttention);
+    expect(buildFixtureNotification(name).events.some((event) => event.needsAttention)).toBe(needsAttention);
   });
 });
 
@@ -79,7 +79,7 @@ describe.each(NOTIFICATION_TARGETS)('the notification target $name', (target) =>
   test('resends the same notification after a temporary 503', async () => {
     const { notify, sent, answers } = openTestNotifier(target);
     answers.push(503);
-    await expect(notify('promoted')).rejects.toMatchObject({ trouble: 'passing' });
+    await expect(notify('promoted')).rejects.toMatchObject({ problem: 'passing' });
     await notify('promoted');
 
     expect(sent[1]?.body).toBe(sent[0]?.body);

@@ -98,7 +98,7 @@ export const buildPodCounterQuery = (
   overrides: Partial<BoundQuery> = {},
 ): BoundQuery & { readonly kind: 'counted' } => ({
   metric: 'errors',
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: ['replica'],
   pods: buildAppPodListRef('stable'),
   requests: 'http_requests_total{pod=~"s-.*"}',
@@ -111,7 +111,7 @@ export const buildPodLatencyQuery = (
   overrides: Partial<BoundQuery> = {},
 ): BoundQuery & { readonly kind: 'latency' } => ({
   metric: 'slow',
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: [],
   pods: buildAppPodListRef('stable'),
   histogram: 'http_request_duration_seconds_bucket',
@@ -121,7 +121,7 @@ export const buildPodLatencyQuery = (
 
 export const POD_MEASURED_QUERY: BoundQuery = {
   metric: 'p99',
-  arm: 'stable',
+  version: 'stable',
   kind: 'measured',
   query: 'sum(x)',
   replicaLabels: [],

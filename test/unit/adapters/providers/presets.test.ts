@@ -22,17 +22,17 @@ import {
 type Labels = Readonly<Record<string, string>>;
 
 /** Returns one version's selectors from each variant of a preset. */
-const listPresetSelectors = (name: string, arm: VersionRole): readonly PresetSelectors[] =>
+const listPresetSelectors = (name: string, version: VersionRole): readonly PresetSelectors[] =>
   (PRESETS.find((preset) => preset.name === name)?.variants ?? []).map((variant) =>
-    arm === 'canary' ? (variant.canary ?? variant) : variant,
+    version === 'canary' ? (variant.canary ?? variant) : variant,
   );
 
 /** Lists the versions for which any variant of the preset selects this series. */
 const listMatchingVersions = (name: string, metric: string, labels: Labels, route?: string): readonly VersionRole[] =>
-  (['stable', 'canary'] as const).filter((arm) =>
-    listPresetSelectors(name, arm).some(({ requests, histogram }) =>
+  (['stable', 'canary'] as const).filter((version) =>
+    listPresetSelectors(name, version).some(({ requests, histogram }) =>
       [requests, histogram ?? ''].some((selector) =>
-        selectorMatchesSeries(bindPresetSelector(selector, arm, route), metric, labels),
+        selectorMatchesSeries(bindPresetSelector(selector, version, route), metric, labels),
       ),
     ),
   );
@@ -128,9 +128,12 @@ describe('built-in presets', () => {
     },
   );
 
-  test.each(PRESETS)('preset $name has a valid selector, if any, for series that mix both versions', ({ blended }) => {
-    expect(blended === null ? [] : findPromqlProblems(blended.requests, 'counter')).toEqual([]);
-  });
+  test.each(PRESETS)(
+    'preset $name has a valid selector, if any, for series that mix both versions',
+    ({ blendedSeries }) => {
+      expect(blendedSeries === null ? [] : findPromqlProblems(blendedSeries.requests, 'counter')).toEqual([]);
+    },
+  );
 });
 
 /** Formats a backend name as Traefik 3.7.10 does, as observed in the e2e stack. */
@@ -293,7 +296,7 @@ const SERIES_BY_PRESET: Readonly<Record<string, readonly PresetSeriesCase[]>> = 
 };
 
 describe.each(Object.entries(SERIES_BY_PRESET))('series that the %s preset selects', (name, series) => {
-  test.each(series.map(([metric, labels, arms]) => ({ metric, labels, arms })))(
+  test.each(series.map(([metric, labels, versions]) => ({ metric, labels, arms: versions })))(
     'attributes $metric $labels to the versions $arms',
     ({ metric, labels, arms }) => {
       expect(listMatchingVersions(name, metric, labels)).toEqual(arms);

@@ -15,14 +15,14 @@ const checkout = { name: 'checkout', port: 80 };
 
 /** Lists the versions whose selector matches a series with this Traefik service name. */
 const listMatchingVersions = (service: string, ...routes: readonly KubeObject[]): readonly string[] =>
-  ['stable', 'canary'].filter((arm) => {
+  ['stable', 'canary'].filter((version) => {
     const [variant] = traefikPreset.listRouteVariants?.(routes, target) ?? [];
     const selector = bindPlaceholders(variant?.requests ?? '', {
       namespace: 'shop',
       deployment: '',
-      service: arm === 'stable' ? 'checkout' : 'checkout-canary',
+      service: version === 'stable' ? 'checkout' : 'checkout-canary',
       route: '',
-      arm,
+      arm: version,
       pods: '',
       window: '',
     });

@@ -50,15 +50,15 @@ describe("weight verification by the ApisixRoute's status", () => {
   test("confirms a weight only by an Accepted condition for the ApisixRoute's current generation", () => {
     expect(verify([{ type: 'Accepted', status: 'True', observedGeneration: 4 }])).toEqual({
       kind: 'reached',
-      rung: 'V1',
+      level: 'V1',
     });
     expect(verify([{ type: 'Accepted', status: 'True', observedGeneration: 3 }])).toMatchObject({ kind: 'pending' });
     expect(verify([{ type: 'Accepted', status: 'True' }])).toMatchObject({ kind: 'pending' });
   });
 
   test('falls back to the settle time (V0) if the ApisixRoute has no known condition', () => {
-    expect(verify(undefined)).toEqual({ kind: 'reached', rung: 'V0' });
-    expect(verify([{ type: 'Other', status: 'False' }])).toEqual({ kind: 'reached', rung: 'V0' });
+    expect(verify(undefined)).toEqual({ kind: 'reached', level: 'V0' });
+    expect(verify([{ type: 'Other', status: 'False' }])).toEqual({ kind: 'reached', level: 'V0' });
   });
 });
 
@@ -117,7 +117,7 @@ describe('APISIX pre-flight findings', () => {
   test("accepts stable's ApisixUpstream if it is copied for the canary", () => {
     const rolloutTarget = buildRouterTarget([ref], {
       router: 'apisix',
-      companions: [{ ref: buildUpstreamRef('checkout-canary'), body: { spec: { scheme: 'grpc' } } }],
+      copiedResources: [{ ref: buildUpstreamRef('checkout-canary'), body: { spec: { scheme: 'grpc' } } }],
     });
 
     expect(listFindings(buildSnapshot(buildApisixRoute(), 'checkout'), rolloutTarget)).toEqual([]);

@@ -72,7 +72,7 @@ describe("weight verification by Consul's Synced condition", () => {
   };
 
   test('does not take Synced=True as confirmation, because it may refer to the previous weight', () => {
-    expect(verifyWithStatus('True')).toEqual({ kind: 'reached', rung: 'V0' });
+    expect(verifyWithStatus('True')).toEqual({ kind: 'reached', level: 'V0' });
   });
 
   test("keeps waiting while Consul's Synced condition is Unknown", () => {

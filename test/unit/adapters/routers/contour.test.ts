@@ -126,7 +126,7 @@ describe("weight verification by the HTTPProxy's status", () => {
   };
 
   test("confirms a weight only by a Valid condition for the HTTPProxy's current generation", () => {
-    expect(verify(withValidCondition(shifted))).toEqual({ kind: 'reached', rung: 'V1' });
+    expect(verify(withValidCondition(shifted))).toEqual({ kind: 'reached', level: 'V1' });
     expect(verify(withValidCondition(shifted, { observedGeneration: 3 }))).toMatchObject({ kind: 'pending' });
     expect(verify(withValidCondition(shifted, { observedGeneration: 'x' }))).toMatchObject({ kind: 'pending' });
   });
@@ -134,7 +134,7 @@ describe("weight verification by the HTTPProxy's status", () => {
   test('treats a missing Service as pending, because Contour still serves the other backends', () => {
     expect(verify(withValidCondition(shifted, missingServiceCondition))).toMatchObject({
       kind: 'pending',
-      taken: true,
+      areWeightsApplied: true,
       waitingFor: expect.stringContaining('no Service'),
     });
   });

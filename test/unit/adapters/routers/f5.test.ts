@@ -239,8 +239,8 @@ describe("weight verification by the VirtualServer's status", () => {
     f5Router.verify(driver.read(withStatus(status)), target, buildTrafficSplitFromWeight(1000), original);
 
   test('does not take a Valid state as confirmation, because the status has no generation', () => {
-    expect(verify({ state: 'Valid', reason: 'AddedOrUpdated' })).toEqual({ kind: 'reached', rung: 'V0' });
-    expect(verify(undefined)).toEqual({ kind: 'reached', rung: 'V0' });
+    expect(verify({ state: 'Valid', reason: 'AddedOrUpdated' })).toEqual({ kind: 'reached', level: 'V0' });
+    expect(verify(undefined)).toEqual({ kind: 'reached', level: 'V0' });
   });
 
   test('reports the weight as rejected if the state is Invalid, with a truncated message', () => {

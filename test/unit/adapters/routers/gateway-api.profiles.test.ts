@@ -110,10 +110,10 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
       buildTrafficSplitFromWeight(500),
       original,
     );
-  const applied = Object.fromEntries(profile.applied.map((type) => [type, 'True']));
+  const applied = Object.fromEntries(profile.appliedConditions.map((type) => [type, 'True']));
 
   test("an accepted generation reaches the verification level of the gateway's profile", () => {
-    expect(verify(acceptByController(name, applied))).toEqual({ kind: 'reached', rung: profile.accepted });
+    expect(verify(acceptByController(name, applied))).toEqual({ kind: 'reached', level: profile.acceptedLevel });
   });
 
   test('waits on a stale or partial acceptance, and reports Accepted=False as a rejection', () => {
@@ -126,12 +126,12 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   });
 
   test('waits while a data plane condition is False, and falls back to V0 if it is absent', () => {
-    for (const type of profile.applied) {
+    for (const type of profile.appliedConditions) {
       expect(verify(acceptByController(name, { ...applied, [type]: 'False' }))).toMatchObject({
         kind: 'pending',
         waitingFor: expect.stringContaining('to apply HTTPRoute shop/checkout'),
       });
-      expect(verify(acceptByController(name))).toEqual({ kind: 'reached', rung: 'V0' });
+      expect(verify(acceptByController(name))).toEqual({ kind: 'reached', level: 'V0' });
     }
   });
 
@@ -140,7 +140,7 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   });
 
   test('the Gateway API page lists the profile with its verification level and settle time', () => {
-    const level = { V0: 'written', V1: 'accepted' }[profile.accepted];
+    const level = { V0: 'written', V1: 'accepted' }[profile.acceptedLevel];
     const page = readFileSync(new URL('../../../../docs/routers/gateway-api.md', import.meta.url), 'utf8');
 
     expect(page).toContain(`| ${profile.title} | ${level}, ${formatDuration(profile.settleMs)} |`);

@@ -47,7 +47,7 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
       })),
     );
 
-    expect(verify(linkerd)).toEqual({ kind: 'reached', rung: 'V0' });
+    expect(verify(linkerd)).toEqual({ kind: 'reached', level: 'V0' });
   });
 
   test.each([
@@ -81,8 +81,12 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
   });
 
   test('reports the weights as taken if the gateway accepted them but cannot resolve a backend', () => {
-    expect(verify((route) => withAcceptedParents(route, { ResolvedRefs: 'False' }))).toMatchObject({ taken: true });
-    expect(verify((route) => withAcceptedParents(route, { Accepted: 'Unknown' }))).not.toHaveProperty('taken');
+    expect(verify((route) => withAcceptedParents(route, { ResolvedRefs: 'False' }))).toMatchObject({
+      areWeightsApplied: true,
+    });
+    expect(verify((route) => withAcceptedParents(route, { Accepted: 'Unknown' }))).not.toHaveProperty(
+      'areWeightsApplied',
+    );
   });
 
   test('keeps waiting for an unresolved backend even if another controller has reached V0', () => {
@@ -99,7 +103,7 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
       })),
     ]);
 
-    expect(verify(mixed)).toMatchObject({ kind: 'pending', taken: true });
+    expect(verify(mixed)).toMatchObject({ kind: 'pending', areWeightsApplied: true });
   });
 
   test('waits on a stale rejection, and reports a current rejection by either of two controllers', () => {

@@ -33,7 +33,7 @@ const target = buildRouterTarget([glooRouteTableRef], { router: 'gloo' });
 const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, glooRouteTableRef);
-  const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
+  const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
   return new Map(snapshot).set(toCacheKey(glooRouteTableRef), {
     ...object,
     metadata: { ...object.metadata, annotations },
@@ -254,16 +254,16 @@ describe("weight verification by Gloo's status", () => {
   };
 
   test("waits the settle time after Accepted, because Gloo's status has no generation", () => {
-    expect(verify('Accepted')).toEqual({ kind: 'reached', rung: 'V0' });
-    expect(verify(1)).toEqual({ kind: 'reached', rung: 'V0' });
-    expect(glooRouter.abilities.settleMs).toBe(10_000);
+    expect(verify('Accepted')).toEqual({ kind: 'reached', level: 'V0' });
+    expect(verify(1)).toEqual({ kind: 'reached', level: 'V0' });
+    expect(glooRouter.capabilities.settleMs).toBe(10_000);
   });
 
   test("keeps waiting on a Warning state, because the canary's Upstream may not be discovered yet", () => {
     expect(verify('Warning', 'upstream not found')).toEqual({
       kind: 'pending',
       waitingFor: 'Gloo to accept RouteTable shop/checkout (upstream not found)',
-      taken: true,
+      areWeightsApplied: true,
     });
   });
 

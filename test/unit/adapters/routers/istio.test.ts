@@ -31,7 +31,7 @@ const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
-  const annotations = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+  const annotations = { [guard.holder.key]: guard.holder.value, [guard.rollbackPatch.key]: guard.rollbackPatch.value };
   return withUpdatedObject(snapshot, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
 const readCache = (snapshot: ClusterSnapshot, rolloutTarget: Target = target) =>
@@ -112,9 +112,9 @@ describe("the canary's destination in a VirtualService", () => {
       [buildDestinationRuleCopy('checkout-canary.shop.svc.cluster.local', 'v1')],
       { subset: 'v1' },
     ],
-  ])("gives the canary stable's subset only if its DestinationRule defines it: %s", (_, companions, rest) => {
+  ])("gives the canary stable's subset only if its DestinationRule defines it: %s", (_, copiedResources, rest) => {
     const snapshot = buildClaimedSnapshot(buildIstioDestination('checkout', 100, { subset: 'v1' }));
-    const rolloutTarget = { ...target, companions };
+    const rolloutTarget = { ...target, copiedResources };
 
     expect(getDestinations(setWeight(snapshot, 1000, recordOriginal(snapshot), rolloutTarget))).toEqual([
       buildIstioDestination('checkout', 90, { subset: 'v1' }),
@@ -123,7 +123,7 @@ describe("the canary's destination in a VirtualService", () => {
   });
 
   test("a rollback points the canary's destination at stable's host and subset if stable's was removed", () => {
-    const rolloutTarget = { ...target, companions: [buildDestinationRuleCopy('checkout-canary', 'v1')] };
+    const rolloutTarget = { ...target, copiedResources: [buildDestinationRuleCopy('checkout-canary', 'v1')] };
     const start = buildClaimedSnapshot(buildIstioDestination('checkout', 100, { subset: 'v1' }));
     const snapshot = setWeight(start, 1000, recordOriginal(start), rolloutTarget);
     const lost = withUpdatedObject(

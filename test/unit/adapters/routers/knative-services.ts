@@ -39,11 +39,11 @@ export const knativeTarget: Target = buildRouterTarget([knativeServiceRef], {
   service: null,
   canaryService: null,
   images: [{ container: 'user-container', image: 'app:2' }],
-  succeeds: {
+  revisions: {
     workload: 'knative',
     title: 'Knative Service',
     stable: STABLE_REVISION,
-    before: OLD_KNATIVE_TEMPLATE,
+    previous: OLD_KNATIVE_TEMPLATE,
     released: NEW_KNATIVE_TEMPLATE,
   },
 });

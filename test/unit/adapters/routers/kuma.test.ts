@@ -30,7 +30,7 @@ const target = buildRouterTarget([ref], { router: 'kuma' });
 const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
-  const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
+  const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
   return new Map(snapshot).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
 const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, kumaRouter.listReads(target));
@@ -166,9 +166,9 @@ test('waits a settle time of 15s, because Kuma does not confirm that its proxies
 
   expect(kumaRouter.verify(readCache(written), target, buildTrafficSplitFromWeight(1000))).toEqual({
     kind: 'reached',
-    rung: 'V0',
+    level: 'V0',
   });
-  expect(kumaRouter.abilities).toMatchObject({ rung: 'V0', settleMs: 15_000 });
+  expect(kumaRouter.capabilities).toMatchObject({ verificationLevel: 'V0', settleMs: 15_000 });
 });
 
 test.each([

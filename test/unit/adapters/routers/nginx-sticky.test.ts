@@ -26,7 +26,7 @@ import {
   NGINX_PREFIX,
   readIngressUserFields,
 } from './nginx-ingresses.ts';
-import { HEADER_COHORT } from './preview-helpers.ts';
+import { HEADER_ROUTING } from './preview-helpers.ts';
 import { buildRouterTarget } from './routes.ts';
 
 const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
@@ -189,7 +189,7 @@ describe('`sticky` on an Ingress without affinity', () => {
     ['unused cookie settings', {}, [buildIngress({ 'session-cookie-domain': 'example' })]],
     ['a second Ingress that is not in `route`', {}, [buildIngress(), buildIngress({}, 'second')]],
     ["a second Ingress's cookie", {}, [buildIngress(), buildIngress(OWN_COOKIE, 'second')]],
-    ['`preview`', { preview: { cohort: HEADER_COHORT, own: null } }, [buildIngress()]],
+    ['`preview`', { preview: { headerRouting: HEADER_ROUTING, pod: null } }, [buildIngress()]],
   ])('is rejected together with %s', (_, changes, ingresses) => {
     const { findings } = startRollout({ ...STICKY, ...changes }, ...ingresses);
 

@@ -86,7 +86,7 @@ describe('a rollout started by an older version of the action, which always set 
   test('reads a weight of 50 out of 1000 as 5%, without findings', () => {
     expect(driver.share(legacyRollout, original)).toBe(500);
     expect(
-      nginxRouter.verify(driver.read(legacyRollout), target, { canary: 500, cohort: null, mirror: 0 }),
+      nginxRouter.verify(driver.read(legacyRollout), target, { canary: 500, headerRouting: null, mirror: 0 }),
     ).toMatchObject({
       kind: 'reached',
     });

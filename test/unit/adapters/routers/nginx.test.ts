@@ -236,7 +236,7 @@ describe('external edits to the Ingresses during the rollout', () => {
       const object = getSnapshotObject(editCanaryAnnotations(world, annotations), canaryIngressRef);
       const spec = { ...asRecord(object['spec']), ingressClassName };
       const other = withUpdatedObject(world, canaryIngressRef, { ...object, spec: JSON.parse(JSON.stringify(spec)) });
-      const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
+      const desiredTraffic = { canary: 2000, headerRouting: null, mirror: 0 };
 
       expect(
         nginxRouter.planTraffic(createDriver().read(other), target, desiredTraffic, guard, original),
@@ -258,7 +258,7 @@ describe('external edits to the Ingresses during the rollout', () => {
       ...getSnapshotObject(world, buildNginxIngressRef()),
       spec: { ingressClassName: 'nginx', rules: [buildNginxRule('shop.example', buildNginxPath('other'))] },
     });
-    const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
+    const desiredTraffic = { canary: 2000, headerRouting: null, mirror: 0 };
 
     expect(createDriver().share(moved, original)).toMatch(/shop\.example\/ no longer routes to Service checkout/);
     expect(nginxRouter.planTraffic(createDriver().read(moved), target, desiredTraffic, guard, original)).toMatchObject({

@@ -3,7 +3,7 @@ import { outrankedRoutesCheck } from '../../../../src/adapters/routers/gateway-a
 import { createListRef, type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import { TEST_STICKY_COOKIE } from '../../../conformance/router-sticky.ts';
-import { HEADER_COHORT } from './preview-helpers.ts';
+import { HEADER_ROUTING } from './preview-helpers.ts';
 import { buildHttpRouteRef, buildRouterTarget } from './routes.ts';
 
 const REF = buildHttpRouteRef();
@@ -62,9 +62,9 @@ describe('another HTTPRoute beside a rollout with `sticky`', () => {
 
 test('an outranked HTTPRoute is an error with `match`, a warning with `preview`, and no finding without them', () => {
   const other = buildRoute('other', BY_QUERY);
-  const preview = { cohort: HEADER_COHORT, own: null };
+  const preview = { headerRouting: HEADER_ROUTING, pod: null };
 
-  expect(listSeverities(other, { preview: { ...preview, match: true } })).toEqual(['error']);
+  expect(listSeverities(other, { preview: { ...preview, isForUsers: true } })).toEqual(['error']);
   expect(listSeverities(other, { preview })).toEqual(['warning']);
   expect(listSeverities(other, {})).toEqual([]);
 });

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
-import type { Cohort } from '../../../../src/base/model/traffic.ts';
+import type { HeaderRouting } from '../../../../src/base/model/traffic.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { getSnapshotObject } from '../../../conformance/world.ts';
 import { buildForwardActionJson, buildIngressWithAction, STABLE_ONLY_ACTION } from './alb-ingresses.ts';
 import { buildIngressPath, buildIngressRef, buildIngressWithRules, withIngressAnnotations } from './ingresses.ts';
 import {
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   isPreviewOpenInSnapshot,
   openPreviewInSnapshot,
   rollBackPreview,
@@ -21,8 +21,8 @@ const PREVIEW_ACTION_NAME = 'canary-rollout-preview-checkout';
 const PREVIEW_ACTION = buildForwardActionJson([{ serviceName: 'preview-checkout', servicePort: 80, weight: 1 }]);
 const ref = buildIngressRef();
 
-const openPreview = (object: KubeObject, cohort: Cohort = HEADER_COHORT): KubeObject =>
-  getSnapshotObject(openPreviewInSnapshot({ router: albRouter, ref, object, cohort }), ref);
+const openPreview = (object: KubeObject, headerRouting: HeaderRouting = HEADER_ROUTING): KubeObject =>
+  getSnapshotObject(openPreviewInSnapshot({ router: albRouter, ref, object, cohort: headerRouting }), ref);
 const buildHeaderCondition = (httpHeaderName: string, ...values: readonly string[]) => ({
   field: 'http-header',
   httpHeaderConfig: { httpHeaderName, values },
@@ -61,7 +61,7 @@ describe('preview paths in an ALB Ingress', () => {
   });
 
   test('uses two preview paths for a cookie, because an ALB condition allows only three values', () => {
-    const object = openPreview(buildIngressWithAction(STABLE_ONLY_ACTION), COOKIE_COHORT);
+    const object = openPreview(buildIngressWithAction(STABLE_ONLY_ACTION), COOKIE_ROUTING);
 
     expect(listPathServices(object)).toEqual([`${PREVIEW_ACTION_NAME}-1`, `${PREVIEW_ACTION_NAME}-0`, 'checkout']);
     expect(object.metadata.annotations).toMatchObject({
@@ -96,7 +96,7 @@ describe('preview paths in an ALB Ingress', () => {
       [`${PREFIX}conditions.checkout`]: JSON.stringify(conditions),
     });
 
-    expect(getPreviewErrors({ router: albRouter, ref, object, cohort: HEADER_COHORT })).toMatch(message);
+    expect(getPreviewErrors({ router: albRouter, ref, object, cohort: HEADER_ROUTING })).toMatch(message);
   });
 
   test('treats a preview path whose conditions were removed as closed, and rolls it back to stable', () => {
@@ -104,13 +104,13 @@ describe('preview paths in an ALB Ingress', () => {
       router: albRouter,
       ref,
       object: buildIngressWithAction(STABLE_ONLY_ACTION),
-      cohort: HEADER_COHORT,
+      cohort: HEADER_ROUTING,
     });
     const edited = withAnnotationRemoved(snapshot, ref, `${PREFIX}conditions.${PREVIEW_ACTION_NAME}-0`);
 
-    expect(isPreviewOpenInSnapshot(albRouter, ref, HEADER_COHORT, snapshot)).toBe(true);
-    expect(isPreviewOpenInSnapshot(albRouter, ref, HEADER_COHORT, edited)).toBe(false);
-    expect(rollBackPreview(albRouter, ref, HEADER_COHORT, edited).metadata.annotations).toMatchObject({
+    expect(isPreviewOpenInSnapshot(albRouter, ref, HEADER_ROUTING, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(albRouter, ref, HEADER_ROUTING, edited)).toBe(false);
+    expect(rollBackPreview(albRouter, ref, HEADER_ROUTING, edited).metadata.annotations).toMatchObject({
       [`${PREFIX}actions.${PREVIEW_ACTION_NAME}-0`]: buildForwardActionJson([
         { serviceName: 'checkout', servicePort: 80, weight: 1 },
       ]),
@@ -124,7 +124,7 @@ describe('preview paths in an ALB Ingress', () => {
     const service = { name: 'checkout', port: { name: 'use-annotation' } };
     const object = { ...ingress, spec: { ...asRecord(ingress['spec']), defaultBackend: { service } } };
 
-    expect(getPreviewErrors({ router: albRouter, ref, object, cohort: HEADER_COHORT })).toMatch(
+    expect(getPreviewErrors({ router: albRouter, ref, object, cohort: HEADER_ROUTING })).toMatch(
       /preview-route-unsupported .*spec\.defaultBackend/,
     );
   });

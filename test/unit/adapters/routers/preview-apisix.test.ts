@@ -4,10 +4,10 @@ import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
 import {
   buildCheckoutRef,
   buildSameKindObjects,
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
   getPreviewErrorsForSpec,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   openPreviewAndGetSpec,
 } from './preview-helpers.ts';
 import { buildObjectForRef } from './weighted-backends.ts';
@@ -58,7 +58,7 @@ describe("the preview's ApisixRoute", () => {
         apisixRouter,
         ref,
         { ingressClassName: 'apisix', http, stream: [{ name: 'tcp' }] },
-        HEADER_COHORT,
+        HEADER_ROUTING,
       ),
     ).toEqual({
       ingressClassName: 'apisix',
@@ -71,7 +71,7 @@ describe("the preview's ApisixRoute", () => {
 
   test('matches the preview cookie by name in an APISIX expression', () => {
     expect(
-      openPreviewAndGetSpec(apisixRouter, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE_COHORT),
+      openPreviewAndGetSpec(apisixRouter, ref, { http: [{ name: 'rest', match, backends }] }, COOKIE_ROUTING),
     ).toMatchObject({
       http: [{ match: { exprs: [{ subject: { scope: 'Cookie', name: 'canary' }, op: 'Equal', value: 'always' }] } }],
     });
@@ -97,7 +97,7 @@ describe('pre-flight checks of a preview on an ApisixRoute', () => {
         { name: 'rest', match: { ...match, methods: ['GET'] }, backends },
       ];
 
-      const errors = getPreviewErrorsForSpec(apisixRouter, ref, { http }, HEADER_COHORT);
+      const errors = getPreviewErrorsForSpec(apisixRouter, ref, { http }, HEADER_ROUTING);
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.http\[0\]/);
       else expect(errors).toBe('');
@@ -112,7 +112,7 @@ describe('pre-flight checks of a preview on an ApisixRoute', () => {
         router: apisixRouter,
         ref,
         object,
-        cohort: HEADER_COHORT,
+        cohort: HEADER_ROUTING,
         others: buildSameKindObjects(upstream, Object.fromEntries(names.map((name) => [name, { scheme: 'https' }]))),
       });
 

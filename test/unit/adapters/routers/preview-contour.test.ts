@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { contourRouter } from '../../../../src/adapters/routers/contour.ts';
-import type { Cohort } from '../../../../src/base/model/traffic.ts';
+import type { HeaderRouting } from '../../../../src/base/model/traffic.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { getSnapshotObject } from '../../../conformance/world.ts';
 import {
   buildCheckoutRef,
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   openPreviewInSnapshot,
   PREVIEW_COOKIE_PATTERN,
 } from './preview-helpers.ts';
@@ -23,9 +23,12 @@ const buildHttpProxy = (routes: readonly UnknownRecord[]) => ({
   status: { conditions: [{ type: 'Valid', status: 'True', observedGeneration: 3 }] },
 });
 
-const openPreviewRoutes = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER_COHORT): readonly unknown[] => {
+const openPreviewRoutes = (
+  routes: readonly UnknownRecord[],
+  headerRouting: HeaderRouting = HEADER_ROUTING,
+): readonly unknown[] => {
   const object = getSnapshotObject(
-    openPreviewInSnapshot({ router: contourRouter, ref, object: buildHttpProxy(routes), cohort }),
+    openPreviewInSnapshot({ router: contourRouter, ref, object: buildHttpProxy(routes), cohort: headerRouting }),
     ref,
   );
   return asArray(asRecord(object['spec'])['routes']).slice(routes.length);
@@ -71,7 +74,7 @@ describe('preview routes in an HTTPProxy', () => {
   });
 
   test('matches a cookie with both `contains` and `regex`, for Contour versions that ignore `regex`', () => {
-    expect(openPreviewRoutes([{ services: [stableService] }], COOKIE_COHORT)).toMatchObject([
+    expect(openPreviewRoutes([{ services: [stableService] }], COOKIE_ROUTING)).toMatchObject([
       {
         conditions: [
           { header: { name: 'Cookie', contains: 'canary=always' } },
@@ -97,7 +100,7 @@ describe('preview routes in an HTTPProxy', () => {
         { services: [stableService] },
       ]);
 
-      const errors = getPreviewErrors({ router: contourRouter, ref, object, cohort: HEADER_COHORT });
+      const errors = getPreviewErrors({ router: contourRouter, ref, object, cohort: HEADER_ROUTING });
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.routes\[0\]/);
       else expect(errors).toBe('');
@@ -109,7 +112,7 @@ describe('preview routes in an HTTPProxy', () => {
       { conditions: [{ header: { name: 'X-Canary', exact: '1' } }], services: [stableService] },
     ]);
 
-    expect(getPreviewErrors({ router: contourRouter, ref, object, cohort: HEADER_COHORT })).toMatch(
+    expect(getPreviewErrors({ router: contourRouter, ref, object, cohort: HEADER_ROUTING })).toMatch(
       /preview-route-unsupported .*already .*x-canary/,
     );
   });

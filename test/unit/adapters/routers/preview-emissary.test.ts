@@ -4,10 +4,10 @@ import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
 import {
   buildCheckoutRef,
   buildSameKindObjects,
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
   getPreviewErrorsForSpec,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   openPreviewAndGetSpec,
   PREVIEW_COOKIE_PATTERN,
 } from './preview-helpers.ts';
@@ -27,7 +27,7 @@ describe("the preview's Mapping", () => {
   };
 
   test("copies stable's Mapping for the preview, and adds the preview header", () => {
-    expect(openPreviewAndGetSpec(emissaryRouter, ref, mapping, HEADER_COHORT)).toEqual({
+    expect(openPreviewAndGetSpec(emissaryRouter, ref, mapping, HEADER_ROUTING)).toEqual({
       ...mapping,
       service: 'https://preview-checkout.shop:443',
       headers: { 'x-team': 'pay', 'x-canary': 'always' },
@@ -36,7 +36,7 @@ describe("the preview's Mapping", () => {
   });
 
   test('matches the preview cookie with regex_headers', () => {
-    expect(openPreviewAndGetSpec(emissaryRouter, ref, mapping, COOKIE_COHORT)).toMatchObject({
+    expect(openPreviewAndGetSpec(emissaryRouter, ref, mapping, COOKIE_ROUTING)).toMatchObject({
       headers: { 'x-team': 'pay' },
       regex_headers: { Cookie: PREVIEW_COOKIE_PATTERN },
     });
@@ -44,7 +44,7 @@ describe("the preview's Mapping", () => {
 
   test("rejects a preview header that stable's Mapping already matches", () => {
     expect(
-      getPreviewErrorsForSpec(emissaryRouter, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER_COHORT),
+      getPreviewErrorsForSpec(emissaryRouter, ref, { ...mapping, headers: { 'X-Canary': '1' } }, HEADER_ROUTING),
     ).toMatch(/preview-route-unsupported .*x-canary.*x-canary/);
   });
 
@@ -66,7 +66,7 @@ describe("the preview's Mapping", () => {
       router: emissaryRouter,
       ref,
       object: buildObjectForRef(ref, spec),
-      cohort: HEADER_COHORT,
+      cohort: HEADER_ROUTING,
       others,
     });
 

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { f5Router } from '../../../../src/adapters/routers/f5/f5.ts';
-import type { Cohort } from '../../../../src/base/model/traffic.ts';
+import type { HeaderRouting } from '../../../../src/base/model/traffic.ts';
 import { asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { getSnapshotObject } from '../../../conformance/world.ts';
 import {
   buildCheckoutRef,
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   isPreviewOpenInSnapshot,
   openPreviewInSnapshot,
   rollBackPreview,
@@ -23,10 +23,13 @@ const buildVirtualServer = (routes: readonly UnknownRecord[], extraUpstreams: re
   ...buildObjectForRef(ref, { host: 'shop.example', upstreams: [...upstreams, ...extraUpstreams], routes }),
   status: { state: 'Valid' },
 });
-const openPreviewSpec = (routes: readonly UnknownRecord[], cohort: Cohort = HEADER_COHORT): UnknownRecord =>
+const openPreviewSpec = (
+  routes: readonly UnknownRecord[],
+  headerRouting: HeaderRouting = HEADER_ROUTING,
+): UnknownRecord =>
   asRecord(
     getSnapshotObject(
-      openPreviewInSnapshot({ router: f5Router, ref, object: buildVirtualServer(routes), cohort }),
+      openPreviewInSnapshot({ router: f5Router, ref, object: buildVirtualServer(routes), cohort: headerRouting }),
       ref,
     )['spec'],
   );
@@ -75,10 +78,10 @@ describe('preview matches in a VirtualServer', () => {
       [{ name: 'pay-preview', service: 'preview-pay' }],
     );
 
-    const snapshot = openPreviewInSnapshot({ router: f5Router, ref, object: shared, cohort: HEADER_COHORT });
-    const rolledBack = rollBackPreview(f5Router, ref, HEADER_COHORT, snapshot);
+    const snapshot = openPreviewInSnapshot({ router: f5Router, ref, object: shared, cohort: HEADER_ROUTING });
+    const rolledBack = rollBackPreview(f5Router, ref, HEADER_ROUTING, snapshot);
 
-    expect(isPreviewOpenInSnapshot(f5Router, ref, HEADER_COHORT, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(f5Router, ref, HEADER_ROUTING, snapshot)).toBe(true);
     const { upstreams: defined, routes } = asRecord(rolledBack['spec']);
     expect(defined).toContainEqual({ name: 'pay-preview', service: 'preview-pay' });
     expect(routes).toContainEqual(pay);
@@ -91,47 +94,52 @@ describe('preview matches in a VirtualServer', () => {
     ];
 
     const getPreviewMatches = (route: UnknownRecord): unknown =>
-      (openPreviewSpec([route], COOKIE_COHORT)['routes'] as readonly UnknownRecord[]).map(({ matches }) => matches);
+      (openPreviewSpec([route], COOKIE_ROUTING)['routes'] as readonly UnknownRecord[]).map(({ matches }) => matches);
 
     const match = { conditions: [{ cookie: 'canary', value: 'always' }], action: previewAction };
     expect(getPreviewMatches({ path: '/', action: { pass: 'shop' } })).toEqual([[match]]);
     expect(getPreviewMatches({ path: '/', splits })).toEqual([[match]]);
   });
 
-  test.each<[string, Cohort, readonly UnknownRecord[], readonly UnknownRecord[], RegExp]>([
+  test.each<[string, HeaderRouting, readonly UnknownRecord[], readonly UnknownRecord[], RegExp]>([
     [
       'a cookie name that the controller rejects',
-      { ...COOKIE_COHORT, name: 'my-canary' },
+      { ...COOKIE_ROUTING, name: 'my-canary' },
       [],
       [],
       /preview-route-unsupported .*`_` in cookie names/,
     ],
     [
       'a header that NGINX ignores',
-      { ...HEADER_COHORT, name: 'x_canary' },
+      { ...HEADER_ROUTING, name: 'x_canary' },
       [],
       [],
       /preview-route-unsupported .*NGINX.*`_`/,
     ],
     [
       'a header that a match already uses',
-      HEADER_COHORT,
+      HEADER_ROUTING,
       [{ conditions: [{ header: 'X-Canary', value: '1' }], action: { pass: 'pay' } }],
       [],
       /preview-route-unsupported .*already .*x-canary/,
     ],
     [
       'an upstream with the preview’s name',
-      HEADER_COHORT,
+      HEADER_ROUTING,
       [],
       [{ name: 'shop-preview', service: 'pay', port: 80 }],
       /preview-route-unsupported .*spec\.upstreams.*shop-preview/,
     ],
-  ])('rejects a preview on a VirtualServer with %s', (_name, cohort, matches, extraUpstreams, message) => {
+  ])('rejects a preview on a VirtualServer with %s', (_name, headerRouting, matches, extraUpstreams, message) => {
     const route = { path: '/', action: { pass: 'shop' }, ...(matches.length === 0 ? {} : { matches }) };
 
     expect(
-      getPreviewErrors({ router: f5Router, ref, object: buildVirtualServer([route], extraUpstreams), cohort }),
+      getPreviewErrors({
+        router: f5Router,
+        ref,
+        object: buildVirtualServer([route], extraUpstreams),
+        cohort: headerRouting,
+      }),
     ).toMatch(message);
   });
 });

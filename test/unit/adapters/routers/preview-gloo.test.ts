@@ -16,9 +16,9 @@ import {
   withGlooStatus,
 } from './gloo-routes.ts';
 import {
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   openPreviewInSnapshot,
   PREVIEW_COOKIE_PATTERN,
 } from './preview-helpers.ts';
@@ -27,13 +27,13 @@ const PREVIEW_ROUTE_NAME = 'canary-rollout-preview-checkout';
 const previewHeader = { name: 'x-canary', value: 'always' };
 
 describe.each([glooRouteTableRef, glooVirtualServiceRef])('preview routes in a Gloo $kind', (ref) => {
-  const openPreviewRoutes = (routes: readonly unknown[], cohort = HEADER_COHORT) => {
+  const openPreviewRoutes = (routes: readonly unknown[], headerRouting = HEADER_ROUTING) => {
     const object = getSnapshotObject(
       openPreviewInSnapshot({
         router: glooRouter,
         ref,
         object: withGlooStatus(buildGlooObject(routes, ref), 'Accepted'),
-        cohort,
+        cohort: headerRouting,
       }),
       ref,
     );
@@ -84,7 +84,7 @@ describe.each([glooRouteTableRef, glooVirtualServiceRef])('preview routes in a G
 
   test('matches the preview cookie with a regex header matcher', () => {
     expect(
-      openPreviewRoutes([buildSingleDestinationRoute(buildKubeDestination('checkout'))], COOKIE_COHORT)[0],
+      openPreviewRoutes([buildSingleDestinationRoute(buildKubeDestination('checkout'))], COOKIE_ROUTING)[0],
     ).toMatchObject({
       matchers: [{ headers: [{ name: 'Cookie', value: PREVIEW_COOKIE_PATTERN, regex: true }] }],
     });
@@ -97,7 +97,7 @@ describe.each([glooRouteTableRef, glooVirtualServiceRef])('preview routes in a G
     };
     const object = withGlooStatus(buildGlooObject([route], ref), 'Accepted');
 
-    expect(getPreviewErrors({ router: glooRouter, ref, object, cohort: HEADER_COHORT })).toMatch(
+    expect(getPreviewErrors({ router: glooRouter, ref, object, cohort: HEADER_ROUTING })).toMatch(
       /preview-route-unsupported .*x-canary.*x-canary/,
     );
   });

@@ -1,6 +1,6 @@
 import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import type { Cohort } from '../../../../src/base/model/traffic.ts';
+import type { HeaderRouting } from '../../../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/base/ports/traffic-router.ts';
 import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
@@ -14,13 +14,13 @@ import {
 import { buildRouterTarget } from './routes.ts';
 import { buildObjectForRef } from './weighted-backends.ts';
 
-export const HEADER_COHORT: Cohort = { kind: 'header', name: 'x-canary', value: 'always' };
-export const COOKIE_COHORT: Cohort = { kind: 'cookie', name: 'canary', value: 'always' };
+export const HEADER_ROUTING: HeaderRouting = { kind: 'header', name: 'x-canary', value: 'always' };
+export const COOKIE_ROUTING: HeaderRouting = { kind: 'cookie', name: 'canary', value: 'always' };
 export const PREVIEW_COOKIE_PATTERN = '^(.*; *)?canary=always(;.*)?$';
 const PREVIEW_WORKLOAD = {
   deployment: 'preview-checkout',
   service: 'preview-checkout',
-  relabel: { app: 'preview-checkout' },
+  labelOverrides: { app: 'preview-checkout' },
 };
 
 export const buildCheckoutRef = (apiVersion: string, kind: string, plural = `${kind.toLowerCase()}s`): ObjectRef => ({
@@ -36,12 +36,15 @@ export interface PreviewSetup {
   readonly router: TrafficRouter;
   readonly object: KubeObject;
   readonly ref: ObjectRef;
-  readonly cohort: Cohort;
+  readonly cohort: HeaderRouting;
   readonly others?: ClusterSnapshot;
 }
 
 const createPreviewHarness = ({ router, object, ref, cohort, others }: PreviewSetup) => {
-  const target = buildRouterTarget([ref], { router: router.name, preview: { cohort, own: PREVIEW_WORKLOAD } });
+  const target = buildRouterTarget([ref], {
+    router: router.name,
+    preview: { headerRouting: cohort, pod: PREVIEW_WORKLOAD },
+  });
   const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
   const driver = createRouterDriver({ router, target, written: [ref] }, guard);
   const snapshot: ClusterSnapshot = new Map([...(others ?? []), ...createClusterSnapshot([{ ref, object }])]);
@@ -52,17 +55,22 @@ const createPreviewHarness = ({ router, object, ref, cohort, others }: PreviewSe
 export const openPreviewInSnapshot = (setup: PreviewSetup): ClusterSnapshot => {
   const { target, guard, driver, world: initial } = createPreviewHarness(setup);
   const { world, original } = driver.start(initial);
-  const desiredTraffic = { canary: 0, cohort: setup.cohort, mirror: 0 };
+  const desiredTraffic = { canary: 0, headerRouting: setup.cohort, mirror: 0 };
   const planned = setup.router.planTraffic(driver.read(world), target, desiredTraffic, guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return applyRequestsOrThrow(world, planned.value);
 };
 
-const readPreviewContext = (router: TrafficRouter, ref: ObjectRef, cohort: Cohort, snapshot: ClusterSnapshot) => {
+const readPreviewContext = (
+  router: TrafficRouter,
+  ref: ObjectRef,
+  headerRouting: HeaderRouting,
+  snapshot: ClusterSnapshot,
+) => {
   const { target, guard, driver } = createPreviewHarness({
     router,
     ref,
-    cohort,
+    cohort: headerRouting,
     object: getSnapshotObject(snapshot, ref),
   });
   return { target, guard, seen: driver.read(snapshot) };
@@ -71,23 +79,23 @@ const readPreviewContext = (router: TrafficRouter, ref: ObjectRef, cohort: Cohor
 export const isPreviewOpenInSnapshot = (
   router: TrafficRouter,
   ref: ObjectRef,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
   snapshot: ClusterSnapshot,
 ): boolean => {
-  const { target, seen: cache } = readPreviewContext(router, ref, cohort, snapshot);
+  const { target, seen: cache } = readPreviewContext(router, ref, headerRouting, snapshot);
   const traffic = router.readTraffic(cache, target);
-  return traffic.ok && traffic.value.cohort !== null;
+  return traffic.ok && traffic.value.headerRouting !== null;
 };
 
 /** Applies the router's rollback requests, and returns the resulting object. */
 export const rollBackPreview = (
   router: TrafficRouter,
   ref: ObjectRef,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
   snapshot: ClusterSnapshot,
   resultRef = ref,
 ): KubeObject => {
-  const { target, guard, seen: cache } = readPreviewContext(router, ref, cohort, snapshot);
+  const { target, guard, seen: cache } = readPreviewContext(router, ref, headerRouting, snapshot);
   return getSnapshotObject(applyRequestsOrThrow(snapshot, router.planRollback(cache, target, guard, null)), resultRef);
 };
 
@@ -102,13 +110,16 @@ export const openPreviewAndGetSpec = (
   router: TrafficRouter,
   ref: ObjectRef,
   spec: UnknownRecord,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
   name = 'preview-checkout',
 ): unknown =>
-  getSnapshotObject(openPreviewInSnapshot({ router, ref, object: buildObjectForRef(ref, spec), cohort }), {
-    ...ref,
-    name,
-  })['spec'];
+  getSnapshotObject(
+    openPreviewInSnapshot({ router, ref, object: buildObjectForRef(ref, spec), cohort: headerRouting }),
+    {
+      ...ref,
+      name,
+    },
+  )['spec'];
 
 /** Returns the router's pre-flight errors for the preview as one string, which is empty if there are none. */
 export const getPreviewErrors = (setup: PreviewSetup): string => {
@@ -124,8 +135,8 @@ export const getPreviewErrorsForSpec = (
   router: TrafficRouter,
   ref: ObjectRef,
   spec: UnknownRecord,
-  cohort: Cohort,
-): string => getPreviewErrors({ router, ref, object: buildObjectForRef(ref, spec), cohort });
+  headerRouting: HeaderRouting,
+): string => getPreviewErrors({ router, ref, object: buildObjectForRef(ref, spec), cohort: headerRouting });
 
 /** Lists the fields of the user's route that the router writes, as a plan shows them. */
 export const listPreviewWrittenFields = (
@@ -137,7 +148,7 @@ export const listPreviewWrittenFields = (
     router,
     ref,
     object: buildObjectForRef(ref, spec),
-    cohort: HEADER_COHORT,
+    cohort: HEADER_ROUTING,
   });
   return router.listWrittenFields(driver.read(world), target)[toCacheKey(ref)] ?? [];
 };

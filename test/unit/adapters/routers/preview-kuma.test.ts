@@ -13,9 +13,9 @@ import {
   buildKumaRule,
 } from './kuma-routes.ts';
 import {
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   openPreviewInSnapshot,
   PREVIEW_COOKIE_PATTERN,
 } from './preview-helpers.ts';
@@ -45,7 +45,7 @@ describe("the preview's MeshHTTPRoute", () => {
       router: kumaRouter,
       ref,
       object: buildKumaRoute(to, ref, { labels }),
-      cohort: HEADER_COHORT,
+      cohort: HEADER_ROUTING,
     });
 
     const previewRoute = getSnapshotObject(snapshot, { ...ref, name: 'preview-checkout' });
@@ -79,7 +79,7 @@ describe("the preview's MeshHTTPRoute", () => {
   test('matches the preview cookie with a RegularExpression header', () => {
     const object = buildKumaRoute([buildKumaDestination([buildKumaRule([buildBackendByName('checkout')])])]);
 
-    const snapshot = openPreviewInSnapshot({ router: kumaRouter, ref, object, cohort: COOKIE_COHORT });
+    const snapshot = openPreviewInSnapshot({ router: kumaRouter, ref, object, cohort: COOKIE_ROUTING });
 
     const cookie = { type: 'RegularExpression', name: 'cookie', value: PREVIEW_COOKIE_PATTERN };
     expect(getSnapshotObject(snapshot, { ...ref, name: 'preview-checkout' })['spec']).toMatchObject({
@@ -98,7 +98,7 @@ describe("the preview's MeshHTTPRoute", () => {
       const other = { ...buildKumaRule([buildBackendByName('pay')]), matches: [{ ...buildPathMatch('/'), ...match }] };
       const object = buildKumaRoute([buildKumaDestination([other, buildKumaRule([buildBackendByName('checkout')])])]);
 
-      const errors = getPreviewErrors({ router: kumaRouter, ref, object, cohort: HEADER_COHORT });
+      const errors = getPreviewErrors({ router: kumaRouter, ref, object, cohort: HEADER_ROUTING });
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported/);
       else expect(errors).toBe('');

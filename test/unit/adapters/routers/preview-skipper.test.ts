@@ -4,10 +4,10 @@ import { asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts
 import { getSnapshotObject } from '../../../conformance/world.ts';
 import {
   buildCheckoutRef,
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrors,
   getPreviewErrorsForSpec,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   isPreviewOpenInSnapshot,
   openPreviewAndGetSpec,
   openPreviewInSnapshot,
@@ -47,7 +47,7 @@ describe("the preview's Ingress for Skipper", () => {
       router: skipperRouter,
       ref,
       object: buildObjectForRef(ref, spec, annotations),
-      cohort: HEADER_COHORT,
+      cohort: HEADER_ROUTING,
     });
 
     const previewIngress = getSnapshotObject(snapshot, { ...ref, name: 'preview-checkout' });
@@ -70,13 +70,13 @@ describe("the preview's Ingress for Skipper", () => {
       router: skipperRouter,
       ref,
       object: buildObjectForRef(ref, spec, annotations),
-      cohort: HEADER_COHORT,
+      cohort: HEADER_ROUTING,
     });
     const edited = withAnnotationRemoved(snapshot, previewRef, 'zalando.org/skipper-predicate');
 
-    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_COHORT, snapshot)).toBe(true);
-    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_COHORT, edited)).toBe(false);
-    expect(rollBackPreview(skipperRouter, ref, HEADER_COHORT, edited, previewRef)['spec']).toMatchObject({
+    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_ROUTING, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_ROUTING, edited)).toBe(false);
+    expect(rollBackPreview(skipperRouter, ref, HEADER_ROUTING, edited, previewRef)['spec']).toMatchObject({
       rules: [{ http: { paths: [buildPath('checkout')] } }],
     });
   });
@@ -87,7 +87,7 @@ describe("the preview's Ingress for Skipper", () => {
   ])('rejects a preview that conflicts with the annotation %s', (key, text, message) => {
     const object = buildObjectForRef(ref, spec, { [key]: text });
 
-    expect(getPreviewErrors({ router: skipperRouter, ref, object, cohort: HEADER_COHORT })).toMatch(message);
+    expect(getPreviewErrors({ router: skipperRouter, ref, object, cohort: HEADER_ROUTING })).toMatch(message);
   });
 });
 
@@ -107,7 +107,7 @@ describe('preview routes in a RouteGroup', () => {
       { pathSubtree: '/search', backends: [{ backendName: 'search' }] },
     ];
 
-    const spec = asRecord(openPreviewAndGetSpec(skipperRouter, ref, { ...group, routes }, HEADER_COHORT, 'checkout'));
+    const spec = asRecord(openPreviewAndGetSpec(skipperRouter, ref, { ...group, routes }, HEADER_ROUTING, 'checkout'));
 
     expect(spec['routes']).toEqual([
       ...routes,
@@ -134,17 +134,17 @@ describe('preview routes in a RouteGroup', () => {
       router: skipperRouter,
       ref,
       object: buildObjectForRef(ref, shared),
-      cohort: HEADER_COHORT,
+      cohort: HEADER_ROUTING,
     });
-    const rolledBack = asRecord(rollBackPreview(skipperRouter, ref, HEADER_COHORT, snapshot)['spec']);
+    const rolledBack = asRecord(rollBackPreview(skipperRouter, ref, HEADER_ROUTING, snapshot)['spec']);
 
-    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_COHORT, snapshot)).toBe(true);
+    expect(isPreviewOpenInSnapshot(skipperRouter, ref, HEADER_ROUTING, snapshot)).toBe(true);
     expect(rolledBack['backends']).toContainEqual(otherPreviewBackend);
     expect(rolledBack['routes']).toContainEqual(otherPreviewRoute);
   });
 
   test('adds the implicit default route too when it opens a preview in a RouteGroup without routes', () => {
-    expect(openPreviewAndGetSpec(skipperRouter, ref, group, COOKIE_COHORT, 'checkout')).toMatchObject({
+    expect(openPreviewAndGetSpec(skipperRouter, ref, group, COOKIE_ROUTING, 'checkout')).toMatchObject({
       routes: [
         { filters: [], methods: [], predicates: [] },
         { predicates: ['Cookie("canary", "^always$")', 'Weight(1)'], backends: preview },
@@ -169,6 +169,6 @@ describe('preview routes in a RouteGroup', () => {
       /preview-route-unsupported .*app-preview/,
     ],
   ])('rejects a preview on a RouteGroup with %s', (_name, changes, message) => {
-    expect(getPreviewErrorsForSpec(skipperRouter, ref, { ...group, ...changes }, HEADER_COHORT)).toMatch(message);
+    expect(getPreviewErrorsForSpec(skipperRouter, ref, { ...group, ...changes }, HEADER_ROUTING)).toMatch(message);
   });
 });

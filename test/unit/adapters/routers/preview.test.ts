@@ -5,9 +5,9 @@ import { traefikRouter } from '../../../../src/adapters/routers/traefik/traefik.
 import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
 import {
   buildCheckoutRef,
-  COOKIE_COHORT,
+  COOKIE_ROUTING,
   getPreviewErrorsForSpec,
-  HEADER_COHORT,
+  HEADER_ROUTING,
   listPreviewWrittenFields,
   openPreviewAndGetSpec,
   PREVIEW_COOKIE_PATTERN,
@@ -16,11 +16,11 @@ import { buildRouterTarget } from './routes.ts';
 
 test('Services that share a route each get their own preview route name', () => {
   const routes = [{ ...buildCheckoutRef('gateway.networking.k8s.io/v1', 'HTTPRoute'), name: 'shop' }];
-  const previewWorkload = { deployment: 'preview', service: 'preview', relabel: {} };
+  const previewWorkload = { deployment: 'preview', service: 'preview', labelOverrides: {} };
   const listCreatedNames = (service: string) =>
     gatewayApiRouter
       .listCreatedObjects?.(
-        buildRouterTarget(routes, { service, preview: { cohort: HEADER_COHORT, own: previewWorkload } }),
+        buildRouterTarget(routes, { service, preview: { headerRouting: HEADER_ROUTING, pod: previewWorkload } }),
       )
       .map(({ name }) => name);
 
@@ -62,7 +62,7 @@ describe("the preview's HTTPRoute", () => {
     };
     const previewMatch = { type: 'Exact', name: 'x-canary', value: 'always' };
 
-    expect(openPreviewAndGetSpec(gatewayApiRouter, ref, spec, HEADER_COHORT)).toEqual({
+    expect(openPreviewAndGetSpec(gatewayApiRouter, ref, spec, HEADER_ROUTING)).toEqual({
       parentRefs,
       hostnames,
       rules: [
@@ -82,7 +82,7 @@ describe("the preview's HTTPRoute", () => {
   test('matches the preview cookie anywhere in the Cookie header, but not similar cookies', () => {
     const spec = { parentRefs, rules: [{ backendRefs: [{ name: 'checkout', port: 80 }] }] };
 
-    expect(openPreviewAndGetSpec(gatewayApiRouter, ref, spec, COOKIE_COHORT)).toMatchObject({
+    expect(openPreviewAndGetSpec(gatewayApiRouter, ref, spec, COOKIE_ROUTING)).toMatchObject({
       rules: [
         { matches: [{ headers: [{ type: 'RegularExpression', name: 'Cookie', value: PREVIEW_COOKIE_PATTERN }] }] },
       ],
@@ -112,7 +112,7 @@ describe("the preview's HTTPRoute", () => {
         { backendRefs: [{ name: 'checkout', port: 80 }] },
       ];
 
-      const errors = getPreviewErrorsForSpec(gatewayApiRouter, ref, { parentRefs, rules }, HEADER_COHORT);
+      const errors = getPreviewErrorsForSpec(gatewayApiRouter, ref, { parentRefs, rules }, HEADER_ROUTING);
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*another backend/);
       else expect(errors).not.toContain('preview-route-unsupported');
@@ -125,7 +125,7 @@ describe("the preview's HTTPRoute", () => {
       backendRefs: [{ name: 'checkout', port: 80 }],
     };
 
-    expect(getPreviewErrorsForSpec(gatewayApiRouter, ref, { parentRefs, rules: [rule] }, HEADER_COHORT)).toMatch(
+    expect(getPreviewErrorsForSpec(gatewayApiRouter, ref, { parentRefs, rules: [rule] }, HEADER_ROUTING)).toMatch(
       /preview-route-unsupported .*HTTPRoute shop\/checkout.*x-canary.*x-canary/,
     );
   });
@@ -148,7 +148,7 @@ describe("the preview's IngressRoute", () => {
     };
     const preview = [{ name: 'preview-checkout', port: 80 }];
 
-    expect(openPreviewAndGetSpec(traefikRouter, ref, spec, HEADER_COHORT)).toEqual({
+    expect(openPreviewAndGetSpec(traefikRouter, ref, spec, HEADER_ROUTING)).toEqual({
       entryPoints: ['websecure'],
       tls: { secretName: 'shop' },
       routes: [
@@ -182,7 +182,7 @@ describe("the preview's IngressRoute", () => {
         { kind: 'Rule', match: match(path), services: [{ name: 'search', port: 80 }] },
       ];
 
-      const errors = getPreviewErrorsForSpec(traefikRouter, ref, { routes }, HEADER_COHORT);
+      const errors = getPreviewErrorsForSpec(traefikRouter, ref, { routes }, HEADER_ROUTING);
 
       if (isRefused) expect(errors).toMatch(/preview-route-unsupported .*spec\.routes\[1\]/);
       else expect(errors).toBe('');
@@ -192,7 +192,7 @@ describe("the preview's IngressRoute", () => {
   test("uses Traefik's v2 matcher syntax for the preview if the original route does", () => {
     const routes = [{ kind: 'Rule', match: 'PathPrefix(`/`)', syntax: 'v2', services }];
 
-    expect(openPreviewAndGetSpec(traefikRouter, ref, { routes }, COOKIE_COHORT)).toMatchObject({
+    expect(openPreviewAndGetSpec(traefikRouter, ref, { routes }, COOKIE_ROUTING)).toMatchObject({
       routes: [{ match: `(PathPrefix(\`/\`)) && HeadersRegexp(\`Cookie\`, \`${PREVIEW_COOKIE_PATTERN}\`)` }],
     });
   });
@@ -222,7 +222,7 @@ describe('preview rules in a VirtualService', () => {
       istioRouter,
       ref,
       { hosts: ['shop.example'], http: [search, pay, catchAll] },
-      HEADER_COHORT,
+      HEADER_ROUTING,
       'checkout',
     ) as {
       http: readonly UnknownRecord[];

@@ -57,6 +57,9 @@ const verifyWeight = (weight: number, count: number, pods: readonly string[]) =>
 };
 
 test("does not count stable's pods as canary pods if the canary's name is a prefix of stable's", () => {
-  expect(verifyWeight(0, 0, STABLE_PODS)).toEqual({ kind: 'reached', rung: 'V2' });
-  expect(verifyWeight(3_333, 1, [...STABLE_PODS, 'checkout-6b7c8d9f5-v6v6v'])).toEqual({ kind: 'reached', rung: 'V2' });
+  expect(verifyWeight(0, 0, STABLE_PODS)).toEqual({ kind: 'reached', level: 'V2' });
+  expect(verifyWeight(3_333, 1, [...STABLE_PODS, 'checkout-6b7c8d9f5-v6v6v'])).toEqual({
+    kind: 'reached',
+    level: 'V2',
+  });
 });

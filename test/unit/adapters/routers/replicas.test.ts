@@ -98,16 +98,16 @@ describe('rollout steps as replica counts', () => {
     expect(toReplicaSteps([500, 1000, 2000, 5000], 10)).toEqual({
       ok: true,
       value: [
-        { asked: 500, merged: [], weight: 909, canaryReplicas: 1 },
-        { asked: 1000, merged: [], weight: 1666, canaryReplicas: 2 },
-        { asked: 2000, merged: [], weight: 2307, canaryReplicas: 3 },
-        { asked: 5000, merged: [], weight: 5000, canaryReplicas: 10 },
+        { configuredWeight: 500, mergedWeights: [], weight: 909, canaryReplicas: 1 },
+        { configuredWeight: 1000, mergedWeights: [], weight: 1666, canaryReplicas: 2 },
+        { configuredWeight: 2000, mergedWeights: [], weight: 2307, canaryReplicas: 3 },
+        { configuredWeight: 5000, mergedWeights: [], weight: 5000, canaryReplicas: 10 },
       ],
     });
     expect(toReplicaSteps([1000, 1500, 1666, 5000], 5)).toMatchObject({
       value: [
-        { asked: 1666, merged: [1000, 1500], weight: 1666, canaryReplicas: 1 },
-        { asked: 5000, merged: [], weight: 5000, canaryReplicas: 5 },
+        { configuredWeight: 1666, mergedWeights: [1000, 1500], weight: 1666, canaryReplicas: 1 },
+        { configuredWeight: 5000, mergedWeights: [], weight: 5000, canaryReplicas: 5 },
       ],
     });
   });
@@ -220,7 +220,7 @@ describe('the replicas router', () => {
     });
     expect(replicasRouter.verify(cacheWithoutCanary, target, buildTrafficSplitFromWeight(0), original)).toEqual({
       kind: 'reached',
-      rung: 'V2',
+      level: 'V2',
     });
     expect(replicasRouter.planRollback(cacheWithoutCanary, target, guard, original)).toEqual([]);
   });
@@ -266,7 +266,7 @@ describe('the replicas router', () => {
 
     expect(replicasRouter.verify(cacheWithoutSlices, target, buildTrafficSplitFromWeight(2000), original)).toEqual({
       kind: 'reached',
-      rung: 'V1',
+      level: 'V1',
     });
   });
 
@@ -283,7 +283,7 @@ describe('the replicas router', () => {
         buildTrafficSplitFromWeight(2000),
         original,
       ),
-    ).toEqual({ kind: 'reached', rung: 'V2' });
+    ).toEqual({ kind: 'reached', level: 'V2' });
   });
 
   test('warns about a Service with ClientIP affinity or a Local traffic policy', () => {

@@ -74,7 +74,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
       gatewayApiRouter.verify(readCache(allAccepted), target, buildTrafficSplitFromWeight(5_000), original),
     ).toEqual({
       kind: 'reached',
-      rung: 'V1',
+      level: 'V1',
     });
 
     const [first] = planRequests(allAccepted, 8_000);
@@ -113,9 +113,9 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
 
     expect(verify(withUnresolvedFirstRoute((route) => withAcceptedParents(route)))).toMatchObject({
       kind: 'pending',
-      taken: true,
+      areWeightsApplied: true,
     });
-    expect(verify(withUnresolvedFirstRoute((route) => route))).not.toHaveProperty('taken');
+    expect(verify(withUnresolvedFirstRoute((route) => route))).not.toHaveProperty('areWeightsApplied');
   });
 
   test('rolls back all routes even if only some have the latest weight', () => {

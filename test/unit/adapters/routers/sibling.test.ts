@@ -77,7 +77,7 @@ describe.each([
       name: objectRef.name,
       namespace: objectRef.namespace,
       labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-      annotations: { [guard.wayBack.key]: guard.wayBack.value, [`${NGINX_PREFIX}canary-weight`]: '-1' },
+      annotations: { [guard.rollbackPatch.key]: guard.rollbackPatch.value, [`${NGINX_PREFIX}canary-weight`]: '-1' },
     },
     spec,
   });

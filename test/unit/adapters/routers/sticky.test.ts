@@ -17,7 +17,7 @@ import {
   createClusterSnapshot,
   getSnapshotObject,
 } from '../../../conformance/world.ts';
-import { buildCheckoutRef, HEADER_COHORT } from './preview-helpers.ts';
+import { buildCheckoutRef, HEADER_ROUTING } from './preview-helpers.ts';
 import {
   buildGatewayRoute,
   buildGrpcRouteRef,
@@ -32,8 +32,8 @@ const buildSetCookieValue = (version: string): string =>
   `${TEST_STICKY_COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
 const buildCookiePattern = (value: string): string => `^(.*; *)?${TEST_STICKY_COOKIE.name}=${value}(;.*)?$`;
 const PREVIEW = {
-  cohort: HEADER_COHORT,
-  own: { deployment: 'preview-checkout', service: 'preview-checkout', relabel: {} },
+  headerRouting: HEADER_ROUTING,
+  pod: { deployment: 'preview-checkout', service: 'preview-checkout', labelOverrides: {} },
 };
 
 const startStickyRollout = (
@@ -263,8 +263,8 @@ describe('sticky sessions on a VirtualService', () => {
     const { at, spec, restore, back } = startOnVirtualService({ http }, { preview: PREVIEW });
     const snapshot = at(
       buildTrafficSplitFromWeight(0),
-      { ...buildTrafficSplitFromWeight(0), cohort: HEADER_COHORT },
-      { ...buildStickyTraffic(500), cohort: HEADER_COHORT },
+      { ...buildTrafficSplitFromWeight(0), headerRouting: HEADER_ROUTING },
+      { ...buildStickyTraffic(500), headerRouting: HEADER_ROUTING },
     );
 
     expect(listRuleHosts(spec(snapshot))).toEqual([

@@ -172,7 +172,7 @@ describe('Traefik findings and auto-detection', () => {
   });
 
   test('the Traefik router verifies only to V0, and keeps no canary entry at weight 0', () => {
-    expect(traefikRouter.abilities).toMatchObject({ rung: 'V0', zeroWeightEntry: false });
+    expect(traefikRouter.capabilities).toMatchObject({ verificationLevel: 'V0', allowsZeroWeight: false });
   });
 
   test('auto-detects only a traefik.io TraefikService that splits to the Service directly', () => {

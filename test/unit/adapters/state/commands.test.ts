@@ -27,7 +27,7 @@ describe('receiving commands from the state ConfigMap', () => {
     await waitEventLoopTurns(1);
     const received = await listener.stop();
 
-    expect(received).toMatchObject([{ name: 'abort', rolloutId: 'r-812-1', by: null }]);
+    expect(received).toMatchObject([{ name: 'abort', rolloutId: 'r-812-1', sender: null }]);
     expect([before, asked.filter((verb) => verb === 'watch').length]).toEqual([0, 1]);
   });
 
@@ -76,7 +76,7 @@ describe('receiving commands from the state ConfigMap', () => {
 
     const received = await listener.stop();
 
-    expect(received.map(({ by, id }) => [by, id])).toEqual([
+    expect(received.map(({ sender, id }) => [sender, id])).toEqual([
       ['mona', '1'],
       ['mona', '2'],
     ]);
@@ -115,8 +115,8 @@ describe('receiving commands from the state ConfigMap', () => {
 
     const [job, person] = await listener.stop();
 
-    expect(job).toMatchObject({ name: 'pause', by: 'mona', id: 'job-7' });
-    expect(person).toMatchObject({ name: 'resume', by: null });
+    expect(job).toMatchObject({ name: 'pause', sender: 'mona', id: 'job-7' });
+    expect(person).toMatchObject({ name: 'resume', sender: null });
     expect(person?.id).not.toBe('job-7');
   });
 
@@ -251,7 +251,7 @@ describe('receiving commands from the state ConfigMap', () => {
     const pendingCommand = await store.takePendingCommand(signal);
 
     const command = pendingCommand.kind === 'ok' ? pendingCommand.value : null;
-    expect(command?.by).toMatch(/^mona ::error:: {2}x{180,190}$/);
+    expect(command?.sender).toMatch(/^mona ::error:: {2}x{180,190}$/);
     expect(command?.id).toMatch(/^by-hand-\d+$/);
     expect(await store.acknowledge(command ?? ANONYMOUS_ABORT_COMMAND, signal)).toEqual({ kind: 'saved' });
     expect(Object.keys(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations ?? {})).not.toContain(

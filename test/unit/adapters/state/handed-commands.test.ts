@@ -24,13 +24,13 @@ describe('submitCommand', () => {
     await waitEventLoopTurns(2);
 
     const submitted = await other.submitCommand(
-      { name: 'promote', rolloutId: 'r-812-1', by: 'mona', id: 'job-7' },
+      { name: 'promote', rolloutId: 'r-812-1', sender: 'mona', id: 'job-7' },
       signal,
     );
     await waitEventLoopTurns(8);
     const received = await listener.stop();
 
-    const command = { name: 'promote', rolloutId: 'r-812-1', by: 'mona', id: 'job-7' };
+    const command = { name: 'promote', rolloutId: 'r-812-1', sender: 'mona', id: 'job-7' };
     expect(submitted).toMatchObject({ kind: 'ok', value: command });
     expect(received).toMatchObject([command]);
     expect(
@@ -42,17 +42,22 @@ describe('submitCommand', () => {
 
   test('replaces a pending command completely, including its sender', async () => {
     const { store, other } = await setUpRunningRollout();
-    await other.submitCommand({ name: 'resume', rolloutId: null, by: 'mona', id: '1' }, signal);
+    await other.submitCommand({ name: 'resume', rolloutId: null, sender: 'mona', id: '1' }, signal);
 
-    await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
+    await other.submitCommand({ name: 'abort', rolloutId: null, sender: null, id: null }, signal);
 
-    expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
+    expect(await store.takePendingCommand(signal)).toMatchObject({
+      kind: 'ok',
+      value: { name: 'abort', sender: null },
+    });
   });
 
   test('reports `missing` for a command if no rollout is open', async () => {
     const { store } = createStateStoreFixture();
 
-    expect(await store().submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).toMatchObject({
+    expect(
+      await store().submitCommand({ name: 'abort', rolloutId: null, sender: null, id: null }, signal),
+    ).toMatchObject({
       kind: 'missing',
     });
     expect(await store().takePendingCommand(signal)).toEqual({ kind: 'ok', value: null });
@@ -60,7 +65,7 @@ describe('submitCommand', () => {
 
   test('guards the command’s patch only by the ConfigMap’s uid', async () => {
     const { cluster, other } = await setUpRunningRollout();
-    await other.submitCommand({ name: 'abort', rolloutId: null, by: 'mona', id: '1' }, signal);
+    await other.submitCommand({ name: 'abort', rolloutId: null, sender: 'mona', id: '1' }, signal);
 
     const body = cluster.writes.at(-1)?.request.body;
 
@@ -75,20 +80,23 @@ describe('submitCommand', () => {
     const { annotations: _annotations, ...metadata } = object?.metadata ?? { name: '' };
     if (object !== null) cluster.put(STATE_CONFIG_MAP_REF, { ...object, metadata });
 
-    await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
+    await other.submitCommand({ name: 'abort', rolloutId: null, sender: null, id: null }, signal);
 
-    expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
+    expect(await store.takePendingCommand(signal)).toMatchObject({
+      kind: 'ok',
+      value: { name: 'abort', sender: null },
+    });
   });
 
   test('truncates a long sender and id, and reads the same command back', async () => {
     const { store, other } = await setUpRunningRollout();
 
     const submitted = await other.submitCommand(
-      { name: 'abort', rolloutId: null, by: 'x'.repeat(500), id: 'y'.repeat(500) },
+      { name: 'abort', rolloutId: null, sender: 'x'.repeat(500), id: 'y'.repeat(500) },
       signal,
     );
 
-    const { raw: _raw, ...command } = submitted.kind === 'ok' ? submitted.value : ANONYMOUS_ABORT_COMMAND;
+    const { annotationValue: _raw, ...command } = submitted.kind === 'ok' ? submitted.value : ANONYMOUS_ABORT_COMMAND;
     expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: command });
     expect(await store.takePendingCommand(signal)).toEqual(await store.takePendingCommand(signal));
   });
@@ -104,7 +112,9 @@ describe('submitCommand', () => {
       return problem;
     });
 
-    expect((await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).kind).toBe(kind);
+    expect((await other.submitCommand({ name: 'abort', rolloutId: null, sender: null, id: null }, signal)).kind).toBe(
+      kind,
+    );
   });
 });
 
@@ -113,16 +123,25 @@ describe('acknowledging a command', () => {
     const { cluster, store } = await setUpRunningRollout();
     annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'resume' });
 
-    await store.acknowledge({ name: 'resume', rolloutId: null, by: 'mona', id: 'job-7', raw: 'resume' }, signal);
+    await store.acknowledge(
+      { name: 'resume', rolloutId: null, sender: 'mona', id: 'job-7', annotationValue: 'resume' },
+      signal,
+    );
 
-    expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: { name: 'resume', by: null } });
+    expect(await store.takePendingCommand(signal)).toMatchObject({
+      kind: 'ok',
+      value: { name: 'resume', sender: null },
+    });
   });
 
   test('acknowledging a command keeps a different, newer command pending', async () => {
     const { cluster, store } = await setUpRunningRollout();
     annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'abort' });
 
-    const done = await store.acknowledge({ ...ANONYMOUS_ABORT_COMMAND, name: 'pause', raw: 'pause' }, signal);
+    const done = await store.acknowledge(
+      { ...ANONYMOUS_ABORT_COMMAND, name: 'pause', annotationValue: 'pause' },
+      signal,
+    );
 
     expect(done).toEqual({ kind: 'saved' });
     expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations).toMatchObject({
@@ -144,7 +163,7 @@ describe('acknowledging a command', () => {
       return undefined;
     });
 
-    await store.acknowledge({ ...ANONYMOUS_ABORT_COMMAND, name: 'pause', id: '1', raw: 'pause 1' }, signal);
+    await store.acknowledge({ ...ANONYMOUS_ABORT_COMMAND, name: 'pause', id: '1', annotationValue: 'pause 1' }, signal);
 
     expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations).toMatchObject({
       [TEST_COMMAND_ANNOTATION]: 'pause',

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
 import { createStateStoreFixture, firstRunHolder, STATE_CONFIG_MAP_REF } from './store-fixture.ts';
@@ -19,22 +20,25 @@ const listSavedHoldValues = async (...rollouts: readonly Rollout[]): Promise<rea
   return holdValues;
 };
 
-const plan = buildTestPlan({ conduct: { ...UNGATED_ROLLOUT_POLICY, holdMs: 600_000 } });
-const buildPausedRollout = (finishedAt: number): Rollout => ({
-  ...buildTestRollout(),
-  plan,
-  phase: 'left',
-  paused: { by: 'octocat', since: 1_000_000 },
-  finishedAt,
-});
+const plan = buildTestPlan({ policy: { ...UNGATED_ROLLOUT_POLICY, holdMs: 600_000 } });
+const buildPausedRollout = (finishedAt: number): Rollout =>
+  updateRollout(buildTestRollout(), {
+    plan,
+    phase: 'left',
+    control: { paused: { by: 'octocat', since: 1_000_000 } },
+    record: { finishedAt },
+  });
 
 describe('the ConfigMap’s `hold` key, for the watchdog, which cannot parse JSON', () => {
   test('sets no `hold` key while a run is active, even if the rollout is paused', async () => {
     const activeRollout = { ...buildTestRollout(), plan };
 
-    expect(await listSavedHoldValues(activeRollout, { ...activeRollout, paused: { by: 'octocat', since: 1 } })).toEqual(
-      [undefined, undefined],
-    );
+    expect(
+      await listSavedHoldValues(
+        activeRollout,
+        updateRollout(activeRollout, { control: { paused: { by: 'octocat', since: 1 } } }),
+      ),
+    ).toEqual([undefined, undefined]);
   });
 
   test('sets `hold` to the remaining seconds once the job has deliberately left the rollout paused', async () => {

@@ -47,7 +47,7 @@ describe('a Lease that was deleted manually', () => {
       return undefined;
     });
 
-    expect(await world.store().acquire(secondRunHolder, signal)).toMatchObject({ kind: 'held', by: 'run-1' });
+    expect(await world.store().acquire(secondRunHolder, signal)).toMatchObject({ kind: 'held', holder: 'run-1' });
   });
 
   test('loses the lock if another run acquired it after the Lease was deleted', async () => {
@@ -226,7 +226,7 @@ describe('a run that waits for a Lease to expire', () => {
       return undefined;
     });
 
-    expect(await store().acquire(secondRunHolder, signal)).toMatchObject({ kind: 'held', by: 'run-1' });
+    expect(await store().acquire(secondRunHolder, signal)).toMatchObject({ kind: 'held', holder: 'run-1' });
     expect(clock.now() - start).toBeLessThan(3_600_000 + 30_000);
   });
 

@@ -22,9 +22,13 @@ const findUnreadableReason = (changes: Partial<Target>): string | null => {
 };
 
 const HPA = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
-const MIN_REPLICAS_FIELD = { path: '/spec/minReplicas', was: null, held: 3 };
-const MAX_REPLICAS_FIELD = { path: '/spec/maxReplicas', was: 9, held: 3 };
-const KEDA_PAUSED_FIELD = { path: '/metadata/annotations/autoscaling.keda.sh~1paused', was: 'false', held: 'true' };
+const MIN_REPLICAS_FIELD = { path: '/spec/minReplicas', originalValue: null, pinnedValue: 3 };
+const MAX_REPLICAS_FIELD = { path: '/spec/maxReplicas', originalValue: 9, pinnedValue: 3 };
+const KEDA_PAUSED_FIELD = {
+  path: '/metadata/annotations/autoscaling.keda.sh~1paused',
+  originalValue: 'false',
+  pinnedValue: 'true',
+};
 const COPIED_HPA: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
 
 test('accepts a saved route in another namespace only if its kind supports cross-namespace backends', () => {
@@ -39,7 +43,7 @@ test('accepts a saved state with a pinned autoscaler and a copied resource', () 
   expect(
     findUnreadableReason({
       autoscaler: { ref: HPA, fields: [MIN_REPLICAS_FIELD, MAX_REPLICAS_FIELD] },
-      companions: [COPIED_HPA],
+      copiedResources: [COPIED_HPA],
     }),
   ).toBeNull();
   expect(findUnreadableReason({ autoscaler: keda })).toBeNull();
@@ -50,14 +54,16 @@ test.each<readonly [string, PinnedAutoscaler]>([
   ['another resource', { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, fields: [MIN_REPLICAS_FIELD] }],
   ['a field of another kind', { ref: HPA, fields: [KEDA_PAUSED_FIELD] }],
   ['an unrelated annotation', { ref: HPA, fields: [{ ...KEDA_PAUSED_FIELD, path: '/metadata/annotations/owner' }] }],
-  ['an invalid field value', { ref: HPA, fields: [{ ...MIN_REPLICAS_FIELD, held: { any: 'thing' } }] }],
+  ['an invalid field value', { ref: HPA, fields: [{ ...MIN_REPLICAS_FIELD, pinnedValue: { any: 'thing' } }] }],
 ])('rejects a saved state whose pinned autoscaler refers to %s', (_what, autoscaler) => {
   expect(findUnreadableReason({ autoscaler })).toMatch(/autoscaler|another namespace/);
 });
 
 test('rejects a saved state with a copied resource in another namespace', () => {
   expect(
-    findUnreadableReason({ companions: [{ ...COPIED_HPA, ref: { ...COPIED_HPA.ref, namespace: 'kube-system' } }] }),
+    findUnreadableReason({
+      copiedResources: [{ ...COPIED_HPA, ref: { ...COPIED_HPA.ref, namespace: 'kube-system' } }],
+    }),
   ).toContain('another namespace');
 });
 
@@ -65,14 +71,18 @@ test('accepts a saved router-created object only in a kind and namespace that ro
   const made = createObjectRef(HTTP_ROUTE, 'shop', 'checkout-canary');
   const secret = createObjectRef({ apiVersion: 'v1', kind: 'Secret', plural: 'secrets' }, 'shop', 'token');
 
-  expect(findUnreadableReason({ made: [made] })).toBeNull();
-  expect(findUnreadableReason({ made: [{ ...made, namespace: 'kube-system' }] })).toContain('another namespace');
-  expect(findUnreadableReason({ made: [secret] })).toContain('Secret shop/token');
+  expect(findUnreadableReason({ routerObjects: [made] })).toBeNull();
+  expect(findUnreadableReason({ routerObjects: [{ ...made, namespace: 'kube-system' }] })).toContain(
+    'another namespace',
+  );
+  expect(findUnreadableReason({ routerObjects: [secret] })).toContain('Secret shop/token');
 });
 
 test('accepts a saved copy of a Service, but not of a Secret', () => {
   const ref = createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary');
 
-  expect(findUnreadableReason({ companions: [{ ...COPIED_HPA, ref }] })).toBeNull();
-  expect(findUnreadableReason({ companions: [{ ...COPIED_HPA, ref: { ...ref, plural: 'secrets' } }] })).not.toBeNull();
+  expect(findUnreadableReason({ copiedResources: [{ ...COPIED_HPA, ref }] })).toBeNull();
+  expect(
+    findUnreadableReason({ copiedResources: [{ ...COPIED_HPA, ref: { ...ref, plural: 'secrets' } }] }),
+  ).not.toBeNull();
 });

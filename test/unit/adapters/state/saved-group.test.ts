@@ -37,8 +37,8 @@ test.each(['yield-traffic', 'yield-route', 'yield-autoscaler'])(
 
 const saveWithHeaderRegex = (text: string, value: string) => {
   const rollout = buildTestRollout({});
-  const cohort = { kind: 'header', name: 'x-user', value, pattern: { type: 'regex', text } } as const;
-  const target = { ...rollout.plan.target, preview: { cohort, own: null } };
+  const headerRouting = { kind: 'header', name: 'x-user', value, pattern: { type: 'regex', text } } as const;
+  const target = { ...rollout.plan.target, preview: { headerRouting, pod: null } };
   return JSON.parse(serialiseState({ ...rollout, plan: { ...rollout.plan, target } }, SAVED_STATE_HOLDER));
 };
 
@@ -46,7 +46,9 @@ test('a rollout with a header pattern has a schema version that earlier versions
   const state = saveWithHeaderRegex('qa .+', 'qa a');
 
   expect(state.schemaVersion).toBe(3);
-  expect(parseState(state)).toMatchObject({ rollout: { plan: { target: { preview: state.plan.target.preview } } } });
+  const preview = { headerRouting: state.plan.target.preview.cohort, pod: null };
+  expect(preview.headerRouting.pattern).toEqual({ type: 'regex', text: 'qa .+' });
+  expect(parseState(state)).toMatchObject({ rollout: { plan: { target: { preview } } } });
 });
 
 test.each([

@@ -7,6 +7,7 @@ import {
 } from '../../../../src/adapters/state/saved-rollout.ts';
 import { RETRY_NEVER, type Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../src/core/rollout/machine/decide.ts';
 import {
   buildErrorStepMetric,
@@ -19,55 +20,58 @@ import { CHECKOUT_STATE_BOUNDS, roundTripRollout, SAVED_STATE_HOLDER } from './s
 
 const buildRecordedPause = (
   index: number,
-  changes: Partial<Rollout['asked'][number]> = {},
-): Rollout['asked'][number] => ({
+  changes: Partial<Rollout['control']['commands'][number]> = {},
+): Rollout['control']['commands'][number] => ({
   name: 'pause',
   rolloutId: null,
-  by: 'mona',
+  sender: 'mona',
   id: String(index),
-  raw: `pause ${index}`,
+  annotationValue: `pause ${index}`,
   at: index,
-  refused: null,
-  acknowledged: true,
+  rejection: null,
+  isAcknowledged: true,
   ...changes,
 });
 
 /** Builds a rollout in which every kind of field has a value. */
 const buildFullyPopulatedRollout = (): Rollout =>
   buildTestRollout({
-    steps: [buildStepRecord(500, '10:02:10')],
+    record: { steps: [buildStepRecord(500, '10:02:10')], warnings: ['slow'] },
     observation: buildTestObservation({ canary: buildTestObservation().stable, changedBy: 'argocd' }),
-    asked: [buildRecordedPause(1), buildRecordedPause(2, { refused: 'not open', acknowledged: false })],
-    warnings: ['slow'],
-    paused: { by: 'mona', since: 5 },
-    approval: { step: 1, since: 5, by: null },
-    waits: [
-      { kind: 'evidence', metric: 'errors', why: 'few' },
-      { kind: 'paused', by: 'mona', since: 5 },
-      { kind: 'approval', since: 5 },
-    ],
-    unwatched: [{ from: 1, to: 2 }],
+    control: {
+      commands: [buildRecordedPause(1), buildRecordedPause(2, { rejection: 'not open', isAcknowledged: false })],
+      paused: { by: 'mona', since: 5 },
+      approval: { step: 1, since: 5, by: null },
+      waits: [
+        { kind: 'evidence', metric: 'errors', why: 'few' },
+        { kind: 'paused', by: 'mona', since: 5 },
+        { kind: 'approval', since: 5 },
+      ],
+      reopensAs: 'progressing',
+    },
+    analysis: { unanalysedPeriods: [{ from: 1, to: 2 }] },
     reason: { code: 'hold-expired', text: 'too long', metric: null },
-    reopensAs: 'progressing',
-    workflows: [
-      {
-        file: 'smoke-test.yml',
-        step: -1,
-        askedAt: 3,
-        endedAt: null,
-        state: 'started',
-        run: { id: 9, url: 'https://example.invalid/acme/shop/actions/runs/9' },
-        why: null,
-        nextAt: 4,
-      },
-    ],
+    checks: {
+      workflows: [
+        {
+          file: 'smoke-test.yml',
+          step: -1,
+          requestedAt: 3,
+          endedAt: null,
+          state: 'started',
+          run: { id: 9, url: 'https://example.invalid/acme/shop/actions/runs/9' },
+          why: null,
+          nextPollAt: 4,
+        },
+      ],
+    },
     plan: buildTestPlan({
-      workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights', ref: 'main' }],
+      workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, at: 'weights', ref: 'main' }],
       steps: buildTestPlan().steps.slice(0, 2),
-      original: { weights: [{ name: 'checkout', weight: 1 }] },
-      target: { ...buildTestPlan().target, template: { spec: { containers: [] } }, manifest: '0123456789' },
+      originalRoutes: { weights: [{ name: 'checkout', weight: 1 }] },
+      target: { ...buildTestPlan().target, template: { spec: { containers: [] } }, manifestHash: '0123456789' },
       watchdog: { image: 'kubectl@sha256:1', serviceAccount: 'watchdog', afterMs: 60_000 },
-      conduct: { ...buildTestPlan().conduct, until: { kind: 'weight', weight: 2000 } },
+      policy: { ...buildTestPlan().policy, until: { kind: 'weight', weight: 2000 } },
     }),
   });
 
@@ -104,11 +108,15 @@ describe('serialisation of a rollout', () => {
   });
 
   test('saves the original state of an existing canary Deployment, so that another run can restore it', () => {
-    const pair = { replicas: 2, images: [{ container: 'app', image: 'app:1' }], arms: 'app=shop,track in (a,b)' };
+    const existingCanary = {
+      replicas: 2,
+      images: [{ container: 'app', image: 'app:1' }],
+      allPodsSelector: 'app=shop,track in (a,b)',
+    };
     const { plan, stage } = buildFullyPopulatedRollout();
     const open = {
       ...buildFullyPopulatedRollout(),
-      plan: { ...plan, target: { ...plan.target, pair } as Target },
+      plan: { ...plan, target: { ...plan.target, existingCanary } as Target },
       stage: { ...stage, name: 'give-back' as const },
     };
 
@@ -116,28 +124,50 @@ describe('serialisation of a rollout', () => {
   });
 
   test('saves the newest 200 commands, warnings and unmonitored periods, and an old unacknowledged command', () => {
-    const unacknowledged = buildRecordedPause(0, { acknowledged: false });
+    const unacknowledged = buildRecordedPause(0, { isAcknowledged: false });
     const commands = [unacknowledged, ...Array.from({ length: 2000 }, (_, index) => buildRecordedPause(index + 1))];
     const warnings = Array.from({ length: 2000 }, (_, index) => `warning ${index}`);
-    const unwatched = Array.from({ length: 2000 }, (_, index) => ({ from: index, to: index + 1 }));
+    const unanalysedPeriods = Array.from({ length: 2000 }, (_, index) => ({ from: index, to: index + 1 }));
 
-    const restored = roundTripRollout({ ...buildFullyPopulatedRollout(), asked: commands, warnings, unwatched });
+    const restored = roundTripRollout(
+      updateRollout(buildFullyPopulatedRollout(), {
+        control: { commands: commands },
+        record: { warnings },
+        analysis: { unanalysedPeriods },
+      }),
+    );
 
-    expect([restored.asked.length, restored.warnings.length, restored.unwatched.length]).toEqual([200, 200, 200]);
-    expect([restored.asked[0]?.id, restored.asked[1]?.id, restored.asked.at(-1)?.id]).toEqual(['0', '1802', '2000']);
-    expect([restored.warnings.at(-1), restored.unwatched.at(-1)]).toEqual(['warning 1999', { from: 1999, to: 2000 }]);
+    expect([
+      restored.control.commands.length,
+      restored.record.warnings.length,
+      restored.analysis.unanalysedPeriods.length,
+    ]).toEqual([200, 200, 200]);
+    expect([
+      restored.control.commands[0]?.id,
+      restored.control.commands[1]?.id,
+      restored.control.commands.at(-1)?.id,
+    ]).toEqual(['0', '1802', '2000']);
+    expect([restored.record.warnings.at(-1), restored.analysis.unanalysedPeriods.at(-1)]).toEqual([
+      'warning 1999',
+      { from: 1999, to: 2000 },
+    ]);
   });
 
   test('saves at most 200 unacknowledged commands', () => {
-    const commands = Array.from({ length: 2000 }, (_, index) => buildRecordedPause(index, { acknowledged: false }));
+    const commands = Array.from({ length: 2000 }, (_, index) => buildRecordedPause(index, { isAcknowledged: false }));
 
-    expect(roundTripRollout({ ...buildFullyPopulatedRollout(), asked: commands }).asked).toHaveLength(200);
+    expect(
+      roundTripRollout(updateRollout(buildFullyPopulatedRollout(), { control: { commands: commands } })).control
+        .commands,
+    ).toHaveLength(200);
   });
 
   test('truncates saved warnings to 4,000 characters', () => {
-    const restored = roundTripRollout({ ...buildFullyPopulatedRollout(), warnings: ['x'.repeat(600_000)] });
+    const restored = roundTripRollout(
+      updateRollout(buildFullyPopulatedRollout(), { record: { warnings: ['x'.repeat(600_000)] } }),
+    );
 
-    expect(restored.warnings[0]).toHaveLength(4000);
+    expect(restored.record.warnings[0]).toHaveLength(4000);
   });
 
   test('drops the metrics of the oldest steps so that the state fits its size limit', () => {
@@ -145,15 +175,23 @@ describe('serialisation of a rollout', () => {
     const metrics = Array.from({ length: 20 }, () => buildErrorStepMetric([1, 1000], [8, 9000], { explanation }));
     const steps = Array.from({ length: 12 }, (_, index) => buildStepRecord((index + 1) * 100, '10:02:10', { metrics }));
     const plan = buildTestPlan({
-      steps: steps.map(({ weight }) => ({ asked: weight, weight, intervalMs: 1, canaryReplicas: 1, approval: false })),
+      steps: steps.map(({ weight }) => ({
+        configuredWeight: weight,
+        weight,
+        intervalMs: 1,
+        canaryReplicas: 1,
+        approval: false,
+      })),
     });
 
-    const state = serialiseRollout(buildTestRollout({ plan, steps }), SAVED_STATE_HOLDER);
-    const restored = roundTripRollout(buildTestRollout({ plan, steps }));
+    const state = serialiseRollout(buildTestRollout({ plan, record: { steps } }), SAVED_STATE_HOLDER);
+    const restored = roundTripRollout(buildTestRollout({ plan, record: { steps } }));
 
     expect(Buffer.byteLength(state)).toBeLessThanOrEqual(MAX_STATE_BYTES);
-    expect(restored.steps.map((step) => step.metrics.length)).toEqual([0, 0, 0, 0, 0, 0, 20, 20, 20, 20, 20, 20]);
-    expect(restored.steps.map(({ weight }) => weight)).toEqual(steps.map(({ weight }) => weight));
+    expect(restored.record.steps.map((step) => step.metrics.length)).toEqual([
+      0, 0, 0, 0, 0, 0, 20, 20, 20, 20, 20, 20,
+    ]);
+    expect(restored.record.steps.map(({ weight }) => weight)).toEqual(steps.map(({ weight }) => weight));
   });
 
   test('rejects a saved state that is nested deeply enough to exhaust the parser', () => {
@@ -170,7 +208,10 @@ describe('serialisation of a rollout', () => {
   });
 
   test('rejects a saved state whose metrics differ from its plan’s', () => {
-    const state = serialiseRollout({ ...buildFullyPopulatedRollout(), metrics: [] }, SAVED_STATE_HOLDER);
+    const state = serialiseRollout(
+      updateRollout(buildFullyPopulatedRollout(), { analysis: { metrics: [] } }),
+      SAVED_STATE_HOLDER,
+    );
 
     expect(deserialiseRollout(state, CHECKOUT_STATE_BOUNDS)).toMatchObject({
       kind: 'unreadable',
@@ -220,8 +261,8 @@ const HOSTILE_VALUES: readonly unknown[] = [
 const exerciseSavedState = (saved: ReturnType<typeof deserialiseRollout>): string => {
   if (saved.kind === 'unreadable') return saved.why;
   const { rollout } = saved;
-  const next = applyRolloutEvent(rollout, { kind: 'started', now: rollout.savedAt + 1000 });
-  return `${describeRolloutPosition(rollout)} ${serialiseRollout(next, SAVED_STATE_HOLDER).length} ${new Date(rollout.startedAt).toISOString()}`;
+  const next = applyRolloutEvent(rollout, { kind: 'started', now: rollout.effects.savedAt + 1000 });
+  return `${describeRolloutPosition(rollout)} ${serialiseRollout(next, SAVED_STATE_HOLDER).length} ${new Date(rollout.record.startedAt).toISOString()}`;
 };
 
 describe('a saved state with one value replaced', () => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Cluster } from '../../../../src/base/ports/cluster.ts';
 import type { FakeCluster } from '../../../fakes/cluster.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
@@ -32,7 +33,9 @@ const setUpSavedState = async () => {
 describe('the saved state', () => {
   test('loads the state as it was saved, without open effects and cursors', async () => {
     const { store } = createStateStoreFixture();
-    const rollout = { ...buildTestRollout(), open: [{ id: 1, since: 0, kind: 'wake', at: 5 }] as const };
+    const rollout = updateRollout(buildTestRollout(), {
+      effects: { pending: [{ id: 1, since: 0, kind: 'wake', at: 5 }] as const },
+    });
     const first = store();
     await first.acquire(firstRunHolder, signal);
 
@@ -40,11 +43,11 @@ describe('the saved state', () => {
     const loaded = await store().load(signal);
 
     expect(saved).toEqual({ kind: 'saved' });
-    const metrics = rollout.metrics.map((metric) => ({ ...metric, cursors: {} }));
+    const metrics = rollout.analysis.metrics.map((metric) => ({ ...metric, cursors: {} }));
     expect(loaded).toMatchObject({
       kind: 'open',
-      saved: { kind: 'rollout', rollout: { ...rollout, open: [], metrics } },
-      lock: { kind: 'held', by: 'run-1', runUrl: firstRunHolder.runUrl },
+      saved: { kind: 'rollout', rollout: updateRollout(rollout, { effects: { pending: [] }, analysis: { metrics } }) },
+      lock: { kind: 'held', holder: 'run-1', runUrl: firstRunHolder.runUrl },
     });
   });
 
@@ -72,11 +75,11 @@ describe('the saved state', () => {
     await first.acquire(firstRunHolder, signal);
     const rollout = buildTestRollout();
     await Promise.all([
-      first.save({ ...rollout, revision: 7 }, signal),
-      first.save({ ...rollout, revision: 8 }, signal),
+      first.save(updateRollout(rollout, { effects: { revision: 7 } }), signal),
+      first.save(updateRollout(rollout, { effects: { revision: 8 } }), signal),
     ]);
 
-    expect(await store().load(signal)).toMatchObject({ saved: { rollout: { revision: 8 } } });
+    expect(await store().load(signal)).toMatchObject({ saved: { rollout: { effects: { revision: 8 } } } });
   });
 
   test('loads no state if there is no ConfigMap', async () => {
@@ -90,7 +93,7 @@ describe('the saved state', () => {
     const before = cluster.writes.length;
 
     const saved = await first.save(
-      { ...buildTestRollout(), plan: buildTestPlan({ original: 'x'.repeat(600_000) }) },
+      { ...buildTestRollout(), plan: buildTestPlan({ originalRoutes: 'x'.repeat(600_000) }) },
       signal,
     );
 
@@ -146,7 +149,7 @@ describe('the lock', () => {
 
     expect(second).toMatchObject({
       kind: 'held',
-      by: 'run-1',
+      holder: 'run-1',
       runUrl: firstRunHolder.runUrl,
       step: expect.any(String),
     });

@@ -11,7 +11,7 @@ const createWorkspace = (files: Readonly<Record<string, string | Uint8Array>>) =
   for (const [name, content] of Object.entries(files)) writeFileSync(join(workspace, 'k8s', name), content);
   return {
     link: (name: string, target: string) => symlinkSync(target, join(workspace, 'k8s', name)),
-    find: (path: string) => findManifestFiles({ workspace, temporary: null }, path),
+    find: (path: string) => findManifestFiles({ workspace, tempFolder: null }, path),
   };
 };
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createLocalTools } from '../../../../src/adapters/system/tools.ts';
-import type { Tools } from '../../../../src/base/ports/application.ts';
+import type { Tools } from '../../../../src/base/ports/whole-release.ts';
 
 const createToolsWithFiles = (files: Readonly<Record<string, string>>): Tools & { readonly root: string } => {
   const root = mkdtempSync(join(tmpdir(), 'tools-'));
@@ -18,7 +18,7 @@ const createToolsWithFiles = (files: Readonly<Record<string, string>>): Tools & 
     root,
     ...createLocalTools({
       workspace: join(root, 'repo'),
-      temporary: join(root, 'temp'),
+      tempFolder: join(root, 'temp'),
       environment,
       exportKubeconfig: () => 'ours\n',
     }),

@@ -32,8 +32,8 @@ describe('the watchdog Job', () => {
       'checkout',
       expect.stringMatching(/^\{\.metadata\.annotations\.canary-rollout\\\.github\\\.io\/way-back-[0-9a-f]{10}\}$/),
     ]);
-    expect(JSON.parse(args[4] ?? '')).toEqual(buildRouteWatchdogOrders().returns[0]?.body);
-    expect(JSON.parse(args[8] ?? '')).toEqual(buildRouteWatchdogOrders().returns[1]?.body);
+    expect(JSON.parse(args[4] ?? '')).toEqual(buildRouteWatchdogOrders().rollbackPatches[0]?.body);
+    expect(JSON.parse(args[8] ?? '')).toEqual(buildRouteWatchdogOrders().rollbackPatches[1]?.body);
     expect(args).toHaveLength(9);
   });
 
@@ -46,12 +46,12 @@ describe('the watchdog Job', () => {
 
   test('passes text that Kubernetes or a shell would expand to the watchdog unchanged', () => {
     const hostile = `$(STORE) $$ \${HOME} $(reboot) \`reboot\` "; reboot; '`;
-    const [first] = buildRouteWatchdogOrders().returns;
+    const [first] = buildRouteWatchdogOrders().rollbackPatches;
     const hostileRequests: WriteRequest[] = first === undefined ? [] : [{ ...first, body: [hostile] }];
     const { args, env } = resolveContainerInvocation(
       buildWatchdogJobManifest(
         buildRouteWatchdogOrders({
-          returns: hostileRequests,
+          rollbackPatches: hostileRequests,
           lastResort: { ...(hostileRequests[0] as WriteRequest), body: [hostile] },
         }),
       ),
@@ -62,11 +62,14 @@ describe('the watchdog Job', () => {
   });
 
   test('escapes `&` as the API server does, because it compares a patch’s tests byte for byte', () => {
-    const returns = buildRouteWatchdogOrders().returns.map((request) => ({ ...request, body: ['a && b'] }));
+    const rollbackPatches = buildRouteWatchdogOrders().rollbackPatches.map((request) => ({
+      ...request,
+      body: ['a && b'],
+    }));
 
-    expect(resolveContainerInvocation(buildWatchdogJobManifest(buildRouteWatchdogOrders({ returns }))).args[4]).toBe(
-      '["a \\u0026\\u0026 b"]',
-    );
+    expect(
+      resolveContainerInvocation(buildWatchdogJobManifest(buildRouteWatchdogOrders({ rollbackPatches }))).args[4],
+    ).toBe('["a \\u0026\\u0026 b"]');
   });
 
   test('uses a watchdog script that Kubernetes’ variable expansion leaves unchanged', () => {
@@ -78,10 +81,10 @@ describe('the watchdog Job', () => {
   });
 
   test('sets the Job’s deadline beyond the rollout’s `timeout` plus `hold`', () => {
-    const { timings, conduct } = buildRouteWatchdogOrders().plan;
+    const { timings, policy } = buildRouteWatchdogOrders().plan;
 
     expect(Number(asRecord(buildWatchdogJobManifest()['spec'])['activeDeadlineSeconds']) * 1000).toBeGreaterThan(
-      timings.timeoutMs + conduct.holdMs,
+      timings.timeoutMs + policy.holdMs,
     );
   });
 

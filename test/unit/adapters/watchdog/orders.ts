@@ -37,12 +37,16 @@ export const buildWatchdogPlan = (change: Partial<Plan> = {}): Plan => {
     watchdog: WATCHDOG_INPUTS,
     ...change,
   });
-  const routes = plan.abilities.unit === 'pods' ? [] : [buildHttpRouteRef(), buildGrpcRouteRef('checkout-grpc')];
+  const routes =
+    plan.capabilities.splitUnit === 'pods' ? [] : [buildHttpRouteRef(), buildGrpcRouteRef('checkout-grpc')];
   return { ...plan, target: { ...plan.target, routes, ...change.target } as Target };
 };
 
 const buildRollbackTokenTest = (kind: string) =>
-  buildTestOperation(buildFencingTokenPath(kind, watchdogFencingGuard.wayBack), watchdogFencingGuard.wayBack.value);
+  buildTestOperation(
+    buildFencingTokenPath(kind, watchdogFencingGuard.rollbackPatch),
+    watchdogFencingGuard.rollbackPatch.value,
+  );
 
 const buildRouteRollbackPatch = (ref: ReturnType<typeof buildHttpRouteRef>) =>
   buildJsonPatchRequest(ref, [
@@ -56,7 +60,10 @@ const buildRouteRollbackPatch = (ref: ReturnType<typeof buildHttpRouteRef>) =>
 export const buildRouteWatchdogOrders = (change: Partial<WatchdogOrders> = {}): WatchdogOrders => ({
   plan: buildWatchdogPlan(),
   guard: watchdogFencingGuard,
-  returns: [buildRouteRollbackPatch(buildHttpRouteRef()), buildRouteRollbackPatch(buildGrpcRouteRef('checkout-grpc'))],
+  rollbackPatches: [
+    buildRouteRollbackPatch(buildHttpRouteRef()),
+    buildRouteRollbackPatch(buildGrpcRouteRef('checkout-grpc')),
+  ],
   lastResort: buildJsonPatchRequest(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
     buildRollbackTokenTest('Service'),
     buildAddOperation('/spec/selector', { app: 'checkout' }),
@@ -66,9 +73,9 @@ export const buildRouteWatchdogOrders = (change: Partial<WatchdogOrders> = {}): 
 
 /** Builds the watchdog's orders for a rollout that splits traffic by pods. */
 export const buildReplicaWatchdogOrders = (): WatchdogOrders => ({
-  plan: buildWatchdogPlan({ abilities: POD_SPLIT_CAPABILITIES }),
+  plan: buildWatchdogPlan({ capabilities: POD_SPLIT_CAPABILITIES }),
   guard: watchdogFencingGuard,
-  returns: [
+  rollbackPatches: [
     buildJsonPatchRequest(createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [
       buildRollbackTokenTest('Deployment'),
       buildAddOperation('/spec/replicas', 0),

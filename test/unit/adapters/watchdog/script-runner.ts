@@ -104,8 +104,12 @@ export const runWatchdogScript = (
     writeWorldFile(world, 'patches', '');
     writeWorldFile(world, 'configmaps', `${STATE_CONFIG_MAP_UID} `);
     writeWorldFile(world, 'leases.v1.coordination.k8s.io', 'lease-uid 0 runner');
-    for (const { ref } of [...orders.returns, ...(orders.lastResort === null ? [] : [orders.lastResort])])
-      writeWorldFile(world, `mark-${findResourceArgument(args, ref.name)}-${ref.name}`, orders.guard.wayBack.value);
+    for (const { ref } of [...orders.rollbackPatches, ...(orders.lastResort === null ? [] : [orders.lastResort])])
+      writeWorldFile(
+        world,
+        `mark-${findResourceArgument(args, ref.name)}-${ref.name}`,
+        orders.guard.rollbackPatch.value,
+      );
     writeWorldFile(world, 'story', `${events.join('\n')}\n`);
     const [program = 'sh', ...programArgs] = [...command, ...args];
     const run = spawnSync(program, programArgs, {

@@ -26,7 +26,7 @@ describe('the error rate of a version without failures', () => {
     expect(await sampleQuery(formatSeries('code="200"'), query)).toMatchObject({
       kind: 'value',
       value,
-      assumed: expect.stringContaining('counts as zero failures'),
+      assumption: expect.stringContaining('counts as zero failures'),
     });
   });
 
@@ -57,7 +57,7 @@ describe('the error rate of a version without failures', () => {
     const sample = await sampleQuery(formatSeries('code="200"', 90) + formatSeries('code="500"', 10));
 
     expect(sample).toMatchObject({ kind: 'value', value: 0.1 });
-    expect(sample).not.toHaveProperty('assumed');
+    expect(sample).not.toHaveProperty('assumption');
   });
 });
 

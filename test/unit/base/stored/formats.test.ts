@@ -9,9 +9,12 @@ import { releaseRecordSchema as historyRecordSchema } from '../../../../src/adap
 import { deserialiseState, serialiseState } from '../../../../src/adapters/state/saved-group.ts';
 import { parseLastReleaseAnnotation } from '../../../../src/base/kube/objects/last-release.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
-import { generatedDocumentsSchema, releaseRecordSchema } from '../../../../src/base/model/application.ts';
 import { replacedObjectsSchema } from '../../../../src/base/model/rollback-record.ts';
 import { rolloutSchema } from '../../../../src/base/model/rollout.ts';
+import { generatedDocumentsSchema, releaseRecordSchema } from '../../../../src/base/model/whole-release.ts';
+import { RELEASE_NOTE_KEYS } from '../../../../src/base/stored/keys.ts';
+import { toStoredRolloutPath } from '../../../../src/base/stored/rollout.ts';
+import { toStoredPath } from '../../../../src/base/stored/translate-keys.ts';
 import {
   buildControllerReleaseNotePatch,
   noteSchema,
@@ -40,15 +43,22 @@ const listLeaves = (schema: JsonSchema, path: readonly string[], notes = ''): re
   return [[path, `${type}${notes}`]];
 };
 
-const describeKeys = (schema: z.ZodType, toStoredPath = (path: readonly string[]) => path): string => {
+const describeKeys = (
+  schema: z.ZodType,
+  toStored = (path: readonly string[]) => path,
+  extras: string[] = [],
+): string => {
   const leaves = listLeaves(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), []);
-  const lines = leaves.map(([path, type]) => [toStoredPath(path).join('.'), type]).filter(([path]) => path !== '');
-  return `${[...new Set(lines.map((line) => line.join(': ')))].sort().join('\n')}\n`;
+  const lines = leaves.map(([path, type]) => [toStored(path).join('.'), type]).filter(([path]) => path !== '');
+  return `${[...new Set([...extras, ...lines.map((line) => line.join(': '))])].sort().join('\n')}\n`;
 };
 
+/** The model has neither of these. The tests of the saved state check that they are read. */
+const ROLLOUT_EXTRAS = ['schemaVersion: 1', 'stage.name: yield-autoscaler | yield-route | yield-traffic'];
+
 test.each([
-  ['rollout', describeKeys(rolloutSchema)],
-  ['controller-release', describeKeys(noteSchema)],
+  ['rollout', describeKeys(rolloutSchema, toStoredRolloutPath, ROLLOUT_EXTRAS)],
+  ['controller-release', describeKeys(noteSchema, (path) => toStoredPath(path, RELEASE_NOTE_KEYS))],
   ['release-record', describeKeys(releaseRecordSchema)],
   ['rollback-record', describeKeys(replacedObjectsSchema)],
   ['generated-values', describeKeys(generatedDocumentsSchema)],

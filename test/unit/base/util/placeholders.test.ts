@@ -79,10 +79,10 @@ describe('query placeholders', () => {
       fc.property(
         anyUnicodeString(),
         fc.string({ unit: fc.constantFrom('"', "'", '\\', '}', '\n', 'a') }),
-        (pods, arm) => {
-          expect(toSyntaxTree(bindPlaceholders(query, { ...PLACEHOLDER_VALUES, pods, arm, route: arm }))).toBe(
-            toSyntaxTree(bindPlaceholders(query, PLACEHOLDER_VALUES)),
-          );
+        (pods, version) => {
+          expect(
+            toSyntaxTree(bindPlaceholders(query, { ...PLACEHOLDER_VALUES, pods, arm: version, route: version })),
+          ).toBe(toSyntaxTree(bindPlaceholders(query, PLACEHOLDER_VALUES)));
         },
       ),
       { seed: 3, numRuns: chooseCaseCount(200, 2_000) },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseCohortInput } from '../../../../src/config/release/cohort.ts';
+import { parseHeaderRoutingInput } from '../../../../src/config/release/header-routing.ts';
 import {
   buildArgoRolloutFixture,
   buildFlaggerCanaryFixture,
@@ -25,7 +25,7 @@ test.each([
   ['contour', { x: { prefix: 'Chrome' } }, 'header x regex .*Chrome.*'],
 ])("converts Flagger's match on %s from %j to `%s`", (provider, headers, expected) => {
   expect(migrateFlaggerHeaders(provider, headers)).toBe(expected);
-  expect(parseCohortInput(expected).ok).toBe(true);
+  expect(parseHeaderRoutingInput(expected).ok).toBe(true);
 });
 
 test.each([

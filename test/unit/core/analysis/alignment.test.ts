@@ -8,8 +8,8 @@ const buildReading = (pod: string, from: number, requests: number, failures = 0)
   ...{ step: 0, warmth: 'warm' },
 });
 
-const alignCanaryWithStable = (canary: readonly OpenReading[], stable: readonly OpenReading[], targets = 1) =>
-  alignCanaryAndStableScrapes(canary, { subject: canary, reference: stable, targets, scrapeMs: 30_000 });
+const alignCanaryWithStable = (canary: readonly OpenReading[], stable: readonly OpenReading[], targetCount = 1) =>
+  alignCanaryAndStableScrapes(canary, { subject: canary, reference: stable, targetCount, scrapeMs: 30_000 });
 
 describe('time alignment of canary and stable readings', () => {
   const canary = [buildReading('c', 40, 100, 10)];
@@ -61,7 +61,7 @@ describe('time alignment of canary and stable readings', () => {
     expect(alignCanaryWithStable(canary, stable, 2)).toMatchObject({
       settled: [],
       provisional: [{ reference: { requests: 300 }, referenceRequests: 600 }],
-      open: canary,
+      openReadings: canary,
       uncovered: [],
     });
   });

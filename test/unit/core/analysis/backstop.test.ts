@@ -19,25 +19,31 @@ import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.
 /** The seed is fixed, and fast-check prints it when a property fails. */
 const PROPERTY_OPTIONS = { seed: 20_261_227, numRuns: chooseCaseCount(150, 1_500) };
 
-const INSENSITIVE_CALIBRATION: Calibration = { phi: 1e6, tolerance: 2, bounds: [], part: 1, history: null };
+const INSENSITIVE_CALIBRATION: Calibration = {
+  dispersion: 1e6,
+  tolerance: 2,
+  latencyBounds: [],
+  evidenceShare: 1,
+  history: null,
+};
 
 const anyCalibration: fc.Arbitrary<Calibration> = fc.record(
   {
-    phi: fc.oneof(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 1e6 })),
+    dispersion: fc.oneof(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 1e6 })),
     tolerance: fc.constantFrom(1.1, 2, 1_000),
-    part: fc.constantFrom(1, 2 / 3, 0.01),
-    learns: fc.constant(true as const),
-    bounds: fc.constant([]),
+    evidenceShare: fc.constantFrom(1, 2 / 3, 0.01),
+    learnsDispersion: fc.constant(true as const),
+    latencyBounds: fc.constant([]),
     history: fc.constant(null),
   },
-  { requiredKeys: ['phi', 'tolerance', 'part', 'bounds', 'history'] },
+  { requiredKeys: ['dispersion', 'tolerance', 'evidenceShare', 'latencyBounds', 'history'] },
 );
 
 const buildCalibratedRollout = (calibration: Calibration, spec: CountedSpec = COUNTED_ERROR_METRIC): Rollout =>
   recordCounterTotals(
     buildRolloutAtFirstWeight({
       metrics: [spec],
-      judgement: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: calibration } },
+      analysis: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: calibration } },
     }),
     1,
     {
@@ -89,12 +95,12 @@ describe('the obvious-failure rule under any calibration', () => {
 
   test('forecasts the cost of a total failure to within one request of the real analysis', () => {
     const steps = [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 }));
-    const schedule = { steps, judgement: DEFAULT_PLANNED_ANALYSIS, sampleMs: 100, scrapeMs: 0 };
+    const schedule = { steps, analysis: DEFAULT_PLANNED_ANALYSIS, sampleMs: 100, scrapeMs: 0 };
     fc.assert(
       fc.property(
         anyCalibration,
         fc.constantFrom(0, 0.004, 0.2, 0.5),
-        ({ learns: _, ...calibration }, failureRatio) => {
+        ({ learnsDispersion: _, ...calibration }, failureRatio) => {
           const profile = {
             spec: COUNTED_ERROR_METRIC,
             calibration,
@@ -180,7 +186,7 @@ describe('the obvious-failure rule', () => {
       recordCounterTotals(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [0, 50], stable: [4, 950] }),
       1,
     );
-    const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, wanted: buildTrafficSplitFromWeight(10_000) } };
+    const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, desired: buildTrafficSplitFromWeight(10_000) } };
 
     expect(
       getFirstMetricState(recordCounterTotals(allOnCanary, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind,
@@ -197,7 +203,7 @@ describe('the obvious-failure rule', () => {
 
     expect(getFirstMetricEvidence(rollout).starts).toMatchObject(starts);
     expect(deserialiseRollout(serialiseRollout(rollout, { id: 'run', runUrl: null }), stateBounds)).toMatchObject({
-      rollout: { metrics: [{ streams: [{ evidence: { starts } }] }] },
+      rollout: { analysis: { metrics: [{ streams: [{ evidence: { starts } }] }] } },
     });
   });
 });
@@ -206,12 +212,14 @@ describe('the warning about large error bursts', () => {
   test.each([
     [9, 0],
     [40, 1],
-  ])('a burst size of %i produces %i warnings', (phi, count) => {
-    const rollout = recordCounterTotals(buildCalibratedRollout({ ...INSENSITIVE_CALIBRATION, phi }), 2, {
+  ])('a burst size of %i produces %i warnings', (dispersion, count) => {
+    const rollout = recordCounterTotals(buildCalibratedRollout({ ...INSENSITIVE_CALIBRATION, dispersion }), 2, {
       canary: [0, 5],
       stable: [0, 95],
     });
 
-    expect(rollout.warnings).toEqual(Array(count).fill(expect.stringContaining(`bursts of about ${phi}`)));
+    expect(rollout.record.warnings).toEqual(
+      Array(count).fill(expect.stringContaining(`bursts of about ${dispersion}`)),
+    );
   });
 });

@@ -22,7 +22,7 @@ const buildServiceSeries = (service: string, label = 'service'): Series => ({
 
 const buildCanarySample = (...series: readonly Series[]): Sample => ({
   metric: 'errors',
-  arm: 'canary',
+  version: 'canary',
   kind: 'counters',
   requests: series,
   failures: series,
@@ -54,8 +54,8 @@ describe("the test against stable's baseline", () => {
   const ROLLBACK_ODDS = 30;
 
   /** Returns the highest evidence score that any of the polls reaches. */
-  const computePeakScore = (baseline: RequestCounts, polls: readonly RequestCounts[], phi = 1): number => {
-    const settings = { steps: 2, tolerance: 1.1, phi, ceiling: null, floor: null };
+  const computePeakScore = (baseline: RequestCounts, polls: readonly RequestCounts[], dispersion = 1): number => {
+    const settings = { steps: 2, tolerance: 1.1, dispersion, ceiling: null, floor: null };
     let stream: EvidenceStream = {
       ...createSequentialTestState(null),
       total: { stable: baseline, canary: NO_REQUEST_COUNTS },
@@ -63,7 +63,7 @@ describe("the test against stable's baseline", () => {
     const scores = polls.map((subject) => {
       const evidence = compareWithStableBaseline(
         stream,
-        { step: 1, subject, reference: NO_REQUEST_COUNTS, frozen: null },
+        { step: 1, subject, reference: NO_REQUEST_COUNTS, referenceUpperLimit: null },
         settings,
       );
       stream = { ...stream, evidence };

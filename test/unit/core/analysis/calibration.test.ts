@@ -39,7 +39,7 @@ const CPU: MetricSpec = {
   unit: null,
   failureLimit: 0,
   failedChecks: null,
-  everyMs: 10_000,
+  intervalMs: 10_000,
 };
 
 const SEEDS = Array.from({ length: 30 }, (_, seed) => seed);
@@ -51,7 +51,7 @@ const TRAFFIC_LEVELS = [
 
 const calibrateAtEachTrafficLevel = (
   historyOptions: Omit<GeneratedHistoryOptions, 'seed' | 'rate' | 'base'>,
-): readonly (readonly Omit<Calibration, 'part'>[])[] =>
+): readonly (readonly Omit<Calibration, 'evidenceShare'>[])[] =>
   TRAFFIC_LEVELS.map((traffic) =>
     SEEDS.map((seed) => calibrateMetric(ERRORS, generateCounterHistory({ seed, ...traffic, ...historyOptions }), 1)),
   );
@@ -62,8 +62,8 @@ const computeMedian = (numbers: readonly number[]): number =>
 describe('calibration of the burst size (phi)', () => {
   test.each([3, 10])('estimates a phi of 1 for independent failures on %i pods', (pods) => {
     for (const calibrations of calibrateAtEachTrafficLevel({ pods })) {
-      expect(calibrations.filter(({ phi }) => phi === 1).length).toBeGreaterThanOrEqual(27);
-      expect(Math.max(...calibrations.map(({ phi }) => phi))).toBeLessThan(2);
+      expect(calibrations.filter(({ dispersion }) => dispersion === 1).length).toBeGreaterThanOrEqual(27);
+      expect(Math.max(...calibrations.map(({ dispersion }) => dispersion))).toBeLessThan(2);
     }
   });
 
@@ -76,7 +76,7 @@ describe('calibration of the burst size (phi)', () => {
     [5, 10],
   ])('estimates phi close to the real burst size of %i, on %i pods', (clump, pods) => {
     for (const calibrations of calibrateAtEachTrafficLevel({ pods, clump })) {
-      const phis = calibrations.map(({ phi }) => phi);
+      const phis = calibrations.map(({ dispersion }) => dispersion);
 
       expect(computeMedian(phis)).toBeGreaterThan(0.93 * clump);
       expect(computeMedian(phis)).toBeLessThan(1.1 * clump);
@@ -86,7 +86,7 @@ describe('calibration of the burst size (phi)', () => {
 
   test('estimates a phi of 1 despite an incident that hits all pods', () => {
     for (const calibrations of calibrateAtEachTrafficLevel({ pods: 10, incident: 8 }))
-      expect(calibrations.filter(({ phi }) => phi === 1).length).toBeGreaterThanOrEqual(27);
+      expect(calibrations.filter(({ dispersion }) => dispersion === 1).length).toBeGreaterThanOrEqual(27);
   });
 
   test('detects bursts and ignores an incident, with a single pod or series without pod names', () => {
@@ -101,7 +101,8 @@ describe('calibration of the burst size (phi)', () => {
         : sample;
 
     const [steadyPhi, burstPhi, incidentPhi] = [{}, { clump: 3 }, { incident: 8 }].map(
-      (disturbance) => calibrateMetric(ERRORS, generateCounterHistory({ ...historyOptions, ...disturbance }), 1).phi,
+      (disturbance) =>
+        calibrateMetric(ERRORS, generateCounterHistory({ ...historyOptions, ...disturbance }), 1).dispersion,
     );
 
     expect(steadyPhi).toBe(1);
@@ -109,15 +110,17 @@ describe('calibration of the burst size (phi)', () => {
     expect(incidentPhi).toBe(1);
     expect(
       calibrateMetric(ERRORS, withoutPodNames(generateCounterHistory({ ...historyOptions, pods: 3, incident: 8 })), 1)
-        .phi,
+        .dispersion,
     ).toBe(1);
   });
 
   test('detects bursts with a scrape interval of 15s', () => {
     const historyOptions = { seed: 3, pods: 4, rate: 200, base: 0.01, scrapeMs: 15_000 };
 
-    expect(calibrateMetric(ERRORS, generateCounterHistory(historyOptions), 1).phi).toBe(1);
-    expect(calibrateMetric(ERRORS, generateCounterHistory({ ...historyOptions, clump: 4 }), 1).phi).toBeGreaterThan(3);
+    expect(calibrateMetric(ERRORS, generateCounterHistory(historyOptions), 1).dispersion).toBe(1);
+    expect(
+      calibrateMetric(ERRORS, generateCounterHistory({ ...historyOptions, clump: 4 }), 1).dispersion,
+    ).toBeGreaterThan(3);
   });
 
   test('estimates a phi of 1 for a few isolated failures, and above 4 for two bursts of five', () => {
@@ -135,7 +138,7 @@ describe('calibration of the burst size (phi)', () => {
         );
       return {
         metric: 'errors',
-        arm: 'stable',
+        version: 'stable',
         kind: 'counters',
         requests: pods.map((pod) => ({ id: `${pod}`, pod: `${pod}`, points: points((scrape) => scrape * 17) })),
         failures: pods.map((pod) => ({
@@ -146,9 +149,11 @@ describe('calibration of the burst size (phi)', () => {
       };
     };
 
-    expect(calibrateMetric(ERRORS, buildSparseHistory(), 1).phi).toBe(1);
-    expect(calibrateMetric(ERRORS, buildSparseHistory([0, 9, 1], [1, 50, 1], [0, 80, 1], [2, 120, 1]), 1).phi).toBe(1);
-    expect(calibrateMetric(ERRORS, buildSparseHistory([0, 9, 5], [2, 80, 5]), 1).phi).toBeGreaterThan(4);
+    expect(calibrateMetric(ERRORS, buildSparseHistory(), 1).dispersion).toBe(1);
+    expect(
+      calibrateMetric(ERRORS, buildSparseHistory([0, 9, 1], [1, 50, 1], [0, 80, 1], [2, 120, 1]), 1).dispersion,
+    ).toBe(1);
+    expect(calibrateMetric(ERRORS, buildSparseHistory([0, 9, 5], [2, 80, 5]), 1).dispersion).toBeGreaterThan(4);
   });
 });
 
@@ -174,7 +179,7 @@ describe('calibration of the tolerance', () => {
 
     expect(withOnePod?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 + 1 / 10), 1);
     expect(withFivePods?.tolerance).toBeCloseTo(1 + 2 * deviation * Math.sqrt(1 / 5 + 1 / 10), 1);
-    expect(withOnePod?.phi).toBe(1);
+    expect(withOnePod?.dispersion).toBe(1);
   });
 
   test('caps the tolerance at 2 if one stable pod is broken', () => {
@@ -201,33 +206,34 @@ describe('selection of latency bounds', () => {
   };
 
   test('selects at most six latency bounds that some of stable’s requests exceed, over the whole range', () => {
-    expect(calibrateMetric(LATENCY, generateHistogramHistory(historyOptions, shareAboveBound), 1).bounds).toEqual([
-      0.05, 0.1, 0.25, 0.5, 1, 2.5,
-    ]);
     expect(
-      calibrateMetric(LATENCY, generateHistogramHistory(historyOptions, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1).bounds,
+      calibrateMetric(LATENCY, generateHistogramHistory(historyOptions, shareAboveBound), 1).latencyBounds,
+    ).toEqual([0.05, 0.1, 0.25, 0.5, 1, 2.5]);
+    expect(
+      calibrateMetric(LATENCY, generateHistogramHistory(historyOptions, { 0.1: 0.3, 0.5: 0.02, 1: 0.00001 }), 1)
+        .latencyBounds,
     ).toEqual([0.5]);
   });
 
   test('uses only the metric’s `bound` if it has one', () => {
     const history = generateHistogramHistory(historyOptions, shareAboveBound);
 
-    expect(calibrateMetric({ ...LATENCY, bound: 5 }, history, 1).bounds).toEqual([5]);
-    expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, history, 1).bounds).toEqual([0.5]);
+    expect(calibrateMetric({ ...LATENCY, bound: 5 }, history, 1).latencyBounds).toEqual([5]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, history, 1).latencyBounds).toEqual([0.5]);
   });
 
   test('skips latency bounds that the same requests exceed', () => {
     const history = generateHistogramHistory(historyOptions, { 0.1: 0.1, 0.2: 0.02, 0.3: 0.02, 0.4: 0.02, 1: 0.001 });
 
-    expect(calibrateMetric(LATENCY, history, 1).bounds).toEqual([0.1, 0.2, 1]);
+    expect(calibrateMetric(LATENCY, history, 1).latencyBounds).toEqual([0.1, 0.2, 1]);
   });
 
   test('adds the lowest bound that stable meets if stable always exceeds the metric’s `bound`', () => {
     const history = generateHistogramHistory(historyOptions, { 0.05: 1, 0.1: 1, 0.25: 0, 1: 0 });
 
-    expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, history, 1).bounds).toEqual([0.1, 0.25]);
-    expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, null, 1, history).bounds).toEqual([0.1, 0.25]);
-    expect(calibrateMetric({ ...LATENCY, bound: 1 }, history, 1).bounds).toEqual([1]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, history, 1).latencyBounds).toEqual([0.1, 0.25]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.1 }, null, 1, history).latencyBounds).toEqual([0.1, 0.25]);
+    expect(calibrateMetric({ ...LATENCY, bound: 1 }, history, 1).latencyBounds).toEqual([1]);
   });
 
   test.each([
@@ -242,12 +248,12 @@ describe('selection of latency bounds', () => {
     };
     const buckets = history.kind === 'buckets' ? history.buckets.map(afterIncident) : [];
 
-    expect(calibrateMetric(LATENCY, { ...history, kind: 'buckets', buckets }, 1).bounds).toEqual([0.025, 1]);
+    expect(calibrateMetric(LATENCY, { ...history, kind: 'buckets', buckets }, 1).latencyBounds).toEqual([0.025, 1]);
   });
 
   test('uses the metric’s `bound`, or no bound, if there is no history', () => {
-    expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, null, 1).bounds).toEqual([0.5]);
-    expect(calibrateMetric(LATENCY, null, 1).bounds).toEqual([]);
+    expect(calibrateMetric({ ...LATENCY, bound: 0.5 }, null, 1).latencyBounds).toEqual([0.5]);
+    expect(calibrateMetric(LATENCY, null, 1).latencyBounds).toEqual([]);
   });
 });
 
@@ -255,7 +261,7 @@ describe('the summary of stable’s history', () => {
   test('reports the history’s length, request rate and error rate', () => {
     const { history } = calibrateMetric(ERRORS, generateCounterHistory({ seed: 2, pods: 3, rate: 100, base: 0.01 }), 1);
 
-    expect(history?.ms).toBeGreaterThan(895_000);
+    expect(history?.durationMs).toBeGreaterThan(895_000);
     expect(history?.requestsPerSecond).toBeGreaterThan(98);
     expect(history?.requestsPerSecond).toBeLessThan(102);
     expect(history?.failureRatio).toBeCloseTo(0.01, 2);
@@ -276,28 +282,28 @@ describe('the summary of stable’s history', () => {
   test('reports the request rate even if the metric’s `bound` is not a bucket of the histogram', () => {
     const historyOptions = { seed: 9, pods: 3, rate: 300, base: 0 };
 
-    const { bounds, history } = calibrateMetric(
+    const { latencyBounds, history } = calibrateMetric(
       { ...LATENCY, bound: 0.7 },
       generateHistogramHistory(historyOptions, { 0.1: 0.2 }),
       1,
     );
 
-    expect(bounds).toEqual([0.7]);
+    expect(latencyBounds).toEqual([0.7]);
     expect(history?.requestsPerSecond).toBeCloseTo(300, -1);
   });
 
   test.each<[string, Sample | null]>([
     ['no history', null],
-    ['no data', { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' }],
-    ['no series', { metric: 'errors', arm: 'stable', kind: 'counters', requests: [], failures: [] }],
+    ['no data', { metric: 'errors', version: 'stable', kind: 'no-data', why: 'empty' }],
+    ['no series', { metric: 'errors', version: 'stable', kind: 'counters', requests: [], failures: [] }],
     ['no traffic', generateCounterHistory({ seed: 1, pods: 2, rate: 0, base: 0 })],
   ])('reports no history with %s, and leaves phi to be estimated during the rollout', (_, history) => {
     expect(calibrateMetric(ERRORS, history, 1)).toEqual({
-      phi: 1,
+      dispersion: 1,
       tolerance: 1.1,
-      bounds: [],
+      latencyBounds: [],
       history: null,
-      learns: true,
+      learnsDispersion: true,
     });
   });
 });

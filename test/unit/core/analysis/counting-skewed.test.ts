@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Effect, Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../src/base/model/sample.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Ms, VersionRole } from '../../../../src/base/util/units.ts';
 import { recordRolloutEvent } from '../../../../src/core/rollout/machine/record.ts';
 import { createInitialRollout } from '../../../../src/core/rollout/machine/start.ts';
@@ -40,7 +41,7 @@ interface ReplicaScenario {
 
 const buildSimulatedPod = (
   name: string,
-  arm: VersionRole,
+  version: VersionRole,
   random: () => number,
   { restarts, failing }: ReplicaScenario,
 ): SimulatedPod => {
@@ -54,7 +55,7 @@ const buildSimulatedPod = (
     requests.push((isRestart ? 0 : (requests[second - 1] ?? 0)) + newRequests);
     failures.push((isRestart ? 0 : (failures[second - 1] ?? 0)) + failed);
   }
-  return { name, arm, restartsAt, requests, failures };
+  return { name, arm: version, restartsAt, requests, failures };
 };
 
 const buildScrapedPoints = (counts: readonly number[], replica: PrometheusReplica, until: Ms): Series['points'] =>
@@ -67,11 +68,11 @@ const buildQuerySample = (
   pods: readonly SimulatedPod[],
   queriedReplicas: readonly PrometheusReplica[],
   until: Ms,
-  arm: VersionRole,
+  version: VersionRole,
 ): Sample => {
   const series = (counter: 'requests' | 'failures'): readonly Series[] =>
     pods
-      .filter((pod) => pod.arm === arm)
+      .filter((pod) => pod.arm === version)
       .map((pod, index) => {
         const staggeredReplicas = queriedReplicas.map(({ skew, phase }) => ({
           skew,
@@ -82,7 +83,7 @@ const buildQuerySample = (
           .toSorted(([a], [b]) => a - b);
         return { id: pod.name, pod: pod.name, points };
       });
-  return { metric: 'errors', arm, kind: 'counters', requests: series('requests'), failures: series('failures') };
+  return { metric: 'errors', version, kind: 'counters', requests: series('requests'), failures: series('failures') };
 };
 
 const buildBakingRollout = (): Rollout => {
@@ -90,13 +91,14 @@ const buildBakingRollout = (): Rollout => {
   return { ...rollout, phase: 'progressing', step: 0, stage: { ...rollout.stage, name: 'bake', verifiedAt: START } };
 };
 
-const withOpenEffect = (rollout: Rollout, effect: Effect): Rollout => ({ ...rollout, open: [effect] });
+const withOpenEffect = (rollout: Rollout, effect: Effect): Rollout =>
+  updateRollout(rollout, { effects: { pending: [effect] } });
 
 const recordPodPoll = (rollout: Rollout, pods: readonly SimulatedPod[], now: Ms): Rollout => {
-  const getContainerInstances = (arm: VersionRole) =>
+  const getContainerInstances = (version: VersionRole) =>
     Object.fromEntries(
       pods
-        .filter((pod) => pod.arm === arm)
+        .filter((pod) => pod.arm === version)
         .map(({ name, restartsAt }) => [name, restartsAt !== null && now >= restartsAt * 1_000 ? 'u/1/' : 'u/0/']),
     );
   const observation = {
@@ -109,7 +111,7 @@ const recordPodPoll = (rollout: Rollout, pods: readonly SimulatedPod[], now: Ms)
     kind: 'observe',
     id: 1,
     since: START + now,
-    want: observation.asked,
+    desired: observation.desiredTraffic,
     stage: null,
     depth: 'pods',
   };
@@ -129,8 +131,8 @@ interface SimulationResult {
 
 const runCountingSimulation = (seed: number, scenario: ReplicaScenario): SimulationResult => {
   const random = createMulberry32Random(seed);
-  const pods = VERSIONS.flatMap((arm) =>
-    [0, 1, 2].map((index) => buildSimulatedPod(`${arm}-${index}`, arm, random, scenario)),
+  const pods = VERSIONS.flatMap((version) =>
+    [0, 1, 2].map((index) => buildSimulatedPod(`${version}-${index}`, version, random, scenario)),
   );
   let rollout = recordPodPoll(buildBakingRollout(), pods, 0);
   let failed = false;
@@ -138,7 +140,7 @@ const runCountingSimulation = (seed: number, scenario: ReplicaScenario): Simulat
     const queriedReplicas = scenario.merged
       ? scenario.stores
       : [scenario.stores[Math.floor(random() * scenario.stores.length)] ?? { skew: 0, phase: 0 }];
-    const samples = VERSIONS.map((arm) => buildQuerySample(pods, queriedReplicas, now, arm));
+    const samples = VERSIONS.map((version) => buildQuerySample(pods, queriedReplicas, now, version));
     const effect: Effect = { kind: 'query', id: 1, since: START, metrics: ['errors'], windowMs: 0, from: 0 };
     rollout = recordRolloutEvent(withOpenEffect(rollout, effect), {
       kind: 'sampled',
@@ -146,8 +148,9 @@ const runCountingSimulation = (seed: number, scenario: ReplicaScenario): Simulat
       now: START + now,
       samples,
     });
-    failed ||= rollout.metrics[0]?.verdict.kind === 'failed';
-    if (rollout.metrics.some(({ doubts }) => doubts.length > 0)) rollout = recordPodPoll(rollout, pods, now + 1_000);
+    failed ||= rollout.analysis.metrics[0]?.verdict.kind === 'failed';
+    if (rollout.analysis.metrics.some(({ suspectedResets }) => suspectedResets.length > 0))
+      rollout = recordPodPoll(rollout, pods, now + 1_000);
   }
   return { rollout, failed, pods };
 };
@@ -155,12 +158,12 @@ const runCountingSimulation = (seed: number, scenario: ReplicaScenario): Simulat
 /** Returns the real total of a version's pods up to `second`, including their counts before a restart. */
 const countTrueTotal = (
   pods: readonly SimulatedPod[],
-  arm: VersionRole,
+  version: VersionRole,
   counter: 'requests' | 'failures',
   second: number,
 ): number =>
   pods
-    .filter((pod) => pod.arm === arm)
+    .filter((pod) => pod.arm === version)
     .reduce((sum, pod) => {
       const before = pod.restartsAt !== null && second >= pod.restartsAt ? (pod[counter][pod.restartsAt - 1] ?? 0) : 0;
       return sum + before + (pod[counter][second] ?? 0);
@@ -203,17 +206,17 @@ describe('counting through Prometheus replicas with skewed clocks', () => {
     (_, scenario) => {
       for (const seed of SEEDS) {
         const { rollout, failed, pods } = runCountingSimulation(seed, scenario);
-        const [metric] = rollout.metrics;
+        const [metric] = rollout.analysis.metrics;
         const label = `seed ${seed}`;
 
         expect(failed, label).toBe(false);
-        for (const arm of VERSIONS)
+        for (const version of VERSIONS)
           for (const counter of ['requests', 'failures'] as const) {
             const [counted, trueTotal] = [
-              metric?.total[arm][counter] ?? 0,
-              countTrueTotal(pods, arm, counter, DURATION_SECONDS),
+              metric?.total[version][counter] ?? 0,
+              countTrueTotal(pods, version, counter, DURATION_SECONDS),
             ];
-            expect(counted, `${label}: ${counter} of ${arm}, of ${trueTotal}`).toBeLessThanOrEqual(trueTotal);
+            expect(counted, `${label}: ${counter} of ${version}, of ${trueTotal}`).toBeLessThanOrEqual(trueTotal);
           }
         const [counted, totalUntilLast30s] = [
           metric?.total.canary.requests ?? 0,
@@ -227,12 +230,12 @@ describe('counting through Prometheus replicas with skewed clocks', () => {
   test('warns once that counters decreased if two Prometheus replicas disagree', () => {
     const { rollout } = runCountingSimulation(1, getScenarioByName('two stores asked in turn'));
 
-    expect(rollout.warnings).toEqual([expect.stringMatching(/^Counters decreased .*\(pod canary-0\)/)]);
+    expect(rollout.record.warnings).toEqual([expect.stringMatching(/^Counters decreased .*\(pod canary-0\)/)]);
   });
 
   test('does not warn with a single Prometheus replica, even if a pod restarts', () => {
     expect(
-      runCountingSimulation(1, getScenarioByName('one store and a pod that begins anew')).rollout.warnings,
+      runCountingSimulation(1, getScenarioByName('one store and a pod that begins anew')).rollout.record.warnings,
     ).toEqual([]);
   });
 });

@@ -29,15 +29,17 @@ describe('request counts of a version', () => {
   });
 
   test('includes a new canary pod’s first point in the totals, but not a stable pod’s', () => {
-    const stable = countSamplesInOrder([[buildPodCounterSample({ a: [RISING_POINTS] }, 'stable'), { arm: 'stable' }]]);
+    const stable = countSamplesInOrder([
+      [buildPodCounterSample({ a: [RISING_POINTS] }, 'stable'), { version: 'stable' }],
+    ]);
 
     expect(
-      countSamplesInOrder([[buildPodCounterSample({ a: [RISING_POINTS] }), { isNew: () => true }]])[0]?.all,
+      countSamplesInOrder([[buildPodCounterSample({ a: [RISING_POINTS] }), { isNew: () => true }]])[0]?.totals,
     ).toEqual({
       requests: 60,
       failures: 0,
     });
-    expect(stable[0]?.all).toEqual({ requests: 10, failures: 0 });
+    expect(stable[0]?.totals).toEqual({ requests: 10, failures: 0 });
   });
 
   test('leaves requests from before the rollout, such as an earlier canary’s, out of the totals', () => {
@@ -45,12 +47,12 @@ describe('request counts of a version', () => {
       [buildPodCounterSample({ a: [RISING_POINTS] }), { since: 1_500, isNew: () => true }],
     ]);
 
-    expect(counted?.all).toEqual({ requests: 10, failures: 0 });
+    expect(counted?.totals).toEqual({ requests: 10, failures: 0 });
   });
 
   test('analyses the requests in a new pod’s first scrape for a preset', () => {
     const [counted] = countSamplesInOrder([
-      [buildPodCounterSample({ a: [[[1_000, 21]], [[1_000, 21]]] }), { isNew: () => true, firstSince: 0 }],
+      [buildPodCounterSample({ a: [[[1_000, 21]], [[1_000, 21]]] }), { isNew: () => true, firstValueSince: 0 }],
     ]);
 
     expect(sumAnalysedReadings(counted)).toEqual([{ requests: 21, failures: 21 }]);
@@ -121,8 +123,8 @@ describe('request counts of a version', () => {
 
     expect(sumAnalysedReadings(counted)).toEqual([{ requests: 10, failures: 10 }]);
     expect(Object.entries(counted?.failuresByPod ?? {})).toEqual([[name, 10]]);
-    expect(afterDecrease?.doubts.map(({ pod }) => pod)).toEqual([name]);
-    expect(afterPodPoll?.dropped).toEqual([name]);
+    expect(afterDecrease?.suspectedResets.map(({ pod }) => pod)).toEqual([name]);
+    expect(afterPodPoll?.podsWithDrop).toEqual([name]);
     expect(Object.keys(Object.prototype)).toEqual([]);
   });
 });
@@ -139,7 +141,7 @@ describe('a counter that decreased', () => {
     );
 
     expect(sumAnalysedReadings(afterDecrease)).toEqual([{ requests: 6, failures: 0 }]);
-    expect(afterDecrease?.doubts).toEqual([{ arm: 'canary', pod: 'a', since: 3_100 }]);
+    expect(afterDecrease?.suspectedResets).toEqual([{ version: 'canary', pod: 'a', since: 3_100 }]);
   });
 
   test('keeps a counter decrease unresolved if the pod poll began before it or read no pods', () => {
@@ -153,10 +155,10 @@ describe('a counter that decreased', () => {
         countSamplesInOrder(
           [[before], [after, decreaseOptions], [after, { ...podPoll, now: 8_100 }]],
           buildStateWithInstances({ a: 'uid/0/' }),
-        )[2]?.doubts,
+        )[2]?.suspectedResets,
     );
 
-    expect(doubtsByPoll).toEqual(podPolls.map(() => [{ arm: 'canary', pod: 'a', since: 3_100 }]));
+    expect(doubtsByPoll).toEqual(podPolls.map(() => [{ version: 'canary', pod: 'a', since: 3_100 }]));
   });
 
   test('counts all of a pod’s counters from zero if the pod restarted', () => {
@@ -167,8 +169,8 @@ describe('a counter that decreased', () => {
     );
 
     expect(sumAnalysedReadings(afterPodPoll)).toEqual([{ requests: 7, failures: 2 }]);
-    expect([afterPodPoll?.doubts, afterPodPoll?.dropped]).toEqual([[], []]);
-    expect(afterPodPoll?.lives).toEqual({ 'canary|a': 'uid/1/' });
+    expect([afterPodPoll?.suspectedResets, afterPodPoll?.podsWithDrop]).toEqual([[], []]);
+    expect(afterPodPoll?.restartFingerprints).toEqual({ 'canary|a': 'uid/1/' });
   });
 
   test('attributes a slight decrease to a lagging Prometheus replica, even if the pod restarts then', () => {
@@ -195,12 +197,12 @@ describe('a counter that decreased', () => {
     ['did not restart', buildStateWithInstances({ a: 'uid/0/' }), { a: 'uid/0/' }],
     ['is gone', buildStateWithInstances({ a: 'uid/0/' }), {}],
     ['was not polled before', EMPTY_ERROR_METRIC_STATE, { a: 'uid/1/' }],
-  ])('ignores and reports a counter decrease if the pod %s', (_, metric, lives) => {
-    const podPoll = { podStatus: buildStatusWithInstances(lives), podStatusAt: 3_200, now: 8_100 };
+  ])('ignores and reports a counter decrease if the pod %s', (_, metric, restartFingerprints) => {
+    const podPoll = { podStatus: buildStatusWithInstances(restartFingerprints), podStatusAt: 3_200, now: 8_100 };
     const counted = countSamplesInOrder([[before], [after, decreaseOptions], [after, podPoll]], metric);
 
     expect(sumAnalysedReadings(counted[2])).toEqual([]);
-    expect(counted[2]?.dropped).toEqual(['a']);
+    expect(counted[2]?.podsWithDrop).toEqual(['a']);
   });
 
   test('resumes counting once a decreased counter exceeds its previous maximum', () => {
@@ -223,7 +225,7 @@ describe('a counter that decreased', () => {
     );
 
     expect(sumAnalysedReadings(counted[3])).toEqual([{ requests: 3, failures: 1 }]);
-    expect(counted[3]?.doubts).toEqual([]);
+    expect(counted[3]?.suspectedResets).toEqual([]);
   });
 
   test('forgets a counter decrease once the pod disappears from the responses', () => {
@@ -233,14 +235,14 @@ describe('a counter that decreased', () => {
       [buildPodCounterSample({ b: [[[4_000, 70]]] }), { now: 8_000 }],
     ]);
 
-    expect(counted[2]?.doubts).toEqual([]);
+    expect(counted[2]?.suspectedResets).toEqual([]);
   });
 
   test('keeps stable’s unresolved counter decreases when the canary is counted', () => {
-    const doubt = { arm: 'stable', pod: 'a', since: 5 } as const;
-    const [counted] = countSamplesInOrder([[before]], { ...EMPTY_ERROR_METRIC_STATE, doubts: [doubt] });
+    const doubt = { version: 'stable', pod: 'a', since: 5 } as const;
+    const [counted] = countSamplesInOrder([[before]], { ...EMPTY_ERROR_METRIC_STATE, suspectedResets: [doubt] });
 
-    expect(counted?.doubts).toEqual([doubt]);
+    expect(counted?.suspectedResets).toEqual([doubt]);
   });
 });
 
@@ -250,7 +252,7 @@ describe('the container instance that a pod’s counters belong to', () => {
       a: 'uid/1/',
     });
 
-    expect(metric.lives).toEqual({ 'canary|a': 'uid/1/' });
+    expect(metric.restartFingerprints).toEqual({ 'canary|a': 'uid/1/' });
   });
 
   test('keeps a pod’s container instance once counting has begun', () => {
@@ -258,9 +260,15 @@ describe('the container instance that a pod’s counters belong to', () => {
       [[buildPodCounterSample({ a: [RISING_POINTS] })]],
       buildStateWithInstances({ a: 'uid/0/' }),
     );
-    const metric = { ...EMPTY_ERROR_METRIC_STATE, cursors: counted?.cursors ?? {}, lives: counted?.lives ?? {} };
+    const metric = {
+      ...EMPTY_ERROR_METRIC_STATE,
+      cursors: counted?.cursors ?? {},
+      restartFingerprints: counted?.restartFingerprints ?? {},
+    };
 
-    expect(recordObservedContainerInstances(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).lives).toEqual({
+    expect(
+      recordObservedContainerInstances(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).restartFingerprints,
+    ).toEqual({
       'canary|a': 'uid/0/',
       'canary|b': 'uid/0/',
     });
@@ -272,7 +280,7 @@ describe('the container instance that a pod’s counters belong to', () => {
     expect(
       recordObservedContainerInstances({ ...EMPTY_ERROR_METRIC_STATE, cursors: counted?.cursors ?? {} }, 'canary', {
         a: 'uid/1/',
-      }).lives,
+      }).restartFingerprints,
     ).toEqual({
       'canary|a': 'uid/1/',
     });
@@ -346,6 +354,6 @@ describe('counting of latency histograms', () => {
     );
 
     expect(sumAnalysedReadings(counted[1])).toEqual([]);
-    expect(counted[1]?.doubts.map(({ pod }) => pod)).toEqual(['p']);
+    expect(counted[1]?.suspectedResets.map(({ pod }) => pod)).toEqual(['p']);
   });
 });

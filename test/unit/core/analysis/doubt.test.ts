@@ -8,7 +8,7 @@ test('a finding at full load is not excused while no recent scrape has a request
   const started = buildRolloutAtFirstWeight();
   const rollout = {
     ...started,
-    traffic: { ...started.traffic, wanted: { ...started.traffic.wanted, canary: ALL_TRAFFIC } },
+    traffic: { ...started.traffic, desired: { ...started.traffic.desired, canary: ALL_TRAFFIC } },
   };
   const errors = { signal: 'errors', countName: toStreamCountName(0), route: null } as const;
 

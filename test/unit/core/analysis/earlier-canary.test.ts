@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../src/base/model/sample.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { VersionRole } from '../../../../src/base/util/units.ts';
 import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
 import { chooseCaseCount } from '../../../case-sampling.ts';
@@ -20,7 +21,7 @@ const SCRAPE_MS = 15_000;
 const POLL_MS = 5_000;
 const SCRAPE_COUNT = 12;
 const SIGNALS: Signals = {
-  ...{ off: [], statusLabel: null, podLabel: null, routeLabels: [], routes: [] },
+  ...{ disabledChecks: [], statusLabel: null, podLabel: null, routeLabels: [], routes: [] },
   ...{ probes: [], scrapes: 'not-counted', baseline: [] },
 };
 
@@ -88,7 +89,7 @@ const buildStablePoints = (release: Release): Points =>
   Array.from({ length: 30 + SCRAPE_COUNT }, (_, index) => [getScrapeTime(release, index - 30), 1_000 + 100 * index]);
 
 const buildRouterSample = (
-  arm: VersionRole,
+  version: VersionRole,
   ok: readonly Points[],
   failed: Points,
   now: number,
@@ -100,17 +101,17 @@ const buildRouterSample = (
   };
   const failures = selectWindow('500', failed);
   const requests = [...ok.flatMap((points, index) => selectWindow(`200-${index}`, points)), ...failures];
-  if (requests.length === 0) return { metric: 'errors', arm, kind: 'no-data', why: 'empty' };
-  return { metric: 'errors', arm, kind: 'counters', requests, failures };
+  if (requests.length === 0) return { metric: 'errors', version, kind: 'no-data', why: 'empty' };
+  return { metric: 'errors', version, kind: 'counters', requests, failures };
 };
 
 const runAllPolls = (release: Release, ...stable: readonly Points[]): Rollout => {
-  const timings = { ...buildThreeStepPlan().timings, counterMs: SCRAPE_MS };
+  const timings = { ...buildThreeStepPlan().timings, counterIntervalMs: SCRAPE_MS };
   let rollout = withCurrentStep(
     buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, signals: SIGNALS }], timings }),
     0,
   );
-  rollout = { ...rollout, traffic: { ...rollout.traffic, firstAt: ROLLOUT_START } };
+  rollout = { ...rollout, traffic: { ...rollout.traffic, firstTrafficAt: ROLLOUT_START } };
   const [ok, failed] = [buildCanaryPoints(release, 'ok'), buildCanaryPoints(release, 'failed')];
   for (let now = ROLLOUT_START; now <= ROLLOUT_START + SCRAPE_COUNT * SCRAPE_MS; now += POLL_MS) {
     const samples = [
@@ -135,7 +136,7 @@ describe("a router's series after an earlier release", () => {
           requests: sumCounts(release.ok) + failures,
           failures,
         });
-        expect(rollout.warnings).toEqual([]);
+        expect(rollout.record.warnings).toEqual([]);
       }),
       PROPERTY_OPTIONS,
     );
@@ -155,14 +156,14 @@ describe("a router's series after an earlier release", () => {
 
     // The first point of a stable series only sets the starting value, and is not counted.
     expect(getFirstMetricState(rollout).total.stable.requests).toBe(100 * (SCRAPE_COUNT - 1));
-    expect(rollout.warnings).toEqual([]);
+    expect(rollout.record.warnings).toEqual([]);
   });
 });
 
 test("counts stable from 0 if the router restarts its counter after the promotion's weight 0", () => {
-  const timings = { ...buildThreeStepPlan().timings, counterMs: SCRAPE_MS };
+  const timings = { ...buildThreeStepPlan().timings, counterIntervalMs: SCRAPE_MS };
   const started = buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, signals: SIGNALS }], timings });
-  let rollout: Rollout = { ...withCurrentStep(started, 0), committedAt: ROLLOUT_START };
+  let rollout: Rollout = updateRollout(withCurrentStep(started, 0), { promotion: { committedAt: ROLLOUT_START } });
   const points: Points = [9_000, 9_100, 9_200, 20, 50].map((value, index) => [
     ROLLOUT_START + index * SCRAPE_MS,
     value,
@@ -172,13 +173,13 @@ test("counts stable from 0 if the router restarts its counter after the promotio
     rollout = recordMetricSamples(rollout, ['errors'], [buildRouterSample('stable', [points], [], now, 360_000)], now);
 
   expect(getFirstMetricState(rollout).total.stable.requests).toBe(250);
-  expect(rollout.warnings).toEqual([]);
+  expect(rollout.record.warnings).toEqual([]);
 });
 
 test('does not take Prometheus replicas that disagree on a small counter for a reset by the router', () => {
-  const timings = { ...buildThreeStepPlan().timings, counterMs: SCRAPE_MS };
+  const timings = { ...buildThreeStepPlan().timings, counterIntervalMs: SCRAPE_MS };
   const started = buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, signals: SIGNALS }], timings });
-  let rollout: Rollout = { ...withCurrentStep(started, 0), committedAt: ROLLOUT_START };
+  let rollout: Rollout = updateRollout(withCurrentStep(started, 0), { promotion: { committedAt: ROLLOUT_START } });
   const failed: Points = [0, 1, 3, 1, 3, 1, 3, 3].map((value, index) => [ROLLOUT_START + index * SCRAPE_MS, value]);
   const ok: Points = failed.map(([at], index) => [at, 100 * index]);
 

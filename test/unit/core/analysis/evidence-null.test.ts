@@ -33,12 +33,12 @@ const buildEvidenceObservation = (
   { step, n, rest }: TrafficSplit,
   k: number,
   m: number,
-  frozen: number | null = null,
+  referenceUpperLimit: number | null = null,
 ): EvidenceObservation => ({
   step,
   subject: { requests: n, failures: k },
   reference: { requests: rest, failures: m },
-  frozen,
+  referenceUpperLimit,
 });
 
 /**
@@ -129,7 +129,7 @@ const computeProbabilityEverTrue = (
 const buildSettings = (overrides: Partial<EvidenceSettings>): EvidenceSettings => ({
   steps: 3,
   tolerance: 1.1,
-  phi: 1,
+  dispersion: 1,
   ceiling: null,
   floor: null,
   ...overrides,
@@ -170,7 +170,7 @@ describe('the evidence score of a good release', () => {
   );
 
   test('the score is a martingale with bursts of size phi, and is not expected to grow with smaller ones', () => {
-    const settings = buildSettings({ phi: 3 });
+    const settings = buildSettings({ dispersion: 3 });
     const [bursts, single] = [
       computeExpectedDrift(buildRampRounds(1.1, 3), settings),
       computeExpectedDrift(buildRampRounds(1.1), settings),
@@ -255,12 +255,12 @@ describe('the evidence score of a good release', () => {
 
   test.each(['subject', 'reference'] as const)(
     'the ceiling score is a martingale if the %s fails exactly at the ceiling',
-    (arm) => {
+    (version) => {
       const settings = buildSettings({ ceiling: 0.25 });
       const rounds = [0, 0, 1, 2].map((step) => enumerateIndependentFailures({ step, n: 2, rest: 2 }, 0.25, 0.25));
 
       const { least, most } = computeExpectedDrift(rounds, settings, (evidence) =>
-        computeEvidenceOfExceedingCeiling(evidence, arm, 3),
+        computeEvidenceOfExceedingCeiling(evidence, version, 3),
       );
 
       expect(least).toBeGreaterThan(-ROUNDING_ERROR);

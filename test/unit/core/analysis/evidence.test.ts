@@ -25,19 +25,19 @@ import {
 /** The seed is fixed, so every run is the same. fast-check prints it when a property fails. */
 const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: chooseCaseCount(150, 1_000) };
 
-const DEFAULT_SETTINGS: EvidenceSettings = { steps: 5, tolerance: 1.1, phi: 1, ceiling: null, floor: null };
+const DEFAULT_SETTINGS: EvidenceSettings = { steps: 5, tolerance: 1.1, dispersion: 1, ceiling: null, floor: null };
 
 const buildCounts = (requests: number, failures: number): RequestCounts => ({ requests, failures });
 const buildTick = (
   subject: RequestCounts,
   reference: RequestCounts,
   step = 0,
-  frozen: number | null = null,
+  referenceUpperLimit: number | null = null,
 ): EvidenceObservation => ({
   step,
   subject,
   reference,
-  frozen,
+  referenceUpperLimit,
 });
 
 const accumulateEvidence = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): Evidence =>
@@ -66,7 +66,7 @@ const anyRatio = fc.integer({ min: 1, max: 5_000 }).map((part) => part / 10_000)
 const anySettings: fc.Arbitrary<EvidenceSettings> = fc.record({
   steps: fc.integer({ min: 1, max: 5 }),
   tolerance: fc.constantFrom(1, 1.1, 1.25, 1.7),
-  phi: fc.constantFrom(1, 1.4, 3, 20),
+  dispersion: fc.constantFrom(1, 1.4, 3, 20),
   ceiling: fc.option(anyRatio),
   floor: fc.option(anyRatio),
 });
@@ -77,9 +77,12 @@ const anyTicksWithCounts = (
 ): fc.Arbitrary<readonly EvidenceObservation[]> =>
   fc
     .array(
-      fc.array(fc.record({ subject: counts, reference: stable, frozen: fc.option(anyRatio, { freq: 4 }) }), {
-        maxLength: 4,
-      }),
+      fc.array(
+        fc.record({ subject: counts, reference: stable, referenceUpperLimit: fc.option(anyRatio, { freq: 4 }) }),
+        {
+          maxLength: 4,
+        },
+      ),
       { maxLength: 6 },
     )
     .map((steps) => steps.flatMap((ticks, step) => ticks.map((observation) => ({ ...observation, step }))));
@@ -119,10 +122,13 @@ describe('properties of the evidence score', () => {
   test('the evidence for each risk ratio upper bound matches the reference implementation', () => {
     fc.assert(
       fc.property(anyTicks, anySettings, (ticks, settings) => {
-        const { safe } = accumulateEvidence(ticks, settings);
+        const { upperBoundLogRatios } = accumulateEvidence(ticks, settings);
 
         UPPER_BOUND_MULTIPLES.forEach((multiple, index) => {
-          expectCloseTo(Math.exp(safe[index] ?? 0), computeReferenceUpperBoundEvidence(ticks, multiple, settings.phi));
+          expectCloseTo(
+            Math.exp(upperBoundLogRatios[index] ?? 0),
+            computeReferenceUpperBoundEvidence(ticks, multiple, settings.dispersion),
+          );
         });
       }),
       PROPERTY_OPTIONS,
@@ -133,11 +139,11 @@ describe('properties of the evidence score', () => {
     const withOneMoreFailure = (
       ticks: readonly EvidenceObservation[],
       tickIndex: number,
-      arm: 'subject' | 'reference',
+      version: 'subject' | 'reference',
     ): readonly EvidenceObservation[] =>
       ticks.map((observation, index) =>
-        index === tickIndex && observation[arm].failures < observation[arm].requests
-          ? { ...observation, [arm]: { ...observation[arm], failures: observation[arm].failures + 1 } }
+        index === tickIndex && observation[version].failures < observation[version].requests
+          ? { ...observation, [version]: { ...observation[version], failures: observation[version].failures + 1 } }
           : observation,
       );
     fc.assert(
@@ -166,10 +172,10 @@ describe('properties of the evidence score', () => {
         const split = pieces.map(({ size, k, m }) =>
           buildTick(buildCounts(n * size, Math.min(k, n * size)), buildCounts(rest * size, Math.min(m, rest * size))),
         );
-        const total = (arm: 'subject' | 'reference'): RequestCounts =>
+        const total = (version: 'subject' | 'reference'): RequestCounts =>
           split.reduce(
             (sum, observation) =>
-              buildCounts(sum.requests + observation[arm].requests, sum.failures + observation[arm].failures),
+              buildCounts(sum.requests + observation[version].requests, sum.failures + observation[version].failures),
             buildCounts(0, 0),
           );
 
@@ -192,9 +198,15 @@ describe('properties of the evidence score', () => {
     fc.assert(
       fc.property(anyTicksWithCounts(anyExtremeCounts), anySettings, (ticks, settings) => {
         const evidence = accumulateEvidence(ticks, settings);
-        const { starts, ceiling, floor, safe, subject, reference } = evidence;
+        const { starts, ceiling, floor, upperBoundLogRatios, subject, reference } = evidence;
         const numbers = [
-          ...[...starts.flatMap(({ logs }) => logs), ...ceiling.subject, ...ceiling.reference, ...floor, ...safe],
+          ...[
+            ...starts.flatMap(({ logRatios }) => logRatios),
+            ...ceiling.subject,
+            ...ceiling.reference,
+            ...floor,
+            ...upperBoundLogRatios,
+          ],
           ...[subject, reference].flatMap(({ requests, failures }) => [requests, failures]),
           ...[
             computeEvidenceScore(evidence, settings),
@@ -267,8 +279,8 @@ describe('computeEvidenceScore', () => {
 
   test('divides the log-likelihood ratios by phi when failures come in bursts', () => {
     const ticks = [buildTick(buildCounts(50, 6), buildCounts(950, 3))];
-    const getLogLikelihoodRatios = (phi: number): Evidence['starts'][number]['logs'] =>
-      accumulateEvidence(ticks, { ...DEFAULT_SETTINGS, phi }).starts[0]?.logs ?? [];
+    const getLogLikelihoodRatios = (dispersion: number): Evidence['starts'][number]['logRatios'] =>
+      accumulateEvidence(ticks, { ...DEFAULT_SETTINGS, dispersion }).starts[0]?.logRatios ?? [];
 
     expect(getLogLikelihoodRatios(3)).toEqual(getLogLikelihoodRatios(1).map((log) => log / 3));
   });
@@ -340,7 +352,7 @@ describe('computeEvidenceScore', () => {
     const failing = buildTick(buildCounts(5_000, 60), buildCounts(0, 0), 1, 0.003);
 
     expect(scoreTicks([...before, failing])).toBeGreaterThan(1_000);
-    expect(scoreTicks([...before, { ...failing, frozen: 0.012 }])).toBeLessThan(1);
+    expect(scoreTicks([...before, { ...failing, referenceUpperLimit: 0.012 }])).toBeLessThan(1);
   });
 
   test('at weight 100, keeps the score at 1 if nothing is known about stable', () => {
@@ -375,7 +387,7 @@ describe('upper bounds on the canary’s error rate', () => {
   test('gives a looser upper bound when failures come in bursts', () => {
     const ticks = [buildTick(buildCounts(9_900, 10), buildCounts(20_100, 20))];
 
-    expect(findRiskRatioUpperBound(accumulateEvidence(ticks, { ...DEFAULT_SETTINGS, phi: 2 }))).toBe(4);
+    expect(findRiskRatioUpperBound(accumulateEvidence(ticks, { ...DEFAULT_SETTINGS, dispersion: 2 }))).toBe(4);
   });
 
   test('bounds the error rate of a canary without failures by phi × ln 20 / requests, or 1 without data', () => {
@@ -393,11 +405,11 @@ describe('computeFailureRatioUpperLimit', () => {
       fc.property(
         anyCountsUpTo(1_000_000, 5_000).filter(({ requests }) => requests > 0),
         fc.constantFrom(1, 2.5, 10),
-        (counts, phi) => {
-          const limit = computeFailureRatioUpperLimit(counts, phi);
+        (counts, dispersion) => {
+          const limit = computeFailureRatioUpperLimit(counts, dispersion);
           const ratio = counts.failures / counts.requests;
           const computeScaledDivergence = (candidate: number): number =>
-            (counts.requests * computeKlDivergence(ratio, candidate)) / phi;
+            (counts.requests * computeKlDivergence(ratio, candidate)) / dispersion;
 
           expect(limit).toBeGreaterThanOrEqual(ratio);
           expect(limit).toBeLessThanOrEqual(1);

@@ -18,7 +18,7 @@ import {
 const BACKTEST_PLAN: BacktestPlan = {
   steps: [60_000, 60_000, 60_000, 60_000, 60_000].map((ms) => ({ ms })),
   sampleMs: 5_000,
-  judgement: CALIBRATED_ANALYSIS,
+  analysis: CALIBRATED_ANALYSIS,
 };
 
 const THREE_HOURS_IN_SECONDS = 3 * 3_600;
@@ -37,7 +37,7 @@ const buildMetricHistory = (
 ): MetricHistory => ({
   spec: { ...COUNTED_ERROR_METRIC, ...spec },
   calibration: buildTestCalibration(calibration),
-  streams: [{ bound: null, ticks: generatePodIntervals(traffic) }],
+  streams: [{ bound: null, intervals: generatePodIntervals(traffic) }],
 });
 
 type ReplayedBacktest = Extract<Backtest, { kind: 'replayed' }>;
@@ -72,7 +72,7 @@ describe('runBacktest', () => {
   test('finds many false positives for bursts that phi does not account for, and few if it does', () => {
     const burstyTraffic = { ...STEADY_TRAFFIC, clump: 5 };
     const uncorrected = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
-    const corrected = runBacktestOrThrow([buildMetricHistory(burstyTraffic, { phi: 5 })]);
+    const corrected = runBacktestOrThrow([buildMetricHistory(burstyTraffic, { dispersion: 5 })]);
 
     expect(uncorrected.rolledBack / uncorrected.releases).toBeGreaterThan(0.1);
     expect(uncorrected.byMetric).toEqual({ errors: uncorrected.rolledBack });
@@ -82,11 +82,11 @@ describe('runBacktest', () => {
 
   test('finds few false positives with the phi and tolerance calibrated from the last 15 minutes', () => {
     for (const burstSize of [1, 3, 5]) {
-      const ticks = generatePodIntervals({ ...STEADY_TRAFFIC, clump: burstSize, seed: 10 + burstSize });
-      const recent = intervalsToCounterSample(ticks.filter(({ from }) => from >= HISTORY_END - 15 * 60_000));
-      const calibration = { ...calibrateMetric(COUNTED_ERROR_METRIC, recent, 1), part: 1 };
+      const intervals = generatePodIntervals({ ...STEADY_TRAFFIC, clump: burstSize, seed: 10 + burstSize });
+      const recent = intervalsToCounterSample(intervals.filter(({ from }) => from >= HISTORY_END - 15 * 60_000));
+      const calibration = { ...calibrateMetric(COUNTED_ERROR_METRIC, recent, 1), evidenceShare: 1 };
       const backtest = runBacktestOrThrow([
-        { spec: COUNTED_ERROR_METRIC, calibration, streams: [{ bound: null, ticks }] },
+        { spec: COUNTED_ERROR_METRIC, calibration, streams: [{ bound: null, intervals }] },
       ]);
 
       expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
@@ -96,14 +96,16 @@ describe('runBacktest', () => {
   test('suggests a phi and a `floor` that each reduce false positives enough on the same history', () => {
     const burstyTraffic = { ...STEADY_TRAFFIC, clump: 5 };
     const { remedies, releases } = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
-    const phi = remedies.find((remedy) => remedy.kind === 'phi');
+    const dispersion = remedies.find((remedy) => remedy.kind === 'dispersion');
     const floor = remedies.find((remedy) => remedy.kind === 'floor');
-    if (phi?.kind !== 'phi' || floor?.kind !== 'floor') throw new Error('remedies are missing');
+    if (dispersion?.kind !== 'dispersion' || floor?.kind !== 'floor') throw new Error('remedies are missing');
 
     expect(remedies.every(({ rolledBack }) => rolledBack <= releases / 30)).toBe(true);
-    expect(phi.phi).toBeGreaterThanOrEqual(1.5);
-    expect(phi.phi).toBeLessThanOrEqual(6);
-    expect(runBacktestOrThrow([buildMetricHistory(burstyTraffic, { phi: phi.phi })]).rolledBack).toBe(phi.rolledBack);
+    expect(dispersion.dispersion).toBeGreaterThanOrEqual(1.5);
+    expect(dispersion.dispersion).toBeLessThanOrEqual(6);
+    expect(
+      runBacktestOrThrow([buildMetricHistory(burstyTraffic, { dispersion: dispersion.dispersion })]).rolledBack,
+    ).toBe(dispersion.rolledBack);
     expect(runBacktestOrThrow([buildMetricHistory(burstyTraffic, {}, { floor: floor.floor })]).rolledBack).toBe(
       floor.rolledBack,
     );
@@ -111,13 +113,13 @@ describe('runBacktest', () => {
 
   test('rolls back a pod that is worse than the others, and names the metric that failed', () => {
     const [unevenMetric, healthyMetric] = [
-      buildMetricHistory(STEADY_TRAFFIC, { part: 0.5 }),
-      buildMetricHistory({ ...STEADY_TRAFFIC, seed: 2 }, { part: 0.5 }, { name: 'other' }),
+      buildMetricHistory(STEADY_TRAFFIC, { evidenceShare: 0.5 }),
+      buildMetricHistory({ ...STEADY_TRAFFIC, seed: 2 }, { evidenceShare: 0.5 }, { name: 'other' }),
     ];
-    const ticks = (unevenMetric.streams[0]?.ticks ?? []).map((tick) =>
+    const intervals = (unevenMetric.streams[0]?.intervals ?? []).map((tick) =>
       tick.pod.endsWith('-3') ? { ...tick, failures: Math.min(tick.requests, 5 * tick.failures) } : tick,
     );
-    const backtest = runBacktestOrThrow([{ ...unevenMetric, streams: [{ bound: null, ticks }] }, healthyMetric]);
+    const backtest = runBacktestOrThrow([{ ...unevenMetric, streams: [{ bound: null, intervals }] }, healthyMetric]);
 
     expect(backtest.rolledBack).toBeGreaterThanOrEqual(30);
     expect(backtest.byMetric['errors']).toBeGreaterThanOrEqual(30);
@@ -127,30 +129,30 @@ describe('runBacktest', () => {
   test('counts a dry-run metric’s failures without rolling anything back', () => {
     const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 5 }, {}, { dryRun: true })]);
 
-    expect(backtest).toMatchObject({ rolledBack: 0, held: 0, remedies: [] });
+    expect(backtest).toMatchObject({ rolledBack: 0, heldCount: 0, remedies: [] });
     expect(backtest.byMetric['errors']).toBeGreaterThan(10);
   });
 
   test('finds few false positives during an incident that hits all pods equally', () => {
     const isDuringIncident = (at: number): boolean => at > HISTORY_END - 3_600_000 && at < HISTORY_END - 3_300_000;
     const steadyMetric = buildMetricHistory(STEADY_TRAFFIC);
-    const ticks = (steadyMetric.streams[0]?.ticks ?? []).map((tick) =>
+    const intervals = (steadyMetric.streams[0]?.intervals ?? []).map((tick) =>
       isDuringIncident(tick.to)
         ? { ...tick, failures: Math.min(tick.requests, 8 * tick.failures + (tick.requests > 3 ? 1 : 0)) }
         : tick,
     );
     const backtest = runBacktestOrThrow([
-      { ...steadyMetric, calibration: buildTestCalibration({ phi: 8 }), streams: [{ bound: null, ticks }] },
+      { ...steadyMetric, calibration: buildTestCalibration({ dispersion: 8 }), streams: [{ bound: null, intervals }] },
     ]);
 
     expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
   });
 
   test('holds some A/A runs at the end of a step, but fewer than it rolls back', () => {
-    const { held, rolledBack } = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 2 })]);
+    const { heldCount, rolledBack } = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 2 })]);
 
-    expect(held).toBeGreaterThan(0);
-    expect(held).toBeLessThan(rolledBack);
+    expect(heldCount).toBeGreaterThan(0);
+    expect(heldCount).toBeLessThan(rolledBack);
   });
 
   test('still detects bursts in pods that are scraped every 15s at different offsets', () => {
@@ -168,7 +170,7 @@ describe('runBacktest', () => {
 
   test('reports that a backtest is impossible without traffic or history', () => {
     const idle = buildMetricHistory({ ...STEADY_TRAFFIC, requestsPerSecond: 0 });
-    const emptyHistory: MetricHistory = { ...idle, streams: [{ bound: null, ticks: [] }] };
+    const emptyHistory: MetricHistory = { ...idle, streams: [{ bound: null, intervals: [] }] };
 
     expect(runBacktest([idle], BACKTEST_PLAN)).toEqual({ kind: 'impossible', why: 'short' });
     expect(runBacktest([emptyHistory], BACKTEST_PLAN)).toEqual({ kind: 'impossible', why: 'short' });
@@ -185,11 +187,11 @@ describe('runBacktest', () => {
 
   test('leaves a pod out of the windows that it does not fully cover', () => {
     const traffic = buildMetricHistory(STEADY_TRAFFIC);
-    const ticksWithLatePod = (traffic.streams[0]?.ticks ?? []).filter(
+    const ticksWithLatePod = (traffic.streams[0]?.intervals ?? []).filter(
       ({ pod, from }) => !pod.endsWith('-0') || from > HISTORY_END - 1_800_000,
     );
 
-    expect(runBacktestOrThrow([{ ...traffic, streams: [{ bound: null, ticks: ticksWithLatePod }] }]).releases).toBe(
+    expect(runBacktestOrThrow([{ ...traffic, streams: [{ bound: null, intervals: ticksWithLatePod }] }]).releases).toBe(
       5 * 35 + 6,
     );
   });

@@ -22,20 +22,20 @@ import {
 
 const SCHEDULE: ForecastSchedule = {
   steps: [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 })),
-  judgement: CALIBRATED_ANALYSIS,
+  analysis: CALIBRATED_ANALYSIS,
   sampleMs: 5_000,
   scrapeMs: 0,
 };
 
-const buildTrafficProfile = (requestsPerSecond: number, failureRatio: number, phi = 1): TrafficProfile => ({
+const buildTrafficProfile = (requestsPerSecond: number, failureRatio: number, dispersion = 1): TrafficProfile => ({
   spec: COUNTED_ERROR_METRIC,
-  calibration: buildTestCalibration({ phi }),
+  calibration: buildTestCalibration({ dispersion }),
   requestsPerSecond,
   rates: [{ bound: null, failureRatio }],
 });
 
 const getDetection = (detections: readonly Detection[], worse: RegressionFactor): Detection => {
-  const detection = detections.find((candidate) => candidate.worse === worse);
+  const detection = detections.find((candidate) => candidate.regressionFactor === worse);
   if (detection === undefined) throw new Error(`${worse} is not among the regressions`);
   return detection;
 };
@@ -63,9 +63,9 @@ const simulateDetection = (
   const healthyRatio = rate?.failureRatio ?? 0;
   const random = createMulberry32Random(7);
   const settings = buildEvidenceSettings(spec, calibration, SCHEDULE.steps.length, rate?.bound ?? null);
-  const { phi } = calibration;
+  const { dispersion } = calibration;
   const drawFailures = (requests: number, ratio: number): number =>
-    Math.min(requests, phi * drawPoissonCount(random, (requests * ratio) / phi));
+    Math.min(requests, dispersion * drawPoissonCount(random, (requests * ratio) / dispersion));
   const badRatio = worse === 'all' ? 1 : Math.min(1, healthyRatio * worse);
   const simulateOneRelease = (): number => {
     let evidence = NO_EVIDENCE;
@@ -81,7 +81,7 @@ const simulateDetection = (
           step,
           subject: drawCounts(share, ratio),
           reference: drawCounts(1 - share, healthyRatio),
-          frozen: null,
+          referenceUpperLimit: null,
         };
         evidence = updateEvidence(evidence, tick, settings);
         if (step < firstBadStep) continue;
@@ -120,35 +120,40 @@ const DETECTABLE_REGRESSIONS: readonly (readonly [number, number, number, Regres
 ];
 
 describe('estimateDetectionTimes', () => {
-  for (const [rate, ratio, phi, worse] of DETECTABLE_REGRESSIONS)
-    test(`at ${rate}/s, ${100 * ratio}% errors and bursts of ${phi}, estimates the time to detect ${worse}x within 25% of the simulated median`, () => {
-      const { ms, isSure } = getDetection(
-        estimateDetectionTimes(buildTrafficProfile(rate, ratio, phi), SCHEDULE, 0, 4),
+  for (const [rate, ratio, dispersion, worse] of DETECTABLE_REGRESSIONS)
+    test(`at ${rate}/s, ${100 * ratio}% errors and bursts of ${dispersion}, estimates the time to detect ${worse}x within 25% of the simulated median`, () => {
+      const { medianMs, isReliable } = getDetection(
+        estimateDetectionTimes(buildTrafficProfile(rate, ratio, dispersion), SCHEDULE, 0, 4),
         worse,
       );
-      const { median, seen: detectedShare } = simulateDetection(buildTrafficProfile(rate, ratio, phi), worse, 0, 4);
-      if (ms === null || median === null) throw new Error('not seen');
+      const { median, seen: detectedShare } = simulateDetection(
+        buildTrafficProfile(rate, ratio, dispersion),
+        worse,
+        0,
+        4,
+      );
+      if (medianMs === null || median === null) throw new Error('not seen');
 
-      expect(Math.abs(ms - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.sampleMs));
-      expect(isSure).toBe(true);
+      expect(Math.abs(medianMs - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.sampleMs));
+      expect(isReliable).toBe(true);
       expect(detectedShare).toBeGreaterThanOrEqual(0.9);
     });
 
-  for (const [rate, ratio, phi, worse] of [
+  for (const [rate, ratio, dispersionFactor, worse] of [
     [100, 0.001, 1, 2],
     [100, 0.01, 1, 1.3],
     [10, 0.001, 1, 5],
     [100, 0.01, 10, 2],
   ] as const)
-    test(`at ${rate}/s, ${100 * ratio}% errors and bursts of ${phi}, reports ${worse}x as undetectable, and the simulation often misses it`, () => {
-      const { ms, isSure } = getDetection(
-        estimateDetectionTimes(buildTrafficProfile(rate, ratio, phi), SCHEDULE, 0, 4),
+    test(`at ${rate}/s, ${100 * ratio}% errors and bursts of ${dispersionFactor}, reports ${worse}x as undetectable, and the simulation often misses it`, () => {
+      const { medianMs, isReliable } = getDetection(
+        estimateDetectionTimes(buildTrafficProfile(rate, ratio, dispersionFactor), SCHEDULE, 0, 4),
         worse,
       );
 
-      expect(isSure).toBe(false);
-      expect(ms).toBeNull();
-      expect(simulateDetection(buildTrafficProfile(rate, ratio, phi), worse, 0, 4).seen).toBeLessThan(0.6);
+      expect(isReliable).toBe(false);
+      expect(medianMs).toBeNull();
+      expect(simulateDetection(buildTrafficProfile(rate, ratio, dispersionFactor), worse, 0, 4).seen).toBeLessThan(0.6);
     });
 
   test('measures the detection time from the step in which the fault begins', () => {
@@ -157,19 +162,24 @@ describe('estimateDetectionTimes', () => {
       [3, 3],
       [4, 3],
     ] as const) {
-      const { ms } = getDetection(estimateDetectionTimes(buildTrafficProfile(100, 0.01), SCHEDULE, step, step), worse);
+      const { medianMs } = getDetection(
+        estimateDetectionTimes(buildTrafficProfile(100, 0.01), SCHEDULE, step, step),
+        worse,
+      );
       const { median } = simulateDetection(buildTrafficProfile(100, 0.01), worse, step, step);
-      if (ms === null || median === null) throw new Error(`step ${step}: not seen`);
+      if (medianMs === null || median === null) throw new Error(`step ${step}: not seen`);
 
-      expect(ms).toBeLessThanOrEqual(60_000);
-      expect(Math.abs(ms - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.sampleMs));
+      expect(medianMs).toBeLessThanOrEqual(60_000);
+      expect(Math.abs(medianMs - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.sampleMs));
     }
   });
 
   test('does not mark a detection as reliable if half of the releases reach it, but fewer than 95%', () => {
     const detections = estimateDetectionTimes(buildTrafficProfile(100, 0.01), SCHEDULE, 0, 0);
 
-    expect(detections.map(({ worse, ms, isSure }) => `${worse}: ${ms} ${isSure}`)).toEqual([
+    expect(
+      detections.map(({ regressionFactor, medianMs, isReliable }) => `${regressionFactor}: ${medianMs} ${isReliable}`),
+    ).toEqual([
       '1.3: null false',
       '1.5: null false',
       '2: null false',
@@ -182,18 +192,18 @@ describe('estimateDetectionTimes', () => {
   });
 
   test('never estimates a later detection for more traffic, a larger regression or smaller bursts', () => {
-    const getDetectionMs = (detection: Detection): number => detection.ms ?? Number.POSITIVE_INFINITY;
+    const getDetectionMs = (detection: Detection): number => detection.medianMs ?? Number.POSITIVE_INFINITY;
     const random = createMulberry32Random(11);
     for (let turn = 0; turn < 60; turn += 1) {
       const [rate, ratio, phi] = [10 ** (3 * random()), 10 ** (-3 + 2 * random()), 1 + 4 * random()];
       const detections = estimateDetectionTimes(buildTrafficProfile(rate, ratio, phi), SCHEDULE, 0, 4);
       for (const [index, detection] of detections.entries())
         expect(getDetectionMs(detection)).toBeLessThanOrEqual(
-          getDetectionMs(detections[index - 1] ?? { ...detection, ms: null }),
+          getDetectionMs(detections[index - 1] ?? { ...detection, medianMs: null }),
         );
       for (const better of [buildTrafficProfile(2 * rate, ratio, phi), buildTrafficProfile(rate, ratio, 1)])
         for (const detection of estimateDetectionTimes(better, SCHEDULE, 0, 4)) {
-          const before = detections.find(({ worse }) => worse === detection.worse);
+          const before = detections.find(({ regressionFactor }) => regressionFactor === detection.regressionFactor);
           expect(getDetectionMs(detection)).toBeLessThanOrEqual(
             before === undefined ? Number.POSITIVE_INFINITY : getDetectionMs(before),
           );
@@ -204,16 +214,15 @@ describe('estimateDetectionTimes', () => {
   test('estimates only a total failure if stable never fails', () => {
     const detections = estimateDetectionTimes(buildTrafficProfile(100, 0), SCHEDULE, 0, 4);
 
-    expect(detections).toEqual([{ worse: 'all', ms: 5_000, isSure: true }]);
+    expect(detections).toEqual([{ regressionFactor: 'all', medianMs: 5_000, isReliable: true }]);
   });
 
   test('omits regressions that would exceed an error rate of 100%', () => {
-    expect(estimateDetectionTimes(buildTrafficProfile(100, 0.4), SCHEDULE, 0, 4).map(({ worse }) => worse)).toEqual([
-      1.3,
-      1.5,
-      2,
-      'all',
-    ]);
+    expect(
+      estimateDetectionTimes(buildTrafficProfile(100, 0.4), SCHEDULE, 0, 4).map(
+        ({ regressionFactor }) => regressionFactor,
+      ),
+    ).toEqual([1.3, 1.5, 2, 'all']);
   });
 
   test('delays detection with a 15s scrape interval, and still detects a regression at weight 100', () => {
@@ -225,9 +234,9 @@ describe('estimateDetectionTimes', () => {
     );
     const fullWeightSchedule = { ...SCHEDULE, steps: [...SCHEDULE.steps.slice(0, 4), { share: 1, ms: 60_000 }] };
 
-    expect(getDetection(withSlowScrapes, 'all').ms).toBe(15_000);
+    expect(getDetection(withSlowScrapes, 'all').medianMs).toBe(15_000);
     expect(
-      getDetection(estimateDetectionTimes(buildTrafficProfile(100, 0.01), fullWeightSchedule, 4, 4), 5).ms,
+      getDetection(estimateDetectionTimes(buildTrafficProfile(100, 0.01), fullWeightSchedule, 4, 4), 5).medianMs,
     ).not.toBeNull();
   });
 });
@@ -235,9 +244,9 @@ describe('estimateDetectionTimes', () => {
 describe('estimateCostOfFullyBrokenCanary', () => {
   test('counts the canary’s requests until the first poll that can detect a total failure', () => {
     expect(estimateCostOfFullyBrokenCanary(buildTrafficProfile(100, 0.01), SCHEDULE)).toEqual({
-      ms: 5_000,
+      detectionMs: 5_000,
       requests: 25,
-      mostRequests: 25,
+      maxRequests: 25,
     });
     expect(
       estimateCostOfFullyBrokenCanary(buildTrafficProfile(1000, 0.01), {
@@ -246,9 +255,9 @@ describe('estimateCostOfFullyBrokenCanary', () => {
         sampleMs: 15_000,
       }),
     ).toEqual({
-      ms: 15_000,
+      detectionMs: 15_000,
       requests: 750,
-      mostRequests: 1_500,
+      maxRequests: 1_500,
     });
   });
 
@@ -256,7 +265,7 @@ describe('estimateCostOfFullyBrokenCanary', () => {
     const cost = estimateCostOfFullyBrokenCanary(buildTrafficProfile(0.6, 0.01), SCHEDULE);
 
     // The canary gets 1.8 requests in the first minute, and its third request 20s later.
-    expect(cost?.ms).toBeGreaterThan(60_000);
+    expect(cost?.detectionMs).toBeGreaterThan(60_000);
     expect(cost?.requests).toBeGreaterThanOrEqual(3);
     expect(cost?.requests).toBeLessThan(5);
   });

@@ -40,10 +40,10 @@ const buildCalibratedPlan = (
 ): Plan =>
   buildThreeStepPlan({
     metrics,
-    judgement: {
+    analysis: {
       ...CALIBRATED_ANALYSIS,
       metrics: Object.fromEntries(
-        metrics.map(({ name }) => [name, buildTestCalibration({ part: 1 / metrics.length, ...calibration })]),
+        metrics.map(({ name }) => [name, buildTestCalibration({ evidenceShare: 1 / metrics.length, ...calibration })]),
       ),
     },
     ...changes,
@@ -64,18 +64,18 @@ const getPowerAnalysis = ({ metrics }: Forecast, name: string): MetricPowerAnaly
 describe('buildPlanForecast', () => {
   test('reports the history’s request rate and error rate, and the calibrated phi and tolerance', () => {
     const analysis = getPowerAnalysis(
-      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], {}, { phi: 1.7, tolerance: 1.25 }), [
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], {}, { dispersion: 1.7, tolerance: 1.25 }), [
         intervalsToCounterSample(generatePodIntervals(STEADY_TRAFFIC)),
       ]),
       'errors',
     );
 
-    expect(analysis).toMatchObject({ phi: 1.7, tolerance: 1.25, unit: null });
+    expect(analysis).toMatchObject({ dispersion: 1.7, tolerance: 1.25, unit: null });
     expect(analysis.requestsPerSecond).toBeGreaterThan(97);
     expect(analysis.requestsPerSecond).toBeLessThan(103);
-    expect(analysis.rates).toHaveLength(1);
-    expect(analysis.rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
-    expect(analysis.ms).toBeGreaterThan(3_500_000);
+    expect(analysis.failureRates).toHaveLength(1);
+    expect(analysis.failureRates[0]?.failureRatio).toBeCloseTo(0.01, 3);
+    expect(analysis.durationMs).toBeGreaterThan(3_500_000);
   });
 
   test('estimates detection for each step and for the whole plan', () => {
@@ -86,23 +86,23 @@ describe('buildPlanForecast', () => {
       'errors',
     );
 
-    expect(analysis.steps.map(({ weight, ms }) => [weight, ms])).toEqual([
+    expect(analysis.steps.map(({ weight, durationMs }) => [weight, durationMs])).toEqual([
       [500, 30_000],
       [2_000, 30_000],
       [5_000, 30_000],
     ]);
-    expect(analysis.whole.map(({ worse }) => worse)).toEqual([1.3, 1.5, 2, 3, 5, 10, 'all']);
-    expect(analysis.cost?.requests).toBeGreaterThan(20);
+    expect(analysis.detections.map(({ regressionFactor }) => regressionFactor)).toEqual([1.3, 1.5, 2, 3, 5, 10, 'all']);
+    expect(analysis.totalFailureCost?.requests).toBeGreaterThan(20);
   });
 
   test('backtests and forecasts a latency metric by the requests above its bounds', () => {
-    const forecast = buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC], {}, { bounds: [0.5] }), [
+    const forecast = buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC], {}, { latencyBounds: [0.5] }), [
       intervalsToHistogramSample(generatePodIntervals(STEADY_TRAFFIC)),
     ]);
 
-    expect(getPowerAnalysis(forecast, 'slow')).toMatchObject({ unit: 's', rates: [{ bound: 0.5 }] });
-    expect(getPowerAnalysis(forecast, 'slow').rates[0]?.failureRatio).toBeCloseTo(0.01, 3);
-    expect(forecast.placebo).toMatchObject({ kind: 'replayed', pods: 4 });
+    expect(getPowerAnalysis(forecast, 'slow')).toMatchObject({ unit: 's', failureRates: [{ bound: 0.5 }] });
+    expect(getPowerAnalysis(forecast, 'slow').failureRates[0]?.failureRatio).toBeCloseTo(0.01, 3);
+    expect(forecast.backtest).toMatchObject({ kind: 'replayed', pods: 4 });
   });
 
   test('never estimates an earlier detection when two metrics share the evidence score', () => {
@@ -112,13 +112,13 @@ describe('buildPlanForecast', () => {
       'errors',
     );
     const shared = getPowerAnalysis(
-      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC, LATENCY_METRIC], {}, { bounds: [0.5] }), [
+      buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC, LATENCY_METRIC], {}, { latencyBounds: [0.5] }), [
         errors,
       ]),
       'errors',
     );
     const getTimeToDetect3x = (analysis: MetricPowerAnalysis): number =>
-      analysis.whole.find(({ worse }) => worse === 3)?.ms ?? Number.POSITIVE_INFINITY;
+      analysis.detections.find(({ regressionFactor }) => regressionFactor === 3)?.medianMs ?? Number.POSITIVE_INFINITY;
 
     expect(getTimeToDetect3x(shared)).toBeGreaterThanOrEqual(getTimeToDetect3x(alone));
     expect(getTimeToDetect3x(alone)).toBeLessThan(Number.POSITIVE_INFINITY);
@@ -128,30 +128,30 @@ describe('buildPlanForecast', () => {
     const idle = intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, requestsPerSecond: 0 }));
     const errorSample: Sample = {
       metric: 'errors',
-      arm: 'stable',
+      version: 'stable',
       kind: 'error',
       code: 'metrics-unreachable',
       message: '503',
       retryAfterMs: null,
     };
-    const emptySample: Sample = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
+    const emptySample: Sample = { metric: 'errors', version: 'stable', kind: 'no-data', why: 'empty' };
     const forecastFirstMetric = (samples: readonly Sample[]) =>
       buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), samples).metrics[0];
 
-    expect(forecastFirstMetric([idle])).toMatchObject({ kind: 'unknown', why: { kind: 'idle' } });
-    expect(forecastFirstMetric([emptySample])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
+    expect(forecastFirstMetric([idle])).toMatchObject({ kind: 'unknown', unavailableReason: { kind: 'idle' } });
+    expect(forecastFirstMetric([emptySample])).toMatchObject({ kind: 'unknown', unavailableReason: { kind: 'empty' } });
     expect(
       buildForecastOrThrow(buildCalibratedPlan([LATENCY_METRIC]), [
         intervalsToHistogramSample(generatePodIntervals(STEADY_TRAFFIC)),
       ]).metrics,
-    ).toMatchObject([{ why: { kind: 'bounds' } }]);
-    expect(forecastFirstMetric([])).toMatchObject({ kind: 'unknown', why: { kind: 'empty' } });
+    ).toMatchObject([{ unavailableReason: { kind: 'bounds' } }]);
+    expect(forecastFirstMetric([])).toMatchObject({ kind: 'unknown', unavailableReason: { kind: 'empty' } });
     expect(forecastFirstMetric([errorSample])).toMatchObject({
       kind: 'unknown',
-      why: { kind: 'error', message: '503' },
+      unavailableReason: { kind: 'error', message: '503' },
     });
     expect(buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC]), [emptySample])).toMatchObject({
-      placebo: null,
+      backtest: null,
       advice: [],
     });
   });
@@ -171,7 +171,7 @@ describe('buildPlanForecast', () => {
 
 describe('advice in the forecast', () => {
   const buildSteps = (weights: readonly number[], intervalMs: number): Plan['steps'] =>
-    weights.map((weight) => ({ asked: weight, weight, intervalMs, canaryReplicas: 1, approval: false }));
+    weights.map((weight) => ({ configuredWeight: weight, weight, intervalMs, canaryReplicas: 1, approval: false }));
   const computeAdvice = (changes: Partial<Plan>, trafficChanges: Partial<StableTrafficOptions>) =>
     buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], changes), [
       intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, ...trafficChanges })),
@@ -186,14 +186,14 @@ describe('advice in the forecast', () => {
     if (first?.kind !== 'first-weight') throw new Error('no such advice');
 
     expect(first.weight).toBe(100);
-    expect(first.better.requests).toBeLessThan(first.now.requests / 4);
+    expect(first.improved.requests).toBeLessThan(first.now.requests / 4);
   });
 
   test('does not advise a smaller first weight if traffic is split by pods', () => {
-    const { abilities } = buildThreeStepPlan();
-    const pods = { ...abilities, unit: 'pods' as const };
+    const { capabilities } = buildThreeStepPlan();
+    const pods = { ...capabilities, splitUnit: 'pods' as const };
     const advice = computeAdvice(
-      { steps: buildSteps([2_500, 5_000], 60_000), abilities: pods },
+      { steps: buildSteps([2_500, 5_000], 60_000), capabilities: pods },
       { requestsPerSecond: 2_000, seconds: 600 },
     );
 
@@ -210,7 +210,7 @@ describe('advice in the forecast', () => {
     const advisedPlan = { steps: buildSteps([500, 1_000, 2_000, 5_000, 8_000], longer.firstMs) };
 
     expect(longer.now).toBe(3);
-    expect(longer.better).toBe(2);
+    expect(longer.improved).toBe(2);
     expect(longer.firstMs).toBeLessThanOrEqual(100_000);
     expect(computeAdvice(advisedPlan, {}).filter(({ kind }) => kind === 'interval')).toEqual([]);
   });
@@ -235,7 +235,7 @@ describe('advice in the forecast', () => {
 
   test('advises direct scraping if a slow scrape interval would cost requests', () => {
     const { timings } = buildThreeStepPlan();
-    const slowTimings = { ...timings, sampleMs: 15_000, minWindowMs: 60_000 };
+    const slowTimings = { ...timings, queryIntervalMs: 15_000, minWindowMs: 60_000 };
     const advice = computeAdvice(
       { steps: buildSteps([500, 5_000], 120_000), timings: slowTimings },
       { scrapeMs: 15_000 },

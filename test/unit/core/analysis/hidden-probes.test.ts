@@ -8,10 +8,10 @@ import { withCountedScrapes } from '../../../../src/preflight/preset-signals.ts'
 import { createRandomStream } from '../../../sandbox/random.ts';
 
 const SIGNALS: Signals = {
-  ...{ off: [], statusLabel: null, podLabel: 'pod', routeLabels: [], routes: [], scrapes: 'not-counted' },
+  ...{ disabledChecks: [], statusLabel: null, podLabel: 'pod', routeLabels: [], routes: [], scrapes: 'not-counted' },
   ...{ baseline: [], probes: [] },
 };
-const TWO_PROBES = Array.from({ length: 2 }, () => ({ everyMs: 10_000, isStartup: false }));
+const TWO_PROBES = Array.from({ length: 2 }, () => ({ intervalMs: 10_000, isStartup: false }));
 
 /** Builds 15 minutes of one pod that counts some probes every 10 s, users at random times, and a burst halfway. */
 const buildHistory = ({ probes = 0, perScrape = 0, rps = 0, burst = 0, scrapeSeconds = 15, seed = 1 }): Sample => {
@@ -24,7 +24,7 @@ const buildHistory = ({ probes = 0, perScrape = 0, rps = 0, burst = 0, scrapeSec
     const others = probes * Math.floor(at / 10 + 0.3) + (perScrape * at) / scrapeSeconds + (at > 450 ? burst : 0);
     points.push([at * 1000, users + others]);
   }
-  return { metric: 'm', arm: 'stable', kind: 'counters', requests: [{ id: 'a', pod: 'a', points }], failures: [] };
+  return { metric: 'm', version: 'stable', kind: 'counters', requests: [{ id: 'a', pod: 'a', points }], failures: [] };
 };
 
 const countInferred = (history: Parameters<typeof buildHistory>[0]): number =>
@@ -69,7 +69,7 @@ test.each([
 });
 
 test.each([
-  ['path', { scrapes: 'counted', direct: { prometheusMs: 30_000, scrapes: 'maybe' } }],
+  ['path', { scrapes: 'counted', directScrape: { prometheusMs: 30_000, scrapes: 'maybe' } }],
   ['endpoint', { scrapes: 'not-counted' }],
 ])('a series with %s="metrics" gives the other metrics %o', (label, expected) => {
   const requests = [
@@ -82,7 +82,7 @@ test.each([
       ] as const,
     },
   ];
-  const history: Sample = { metric: 'other', arm: 'stable', kind: 'counters', requests, failures: [] };
+  const history: Sample = { metric: 'other', version: 'stable', kind: 'counters', requests, failures: [] };
 
   expect(withCountedScrapes({ signals: SIGNALS } as EvidenceSpec, [history], 'maybe').signals).toEqual({
     ...SIGNALS,

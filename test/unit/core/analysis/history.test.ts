@@ -13,14 +13,14 @@ const buildBucketSeries = (id: string, bound: number, ...points: Points): Bucket
 });
 const buildCounterSample = (requests: readonly Series[], failures: readonly Series[]): Sample => ({
   metric: 'm',
-  arm: 'stable',
+  version: 'stable',
   kind: 'counters',
   requests,
   failures,
 });
 const buildHistogramSample = (...bucketSeries: BucketSeries[]): Sample => ({
   metric: 'm',
-  arm: 'stable',
+  version: 'stable',
   kind: 'buckets',
   buckets: bucketSeries,
 });
@@ -126,8 +126,8 @@ describe('listPodCountsPerScrapeInterval', () => {
   });
 
   test.each<[string, Sample]>([
-    ['no data', { metric: 'm', arm: 'stable', kind: 'no-data', why: 'empty' }],
-    ['a value', { metric: 'm', arm: 'stable', kind: 'value', value: 3, at: 0 }],
+    ['no data', { metric: 'm', version: 'stable', kind: 'no-data', why: 'empty' }],
+    ['a value', { metric: 'm', version: 'stable', kind: 'value', value: 3, at: 0 }],
     ['no series', buildCounterSample([], [])],
     ['failures without requests', buildCounterSample([], [buildSeries('a', 'p', [0, 0], [5_000, 3])])],
     ['one point', buildCounterSample([buildSeries('a', 'p', [0, 5])], [buildSeries('a', 'p', [0, 5])])],

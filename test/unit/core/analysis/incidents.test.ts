@@ -53,7 +53,7 @@ const generateHistory = (service: SimulatedService, incidents: readonly Incident
 };
 
 const estimateBurstSize = (service: SimulatedService, incidents?: readonly Incident[]): number =>
-  estimateDispersionAndTolerance(generateHistory(service, incidents), 1).phi;
+  estimateDispersionAndTolerance(generateHistory(service, incidents), 1).dispersion;
 
 const computeMedianBurstSize = (service: Omit<SimulatedService, 'seed'>, incidents?: readonly Incident[]): number =>
   Array.from({ length: 21 }, (_, seed) => estimateBurstSize({ ...service, seed }, incidents)).sort(

@@ -12,11 +12,11 @@ import {
 
 const SCRAPE_INTERVAL_MS = 1_000;
 const OPTIONS = {
-  scope: 'requests|canary',
-  podScope: 'pod|canary',
+  keyPrefix: 'requests|canary',
+  podKeyPrefix: 'pod|canary',
   since: 0,
   scrapeMs: SCRAPE_INTERVAL_MS,
-  falls: new Map(),
+  decreasesByPod: new Map(),
 };
 const buildSeries = (id: string, pod: string | null, ...points: (readonly [number, number])[]): Series => ({
   id,
@@ -69,7 +69,10 @@ describe('extractCounterIncrements', () => {
 
   test('counts a new pod from zero only if it first appears after `bornAfter`', () => {
     const extractFromNewPod = (at: number) =>
-      extractCounterIncrements({}, [buildSeries('a', 'p', [at, 3], [at + 1_000, 5])], { ...OPTIONS, bornAfter: 4_000 });
+      extractCounterIncrements({}, [buildSeries('a', 'p', [at, 3], [at + 1_000, 5])], {
+        ...OPTIONS,
+        newPodsSince: 4_000,
+      });
 
     expect(sumIncrements(extractFromNewPod(5_000).increments)).toBe(5);
     expect(sumIncrements(extractFromNewPod(4_000).increments)).toBe(2);
@@ -115,7 +118,7 @@ describe('extractCounterIncrements', () => {
 
     const failures = extractCounterIncrements(requests.cursors, [buildSeries('500', 'p', [4_000, 2])], {
       ...OPTIONS,
-      scope: 'failures|canary',
+      keyPrefix: 'failures|canary',
     });
 
     expect(sumIncrements(failures.increments)).toBe(2);
@@ -126,28 +129,28 @@ describe('extractCounterIncrements', () => {
 
     const stable = extractCounterIncrements(canary.cursors, [buildSeries('b', 'p', [4_000, 800])], {
       ...OPTIONS,
-      scope: 'requests|stable',
-      podScope: 'pod|stable',
+      keyPrefix: 'requests|stable',
+      podKeyPrefix: 'pod|stable',
     });
 
     expect(sumIncrements(stable.increments)).toBe(0);
   });
 
   describe('a pod whose counters restarted without a container restart', () => {
-    const falls: ReadonlyMap<string, CounterDecrease> = new Map([['p', 'restart']]);
+    const decreasesByPod: ReadonlyMap<string, CounterDecrease> = new Map([['p', 'restart']]);
     const high = [buildSeries('a', 'p', [1_000, 500], [2_000, 510])];
     const low = [buildSeries('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9], [5_000, 15])];
 
     test('resumes counting from the restarted counter’s value, and reports the gap', () => {
       const { cursors } = extractCounterIncrements({}, high, OPTIONS);
       const extracted = extractCounterIncrements(
-        resumeRestartedCounters(cursors, low, { ...OPTIONS, falls }),
+        resumeRestartedCounters(cursors, low, { ...OPTIONS, decreasesByPod }),
         low,
         OPTIONS,
       );
 
       expect(extracted.increments.map(({ amount }) => amount)).toEqual([5, 6]);
-      expect(detectCountingGap(cursors, extracted.cursors, low, { ...OPTIONS, falls })).toBe('lost');
+      expect(detectCountingGap(cursors, extracted.cursors, low, { ...OPTIONS, decreasesByPod })).toBe('lost');
     });
 
     test.each([
@@ -171,7 +174,7 @@ describe('extractCounterIncrements', () => {
   });
 
   describe('a pod whose counters decreased', () => {
-    const withDecreases = (falls: ReadonlyMap<string, CounterDecrease>) => ({ ...OPTIONS, falls });
+    const withDecreases = (decreasesByPod: ReadonlyMap<string, CounterDecrease>) => ({ ...OPTIONS, decreasesByPod });
     const reset = withDecreases(new Map([['p', 'reset']]));
     const skewed = withDecreases(new Map([['p', 'drop']]));
 

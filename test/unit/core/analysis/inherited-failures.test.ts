@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
 import {
   buildRolloutAtFirstWeight,
@@ -27,15 +28,24 @@ const analyseUpdatedStable = (
     oldStableValues.length - 1,
   );
   const stepMetric = { name: 'p99', verdict: 'pass', canary: 0.1, unit: 's', explanation: '' } as const;
-  const rollout: Rollout = {
-    ...rolloutInLastStep,
-    steps: rolloutInLastStep.steps.map((step, index) => ({
-      ...step,
-      metrics: [{ ...stepMetric, stable: oldStableValues[index] ?? null, requests: null, failures: null, odds: null }],
-    })),
-  };
-  const value = (arm: 'stable' | 'canary', value: number) =>
-    ({ metric: 'p99', arm, kind: 'value', value, at: ROLLOUT_START }) as const;
+  const rollout: Rollout = updateRollout(rolloutInLastStep, {
+    record: {
+      steps: rolloutInLastStep.record.steps.map((step, index) => ({
+        ...step,
+        metrics: [
+          {
+            ...stepMetric,
+            stable: oldStableValues[index] ?? null,
+            requests: null,
+            failures: null,
+            odds: null,
+          },
+        ],
+      })),
+    },
+  });
+  const value = (version: 'stable' | 'canary', value: number) =>
+    ({ metric: 'p99', version, kind: 'value', value, at: ROLLOUT_START }) as const;
   const samples = [value('stable', 0.9), value('canary', 0.1)];
   return getFirstMetricState(
     recordMetricSamples(
@@ -55,13 +65,13 @@ describe('an updated stable that exceeds a threshold', () => {
   ])(
     'does not fail the updated stable by a range that includes an old version above %s',
     (_limit, change, oldStableValues) => {
-      const { verdict, noDataWhy } = analyseUpdatedStable(
+      const { verdict, noDataReason } = analyseUpdatedStable(
         { query: RANGE_QUERY_BY_WORKLOAD, ...change },
         oldStableValues,
       );
 
       expect(verdict.kind).toBe('pending');
-      expect(noDataWhy).toContain('still includes the old version');
+      expect(noDataReason).toContain('still includes the old version');
     },
   );
 
@@ -72,18 +82,18 @@ describe('an updated stable that exceeds a threshold', () => {
   });
 
   test('ignores a gauge while old pods may still report it, and fails the updated stable afterwards', () => {
-    expect(analyseUpdatedStable({ query: GAUGE_QUERY }, [0.9], 20).noDataWhy).toContain('pods of the old version');
+    expect(analyseUpdatedStable({ query: GAUGE_QUERY }, [0.9], 20).noDataReason).toContain('pods of the old version');
     expect(analyseUpdatedStable({ query: GAUGE_QUERY }, [0.9], 90).verdict.kind).toBe('failed');
   });
 
   test('does not fail the updated stable by a recording rule whose range includes the old version', () => {
-    const { noDataWhy } = analyseUpdatedStable(
+    const { noDataReason } = analyseUpdatedStable(
       { query: 'workload:errors:ratio_rate5m{workload="{{deployment}}"}' },
       [0.9],
       90,
     );
 
-    expect(noDataWhy).toContain('still includes the old version');
+    expect(noDataReason).toContain('still includes the old version');
   });
 
   test.each([

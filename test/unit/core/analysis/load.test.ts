@@ -17,7 +17,7 @@ interface MockResponse {
 
 const REQUEST: PlannedRequest = {
   ...{ method: 'GET', path: '/a', port: '80', scheme: 'http', rate: 5 },
-  ...{ status: null, withinMs: 5_000, minSize: null, comparesLatency: true },
+  ...{ status: null, timeoutMs: 5_000, minSize: null, comparesLatency: true },
 };
 const ANALYSIS_SETTINGS = { rollbackOdds: 30, minFailures: 3, ignoreFirstMs: 0 };
 
@@ -33,14 +33,14 @@ const runLoad = (
       const version = slot % 2 === 0 ? 'canary' : 'stable';
       const { status = 200, bytes = 1_000, ms = 40 } = respond(version, second);
       const podAgeMs = version === 'canary' ? second * 1_000 : Number.POSITIVE_INFINITY;
-      return { request: 0, arm: version, ms, podAgeMs, response: { kind: 'response', status, bytes } };
+      return { request: 0, version: version, latencyMs: ms, podAgeMs, response: { kind: 'response', status, bytes } };
     });
     const options = {
       load: { requests: [request], rounds: 60 },
-      judgement: ANALYSIS_SETTINGS,
+      analysis: ANALYSIS_SETTINGS,
       step: Math.floor(second / 60) - 1,
     };
-    state = analyseLoadTestRound(state, { at: second * 1_000, results, trouble: null }, options);
+    state = analyseLoadTestRound(state, { at: second * 1_000, results, problem: null }, options);
   }
   return state;
 };

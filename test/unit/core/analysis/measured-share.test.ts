@@ -64,7 +64,7 @@ const buildSample = (world: World, version: VersionRole, deployment: string, now
     return { id: `${index}`, pod: `${deployment}-${index}`, points };
   });
   const scraped = requests.filter(({ points }) => points.length > 0);
-  return { metric: 'errors', arm: version, kind: 'counters', requests: scraped, failures: [] };
+  return { metric: 'errors', version: version, kind: 'counters', requests: scraped, failures: [] };
 };
 
 /** Plays one step, and returns the observed share after each second. */

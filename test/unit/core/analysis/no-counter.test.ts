@@ -135,29 +135,31 @@ describe('a rollout whose `requests` selects gauges', () => {
   test('counts nothing and reports no data if `requests` selects gauges', () => {
     const metric = getFirstMetricState(recordStableValues(buildRolloutAtFirstWeight(), rate));
 
-    expect(metric.noDataWhy).toBe("`requests` does not select counters. Stable's values keep decreasing");
+    expect(metric.noDataReason).toBe("`requests` does not select counters. Stable's values keep decreasing");
     expect(metric.total.stable).toEqual({ requests: 0, failures: 0 });
   });
 
   test('skips the gauge check if stable’s history was already checked in pre-flight', () => {
     const calibration = {
-      phi: 1,
+      dispersion: 1,
       tolerance: 1.1,
-      bounds: [],
-      part: 1,
-      history: { ms: 900_000, requestsPerSecond: 9, failureRatio: 0 },
+      latencyBounds: [],
+      evidenceShare: 1,
+      history: { durationMs: 900_000, requestsPerSecond: 9, failureRatio: 0 },
     };
-    const { judgement } = buildRolloutAtFirstWeight().plan;
-    const rollout = buildRolloutAtFirstWeight({ judgement: { ...judgement, metrics: { errors: calibration } } });
+    const { analysis } = buildRolloutAtFirstWeight().plan;
+    const rollout = buildRolloutAtFirstWeight({ analysis: { ...analysis, metrics: { errors: calibration } } });
 
-    expect(getFirstMetricState(recordStableValues(rollout, rate)).noDataWhy).toBeNull();
+    expect(getFirstMetricState(recordStableValues(rollout, rate)).noDataReason).toBeNull();
   });
 
   test('reports no gauge for real counters, or while traffic returns to the updated stable', () => {
-    expect(getFirstMetricState(recordStableValues(buildRolloutAtFirstWeight(), (index) => index)).noDataWhy).toBeNull();
+    expect(
+      getFirstMetricState(recordStableValues(buildRolloutAtFirstWeight(), (index) => index)).noDataReason,
+    ).toBeNull();
     expect(
       getFirstMetricState(recordStableValues(withTrafficReturningToStable(buildRolloutAtFirstWeight(), 8_000), rate))
-        .noDataWhy,
+        .noDataReason,
     ).toBeNull();
   });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
 import {
   buildErrorCounterSample,
@@ -23,7 +24,7 @@ const recordScrape = (rollout: Rollout, seconds: number, totals: CounterTotals, 
   ];
   const stable: Sample = {
     metric: 'errors',
-    arm: 'stable',
+    version: 'stable',
     kind: 'counters',
     failures: buildSeries(totals[0]),
     requests: buildSeries(totals[1]),
@@ -39,11 +40,10 @@ const recordScrape = (rollout: Rollout, seconds: number, totals: CounterTotals, 
 /** Returns the rollout with the point of no return at 16s, and with traffic returning to stable from 25s. */
 const withStableUpdated = (rollout: Rollout): Rollout => {
   const returningRollout = withTrafficReturningToStable(rollout, 8_000);
-  return {
-    ...returningRollout,
-    committedAt: toTimestamp(16),
+  return updateRollout(returningRollout, {
+    promotion: { committedAt: toTimestamp(16) },
     stage: { ...returningRollout.stage, since: toTimestamp(25) },
-  };
+  });
 };
 
 describe('the scrape interval in which stable was updated', () => {

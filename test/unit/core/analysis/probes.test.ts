@@ -9,9 +9,9 @@ import { withoutProbeRequests } from '../../../../src/core/analysis/counting/pro
 import { detectRouteLabels, isProbeRoute } from '../../../../src/core/analysis/counting/routes.ts';
 
 const SIGNALS: Signals = {
-  ...{ off: [], statusLabel: 'code', podLabel: 'pod', routeLabels: [], routes: [], scrapes: 'not-counted' },
+  ...{ disabledChecks: [], statusLabel: 'code', podLabel: 'pod', routeLabels: [], routes: [], scrapes: 'not-counted' },
   baseline: [],
-  probes: [{ route: null, everyMs: 10_000, isStartup: false }],
+  probes: [{ route: null, intervalMs: 10_000, isStartup: false }],
 };
 
 /** Builds one reading every 15s from its numbers of successes and 503s. */
@@ -22,7 +22,7 @@ const buildReadings = (counts: readonly (readonly [ok: number, unavailable?: num
   }));
 
 const countUserRequests = (scrapeReadings: readonly ScrapeReading[], options = {}) =>
-  withoutProbeRequests(scrapeReadings, {}, { arm: 'canary', signals: SIGNALS, ...options }).readings.map(
+  withoutProbeRequests(scrapeReadings, {}, { version: 'canary', signals: SIGNALS, ...options }).readings.map(
     ({ requests, failures }) => [requests, failures[0]],
   );
 
@@ -40,7 +40,7 @@ describe('subtraction of probe requests without a path label', () => {
           counts: { 'requests ': fast + slow, '>0.05 ': slow },
         }));
 
-        for (const reading of withoutProbeRequests(readings, {}, { arm: 'canary', signals: SIGNALS }).readings)
+        for (const reading of withoutProbeRequests(readings, {}, { version: 'canary', signals: SIGNALS }).readings)
           expect(Math.max(reading.failures[0] ?? 0, reading.counts['>0.05 '] ?? 0)).toBeLessThanOrEqual(
             reading.requests,
           );
@@ -62,7 +62,7 @@ describe('subtraction of probe requests without a path label', () => {
   });
 
   test('stops subtracting an inferred probe once a pod has gone without it for two periods', () => {
-    const signals = { ...SIGNALS, probes: [{ route: null, everyMs: 10_000, isStartup: false, isInferred: true }] };
+    const signals = { ...SIGNALS, probes: [{ route: null, intervalMs: 10_000, isStartup: false, isInferred: true }] };
 
     expect(
       countUserRequests(buildReadings([[1], [0], [0], [1], [2]]), { signals }).map(([requestCount]) => requestCount),
@@ -72,17 +72,19 @@ describe('subtraction of probe requests without a path label', () => {
   test('takes gRPC probes from the successful calls only', () => {
     const counts = { 'requests ': 6, 'OK ': 1, 'PermissionDenied ': 5 };
     const scrape = { pod: 'c', from: 0, to: 30_000, requests: 6, failures: [0], counts };
-    const { readings } = withoutProbeRequests([scrape], {}, { arm: 'canary', signals: SIGNALS });
+    const { readings } = withoutProbeRequests([scrape], {}, { version: 'canary', signals: SIGNALS });
 
     expect(readings[0]?.counts).toEqual({ 'requests ': 5, 'OK ': 0, 'PermissionDenied ': 5 });
   });
 
   test('subtracts a smoke test request once', () => {
-    const checks = { at: 20_000, requests: [{ path: '/pay', status: null }] };
+    const smokeRequests = { at: 20_000, requests: [{ path: '/pay', status: null }] };
     const signals = { ...SIGNALS, probes: [] };
 
     expect(
-      countUserRequests(buildReadings([[5], [5], [5]]), { signals, checks }).map(([requestCount]) => requestCount),
+      countUserRequests(buildReadings([[5], [5], [5]]), { signals, smokeRequests }).map(
+        ([requestCount]) => requestCount,
+      ),
     ).toEqual([5, 4, 5]);
   });
 
@@ -91,7 +93,7 @@ describe('subtraction of probe requests without a path label', () => {
       ...SIGNALS,
       probes: [],
       scrapes: 'counted',
-      direct: { prometheusMs: 15_000, scrapes: 'not-counted' },
+      directScrape: { prometheusMs: 15_000, scrapes: 'not-counted' },
     };
     const everySecond = buildReadings(Array(60).fill([1])).map((reading, index) => ({
       ...reading,
@@ -106,7 +108,7 @@ describe('subtraction of probe requests without a path label', () => {
   });
 
   test("a new pod's first direct scrapes lose at most one user for each probe", () => {
-    const signals = { ...SIGNALS, scrapes: 'counted', direct: { prometheusMs: 15_000, scrapes: 'maybe' } };
+    const signals = { ...SIGNALS, scrapes: 'counted', directScrape: { prometheusMs: 15_000, scrapes: 'maybe' } };
     const everySecond = buildReadings([[0], [0], [5], [5]]).map((reading, index) => ({
       ...reading,
       from: index * 1_000,
@@ -159,8 +161,8 @@ test('lists only the probes that send an HTTP request to the pod', () => {
   expect(
     listPodProbes({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [container] } }),
   ).toEqual([
-    { container: 'app', path: '/ready', everyMs: 5_000, isStartup: false },
-    { container: 'app', path: '/up', everyMs: 10_000, isStartup: true },
+    { container: 'app', path: '/ready', intervalMs: 5_000, isStartup: false },
+    { container: 'app', path: '/up', intervalMs: 10_000, isStartup: true },
   ]);
 });
 
@@ -186,7 +188,7 @@ test.each([
   const points = Array.from({ length: 60 }, (_, scrape) => [scrape * 15_000, offset(scrape) + 10 * scrape] as const);
   const history = {
     metric: 'm',
-    arm: 'stable',
+    version: 'stable',
     kind: 'counters',
     requests: [{ id: 'a', pod: 'a', points }],
     failures: [],

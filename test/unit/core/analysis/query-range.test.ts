@@ -19,10 +19,10 @@ const NOW = ROLLOUT_START + 40_000;
 
 const shortenRanges = (
   query: string,
-  arm: VersionRole = 'canary',
+  version: VersionRole = 'canary',
   change: Partial<MeasuredSpec> = {},
   rollout = buildRolloutAtFirstWeight(),
-) => shortenQueryRanges(rollout, { ...P99_THRESHOLD_METRIC, query, ...change }, arm, NOW);
+) => shortenQueryRanges(rollout, { ...P99_THRESHOLD_METRIC, query, ...change }, version, NOW);
 
 describe('shortenQueryRanges', () => {
   test('shortens the canary’s ranges to the rollout’s start, and lists the excluded parts', () => {
@@ -79,12 +79,13 @@ describe('shortenQueryRanges', () => {
  */
 type RangeValues = readonly [whole: number, cut?: number | null];
 
-const buildValueSample = (arm: VersionRole, [value, shortenedValue]: RangeValues): Sample => {
-  const whole = { metric: 'p99', arm, kind: 'value', value, at: NOW } as const;
+const buildValueSample = (version: VersionRole, [value, shortenedValue]: RangeValues): Sample => {
+  const whole = { metric: 'p99', version, kind: 'value', value, at: NOW } as const;
   if (shortenedValue === undefined) return whole;
   return {
     ...whole,
-    cut: shortenedValue === null ? { ...whole, kind: 'no-data', why: 'empty' } : { ...whole, value: shortenedValue },
+    shortened:
+      shortenedValue === null ? { ...whole, kind: 'no-data', why: 'empty' } : { ...whole, value: shortenedValue },
   };
 };
 
@@ -172,7 +173,7 @@ describe('a total of the updated stable that is below `min`', () => {
 describe('a canary rate below `min` while the canary is younger than the range', () => {
   const recordCanaryValue = (query: string, value: number): Rollout => {
     const rollout = buildRolloutAtFirstWeight({ metrics: [{ ...P99_THRESHOLD_METRIC, query, max: null, min: 100 }] });
-    const withTraffic = { ...rollout, traffic: { ...rollout.traffic, firstAt: ROLLOUT_START } };
+    const withTraffic = { ...rollout, traffic: { ...rollout.traffic, firstTrafficAt: ROLLOUT_START } };
     return recordMetricSamples(
       withTraffic,
       ['p99'],
@@ -185,7 +186,7 @@ describe('a canary rate below `min` while the canary is younger than the range',
     const rollout = recordCanaryValue(`sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 14);
 
     expect(getFirstMetricState(rollout).verdict.kind).toBe('pass');
-    expect(rollout.warnings).toHaveLength(1);
+    expect(rollout.record.warnings).toHaveLength(1);
   });
 
   test.each([

@@ -18,7 +18,7 @@ const INSTANT_QUERY = 'max(queue_length{pod=~"{{pods}}"})';
 
 const buildPlanWithScrapeInterval = (scrapeSeconds: number, intervalMs: number, change: Partial<Plan> = {}): Plan => {
   const plan = buildThreeStepPlan(change);
-  const timings = { ...plan.timings, minWindowMs: 4_000 * scrapeSeconds, counterMs: 1_000 * scrapeSeconds };
+  const timings = { ...plan.timings, minWindowMs: 4_000 * scrapeSeconds, counterIntervalMs: 1_000 * scrapeSeconds };
   return { ...plan, timings, steps: plan.steps.map((step) => ({ ...step, intervalMs })) };
 };
 
@@ -56,7 +56,7 @@ describe('the delay before a step’s first query', () => {
   test('waits two scrapes in every step if traffic is split by pods', () => {
     expect(
       listFirstQueryDelays(
-        buildPlanWithScrapeInterval(15, 10_000, { abilities: POD_SPLIT_CAPABILITIES }),
+        buildPlanWithScrapeInterval(15, 10_000, { capabilities: POD_SPLIT_CAPABILITIES }),
         WINDOW_QUERY,
       ),
     ).toEqual([31_000, 31_000, 31_000]);

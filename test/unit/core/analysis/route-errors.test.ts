@@ -10,8 +10,11 @@ const buildCounts = ([failures, requests]: Counts) => ({
   [toRouteCountKey(FAILED_KEY, '/pay')]: failures,
 });
 
-const compareRoutes = (canary: Counts, stable: Counts, phi = 1) =>
-  findWorstRoute([{ step: 0, canary: buildCounts(canary), stable: buildCounts(stable), due: 1_000 }], phi);
+const compareRoutes = (canary: Counts, stable: Counts, dispersion = 1) =>
+  findWorstRoute(
+    [{ step: 0, canary: buildCounts(canary), stable: buildCounts(stable), expectedRequests: 1_000 }],
+    dispersion,
+  );
 
 const computeBinomialProbability = ([failures, requests]: Counts, rate: number): number => {
   let ways = 1;

@@ -7,7 +7,13 @@ const SCRAPE_COUNT = 60;
 
 const buildHistory = (readCounter: (scrape: number) => number): Sample => {
   const points = Array.from({ length: SCRAPE_COUNT }, (_, scrape) => [scrape * 15_000, readCounter(scrape)] as const);
-  return { metric: 'errors', arm: 'stable', kind: 'counters', requests: [{ id: 'a', pod: 'a', points }], failures: [] };
+  return {
+    metric: 'errors',
+    version: 'stable',
+    kind: 'counters',
+    requests: [{ id: 'a', pod: 'a', points }],
+    failures: [],
+  };
 };
 
 const findWarning = (history: Sample) =>

@@ -1,8 +1,8 @@
-// These tests use fixed seeds of test/bench/judgement/app/sticky.ts, the benchmark that measures the rates.
+// These tests use fixed seeds of test/bench/analysis/app/sticky.ts, the benchmark that measures the rates.
 import { describe, expect, test } from 'vitest';
 import type { CountedSpec } from '../../../../src/base/model/metric-spec.ts';
 import { calibrateMetric } from '../../../../src/core/analysis/service/calibration.ts';
-import { runAnalysedRelease } from '../../../bench/judgement/app/release.ts';
+import { runAnalysedRelease } from '../../../bench/analysis/app/release.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../../sandbox/app/incidents.ts';
 import { type Scenario, STATUS_HANGS } from '../../../sandbox/app/scenario.ts';
 import { generateCounterHistory } from '../rollout/generated-history.ts';
@@ -20,7 +20,7 @@ describe('phi with `sticky`', () => {
       1,
       null,
       isSticky,
-    ).phi;
+    ).dispersion;
 
   test('with `sticky`, phi includes bursts that hit all pods, because one client may have caused them', () => {
     expect(calibratePhi(8, false)).toBe(1);
@@ -28,7 +28,7 @@ describe('phi with `sticky`', () => {
   });
 
   test('with `sticky`, phi is 1 for independent failures, and is assumed to be 5 without history', () => {
-    expect([calibratePhi(1, true), calibrateMetric(ERRORS, null, 1, null, true).phi]).toEqual([1, 5]);
+    expect([calibratePhi(1, true), calibrateMetric(ERRORS, null, 1, null, true).dispersion]).toEqual([1, 5]);
   });
 });
 

@@ -38,11 +38,17 @@ describe('a measurement checked against thresholds', () => {
     [4, 3, 'failed'],
   ] as const)(
     'with `failure-limit: 2`, %i measurements with %i failures give the verdict %s',
-    (measurements, failed, kind) => {
+    (measurements, failedInStep, kind) => {
       const spec = { ...limits, failureLimit: 2 };
 
       expect(
-        analyseThresholdMetric(spec, { measurements, failed, failedInAll: failed, why: null, subject: 'canary' }).kind,
+        analyseThresholdMetric(spec, {
+          measurements,
+          failedInStep,
+          failedInRollout: failedInStep,
+          why: null,
+          versionUnderTest: 'canary',
+        }).kind,
       ).toBe(kind);
     },
   );
@@ -50,10 +56,10 @@ describe('a measurement checked against thresholds', () => {
 
 const buildMeasurementCounts = (change: Partial<MeasurementCounts>): MeasurementCounts => ({
   measurements: 1,
-  failed: 0,
-  failedInAll: 0,
+  failedInStep: 0,
+  failedInRollout: 0,
   why: null,
-  subject: 'canary',
+  versionUnderTest: 'canary',
   ...change,
 });
 
@@ -65,29 +71,34 @@ describe('the explanation of a threshold verdict', () => {
   test.each<[string, typeof P99_THRESHOLD_METRIC, Partial<MeasurementCounts>, string]>([
     ['before the first measurement', P99_THRESHOLD_METRIC, { measurements: 0 }, 'not measured yet'],
     ['when no measurement failed', P99_THRESHOLD_METRIC, {}, 'within its thresholds'],
-    ['when a measurement failed', P99_THRESHOLD_METRIC, { failed: 1, why: BREACH_TEXT }, `canary value ${BREACH_TEXT}`],
+    [
+      'when a measurement failed',
+      P99_THRESHOLD_METRIC,
+      { failedInStep: 1, why: BREACH_TEXT },
+      `canary value ${BREACH_TEXT}`,
+    ],
     [
       'for the updated stable',
       P99_THRESHOLD_METRIC,
-      { failed: 1, why: BREACH_TEXT, subject: 'stable' },
+      { failedInStep: 1, why: BREACH_TEXT, versionUnderTest: 'stable' },
       `stable value ${BREACH_TEXT}`,
     ],
     [
       'while failures are within `failure-limit`',
       specWithFailureLimit,
-      { failed: 2, why: BREACH_TEXT },
+      { failedInStep: 2, why: BREACH_TEXT },
       '2 of 2 tolerated failures',
     ],
     [
       'when failures exceed `failure-limit`',
       specWithFailureLimit,
-      { failed: 3, why: BREACH_TEXT },
+      { failedInStep: 3, why: BREACH_TEXT },
       `canary value ${BREACH_TEXT} (3 failed measurements, 2 tolerated)`,
     ],
     [
       'when failures exceeded `failure-limit` earlier, without a rollback',
       specWithFailureLimit,
-      { failed: 3 },
+      { failedInStep: 3 },
       'canary value was outside its thresholds earlier (3 failed measurements, 2 tolerated)',
     ],
   ])('explains the threshold verdict %s', (_, spec, change, explanation) => {
@@ -101,25 +112,25 @@ describe('`failed-checks`', () => {
   test.each<[string, Partial<MeasurementCounts>, string, string]>([
     [
       'hold the weight while a check fails',
-      { failed: 1, failedInAll: 1, why: BREACH_TEXT },
+      { failedInStep: 1, failedInRollout: 1, why: BREACH_TEXT },
       'held',
       `canary value ${BREACH_TEXT} (failed check 1 of 3)`,
     ],
     [
       'let the rollout continue when the next check passes',
-      { failed: 1, failedInAll: 1 },
+      { failedInStep: 1, failedInRollout: 1 },
       'pass',
       'within its thresholds again (1 of 3 failed checks)',
     ],
     [
       'count failures across all steps',
-      { failed: 0, failedInAll: 2 },
+      { failedInStep: 0, failedInRollout: 2 },
       'pass',
       'within its thresholds again (2 of 3 failed checks)',
     ],
     [
       'roll back immediately on the third failure',
-      { failed: 1, failedInAll: 3, why: BREACH_TEXT },
+      { failedInStep: 1, failedInRollout: 3, why: BREACH_TEXT },
       'failed',
       `canary value ${BREACH_TEXT} (failed check 3 of 3)`,
     ],
@@ -127,11 +138,15 @@ describe('`failed-checks`', () => {
     ['are pending before the first measurement', { measurements: 0 }, 'pending', 'not measured yet'],
     [
       'wait for a step’s first measurement, despite earlier failures',
-      { measurements: 0, failedInAll: 2 },
+      { measurements: 0, failedInRollout: 2 },
       'pending',
       'not measured yet',
     ],
   ])('thresholds with `failed-checks: 3` %s', (_, change, kind, explanation) => {
-    expect(analyseThresholdMetric(spec, buildMeasurementCounts(change))).toEqual({ kind, odds: null, explanation });
+    expect(analyseThresholdMetric(spec, buildMeasurementCounts(change))).toEqual({
+      kind,
+      evidenceScore: null,
+      explanation,
+    });
   });
 });

@@ -10,7 +10,7 @@ const MINUTE = 60_000;
 /** Builds the history of one pod's request counter, by default over 15 minutes. */
 const buildHistory = (perMinute: number, minutes = 15): Sample => ({
   metric: 'errors',
-  arm: 'stable',
+  version: 'stable',
   kind: 'counters',
   requests: [
     {
@@ -22,10 +22,10 @@ const buildHistory = (perMinute: number, minutes = 15): Sample => ({
   failures: [],
 });
 
-const { judgement } = buildTestSpec({});
+const { analysis } = buildTestSpec({});
 const buildStepSettings = (minRequests = 20) => ({
   steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, approval: false })),
-  judgement: { ...judgement, minRequests, isPerStep: true as const },
+  analysis: { ...analysis, minRequests, isPerStep: true as const },
   noDataTimeoutMs: 5 * MINUTE,
 });
 
@@ -33,7 +33,7 @@ const findWarning = (history: Sample | null, settings: Parameters<typeof checkTr
   collectFindings((report) => checkTrafficIsSufficient('metric "errors"', history, settings, report))[0] ?? null;
 
 describe('low traffic without `min-requests`', () => {
-  const byDefault = { ...buildStepSettings(), judgement };
+  const byDefault = { ...buildStepSettings(), analysis };
 
   test('does not warn about a step with little traffic if `min-requests` is unset', () => {
     expect(findWarning(buildHistory(12), byDefault)).toBeNull();

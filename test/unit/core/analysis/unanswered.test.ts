@@ -4,7 +4,7 @@ import type { MetricState } from '../../../../src/base/model/rollout.ts';
 import { findUnansweredEvidence } from '../../../../src/core/analysis/comparison/unanswered.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 
-const PROBE = { route: null, everyMs: 10_000, isStartup: false };
+const PROBE = { route: null, intervalMs: 10_000, isStartup: false };
 
 test.each([
   { scrapes: 'maybe', stable: 12, isSuspect: false },
@@ -16,9 +16,9 @@ test.each([
     kind: 'counted',
     signals: { scrapes, probes: [PROBE, PROBE] },
   } as unknown as MetricSpec;
-  const step = { asked: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, approval: false };
+  const step = { configuredWeight: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, approval: false };
   const rollout = buildTestRollout({ plan: buildTestPlan({ metrics: [spec], steps: [step] }), step: 0 });
-  const traffic = { ...rollout.traffic, wanted: { ...rollout.traffic.wanted, canary: 5_000 } };
+  const traffic = { ...rollout.traffic, desired: { ...rollout.traffic.desired, canary: 5_000 } };
   const metric = { name: 'errors', traffic: { steps: [{ step: 0, ms: 12_000, canary: 0, stable }] } };
 
   const evidence = findUnansweredEvidence({ ...rollout, traffic }, metric as unknown as MetricState);

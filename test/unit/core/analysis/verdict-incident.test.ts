@@ -13,7 +13,7 @@ const POLL_SECONDS = 5;
 const INCIDENT_SECONDS = 60;
 
 const METRIC_WITH_CEILING = { ...COUNTED_ERROR_METRIC, ceiling: 0.02 };
-const CALIBRATION = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
+const CALIBRATION = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceShare: 1, history: null };
 const SETTINGS = buildEvidenceSettings(METRIC_WITH_CEILING, CALIBRATION, WEIGHTS.length, null);
 const NO_REQUESTS: RequestCounts = { requests: 0, failures: 0 };
 const ENOUGH_REQUESTS: RequestCounts = { requests: 99, failures: 0 };
@@ -42,10 +42,10 @@ const isVerdictFailed = (evidence: Evidence, step: number): boolean => {
     evidence,
   };
   const state = { streams: [stream], step: { stable: ENOUGH_REQUESTS, canary: ENOUGH_REQUESTS }, failuresByPod: {} };
-  const judgement = { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: CALIBRATION } };
+  const analysis = { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: CALIBRATION } };
   return (
-    analyseMetrics([{ spec: METRIC_WITH_CEILING, state }], { ...DEFAULT_ANALYSIS_CONTEXT, judgement, step })[0]
-      ?.kind === 'failed'
+    analyseMetrics([{ spec: METRIC_WITH_CEILING, state }], { ...DEFAULT_ANALYSIS_CONTEXT, analysis, step })[0]?.kind ===
+    'failed'
   );
 };
 
@@ -65,7 +65,12 @@ const isReleaseRolledBack = (
       return { requests, failures: Math.min(requests, failures) };
     };
     const part = WEIGHTS[step] ?? 0;
-    const counts = { step, subject: drawCounts(part, canary), reference: drawCounts(1 - part, 1), frozen: null };
+    const counts = {
+      step,
+      subject: drawCounts(part, canary),
+      reference: drawCounts(1 - part, 1),
+      referenceUpperLimit: null,
+    };
     evidence = updateEvidence(evidence, counts, SETTINGS);
     if (isVerdictFailed(evidence, step)) return true;
   }

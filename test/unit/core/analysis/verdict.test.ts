@@ -37,11 +37,11 @@ const METRIC_WITH_FLOOR = { ...COUNTED_ERROR_METRIC, floor: 0.005 };
 const DRY_RUN_METRIC = { ...COUNTED_ERROR_METRIC, dryRun: true };
 const TWO_METRICS = { errors: { ...COUNTED_ERROR_METRIC }, slow: { ...LATENCY_HISTOGRAM_METRIC } };
 const REQUIRES_EVIDENCE: Partial<AnalysisContext> = {
-  judgement: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence: 3 },
-  isLast: true,
+  analysis: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence: 3 },
+  isLastStep: true,
 };
 const HELD_LONG_ENOUGH: Partial<AnalysisContext> = { isHeldLongEnough: true };
-const UPDATED_STABLE: Partial<AnalysisContext> = { subject: 'stable', steps: 2 };
+const UPDATED_STABLE: Partial<AnalysisContext> = { versionUnderTest: 'stable', steps: 2 };
 const INCIDENT_POLL = buildPollCounts([8, 100], [152, 1_900]);
 
 const LATE_FAILURE_POLLS = [buildPollCounts([1, 732], [8, 5_267]), buildPollCounts([67, 234], [1, 266], { step: 2 })];
@@ -59,12 +59,15 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   ['stable lags behind', { ticks: [buildPollCounts([0, 600], [2, 5_400])], had: 340 }, { step: 1 }],
   ['no failures at all', buildSinglePollMetric([0, 1_500], [0, 28_500])],
   ['no failures of the canary', buildSinglePollMetric([0, 1_500], [30, 28_500])],
-  ['no failures, in clumps', buildSinglePollMetric([0, 1_500], [30, 28_500], { calibration: { phi: 3 } })],
+  ['no failures, in clumps', buildSinglePollMetric([0, 1_500], [30, 28_500], { calibration: { dispersion: 3 } })],
   [
     'no failures, in bursts too large for a bound',
-    buildSinglePollMetric([0, 40], [0, 760], { calibration: { phi: 55 } }),
+    buildSinglePollMetric([0, 40], [0, 760], { calibration: { dispersion: 55 } }),
   ],
-  ['as bad as stable, with few requests', buildSinglePollMetric([5, 22], [92, 418], { calibration: { phi: 2 } })],
+  [
+    'as bad as stable, with few requests',
+    buildSinglePollMetric([5, 22], [92, 418], { calibration: { dispersion: 2 } }),
+  ],
   ['one failure of many', buildSinglePollMetric([1, 400], [0, 7_600])],
   ['as good as stable', buildSinglePollMetric([10, 9_900], [20, 20_100])],
   ['as good as stable, surely', buildSinglePollMetric([100, 99_000], [200, 201_000])],
@@ -72,11 +75,11 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   ['held', buildSinglePollMetric([2, 100], [2, 1_900])],
   ['held with two failures beyond all doubt', buildSinglePollMetric([2, 100], [0, 99_900])],
   ['held long enough', buildSinglePollMetric([2, 100], [2, 1_900]), HELD_LONG_ENOUGH],
-  ['held in clumps', buildSinglePollMetric([6, 100], [4, 1_900], { calibration: { phi: 3 } })],
+  ['held in clumps', buildSinglePollMetric([6, 100], [4, 1_900], { calibration: { dispersion: 3 } })],
   ['failed', buildSinglePollMetric([3, 125], [2, 2_375])],
   ['failed, nothing on stable', buildSinglePollMetric([50, 100], [0, 1_900])],
   ['failed, though it was held long enough', buildSinglePollMetric([50, 100], [0, 1_900]), HELD_LONG_ENOUGH],
-  ['failed in clumps', buildSinglePollMetric([16, 125], [4, 2_375], { calibration: { phi: 3 } })],
+  ['failed in clumps', buildSinglePollMetric([16, 125], [4, 2_375], { calibration: { dispersion: 3 } })],
   ['failed beyond a wide tolerance', buildSinglePollMetric([9, 125], [10, 2_375], { calibration: { tolerance: 1.5 } })],
   [
     'failed on one pod',
@@ -155,7 +158,7 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   [
     'evidence is required, but not before the last step',
     buildSinglePollMetric([1, 400], [8, 7_600]),
-    { ...REQUIRES_EVIDENCE, isLast: false },
+    { ...REQUIRES_EVIDENCE, isLastStep: false },
   ],
   [
     'evidence is required, but not of a dry run',
@@ -215,33 +218,33 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   [
     'two metrics, one failed',
     [
-      buildSinglePollMetric([9, 125], [2, 2_375], { spec: TWO_METRICS.errors, calibration: { part: 2 / 3 } }),
+      buildSinglePollMetric([9, 125], [2, 2_375], { spec: TWO_METRICS.errors, calibration: { evidenceShare: 2 / 3 } }),
       {
         spec: TWO_METRICS.slow,
         streams: [{ bound: 0.25, ticks: [buildPollCounts([1, 125], [20, 2_375])] }],
-        calibration: { part: 1 / 3 },
+        calibration: { evidenceShare: 1 / 3 },
       },
     ],
   ],
   [
     'two metrics, suspicious together',
     [
-      buildSinglePollMetric([3, 125], [3, 2_375], { spec: TWO_METRICS.errors, calibration: { part: 2 / 3 } }),
+      buildSinglePollMetric([3, 125], [3, 2_375], { spec: TWO_METRICS.errors, calibration: { evidenceShare: 2 / 3 } }),
       {
         spec: TWO_METRICS.slow,
         streams: [{ bound: 0.25, ticks: [buildPollCounts([5, 125], [20, 2_375])] }],
-        calibration: { part: 1 / 3 },
+        calibration: { evidenceShare: 1 / 3 },
       },
     ],
   ],
 ];
 
 function buildIgnoreFirstContext(ignoreFirstMs: number): Partial<AnalysisContext> {
-  return { judgement: { ...DEFAULT_PLANNED_ANALYSIS, ignoreFirstMs } };
+  return { analysis: { ...DEFAULT_PLANNED_ANALYSIS, ignoreFirstMs } };
 }
 
-const formatVerdictLine = ({ kind, odds, explanation }: MetricVerdict): string =>
-  `  ${kind.padEnd(8)} ${odds === null ? '' : `${formatEvidenceScore(odds)}: `}${explanation}`;
+const formatVerdictLine = ({ kind, evidenceScore, explanation }: MetricVerdict): string =>
+  `  ${kind.padEnd(8)} ${evidenceScore === null ? '' : `${formatEvidenceScore(evidenceScore)}: `}${explanation}`;
 
 const analyseCase = ([, metric, change]: VerdictCase): readonly MetricVerdict[] =>
   computeVerdictsFromCounts('length' in metric ? metric : [metric], change);
@@ -313,7 +316,7 @@ describe('analysis of several metrics', () => {
   });
 
   test('averages the metrics’ evidence scores by their weights', () => {
-    const half = { calibration: { part: 0.5 } };
+    const half = { calibration: { evidenceShare: 0.5 } };
     const [alone] = computeVerdictsFromCounts([buildSinglePollMetric([3, 125], [2, 2_375])]);
     const [merged, other] = computeVerdictsFromCounts([
       { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
@@ -321,11 +324,11 @@ describe('analysis of several metrics', () => {
     ]);
 
     expect([alone?.kind, merged?.kind, other?.kind]).toEqual(['failed', 'held', 'pass']);
-    expect(merged?.odds).toBeCloseTo(((alone?.odds ?? 0) + (other?.odds ?? 0)) / 2, 10);
+    expect(merged?.evidenceScore).toBeCloseTo(((alone?.evidenceScore ?? 0) + (other?.evidenceScore ?? 0)) / 2, 10);
   });
 
   test('fails only the metric with the strongest evidence, even if another is bad too', () => {
-    const half = { calibration: { part: 0.5 } };
+    const half = { calibration: { evidenceShare: 0.5 } };
     const worse = {
       ...buildSinglePollMetric([90, 100], [0, 1_900]),
       spec: { ...COUNTED_ERROR_METRIC, name: 'worse' },
@@ -363,14 +366,14 @@ describe('analysis of a latency metric', () => {
     const stream = buildStreams(60, 5)?.[index];
     // With a `bound`, the mean latency has no weight, so this is the score of the stream alone.
     const spec = { ...LATENCY_HISTOGRAM_METRIC, bound: stream?.bound ?? null };
-    return analyseSingleMetric({ spec, streams: stream === undefined ? [] : [stream] }).odds ?? 0;
+    return analyseSingleMetric({ spec, streams: stream === undefined ? [] : [stream] }).evidenceScore ?? 0;
   };
 
   test('scores a latency metric as the mean over its bounds, and gives the mean latency a fifth', () => {
     const mean = 0.2 + (0.8 * (getScoreOfBound(0) + getScoreOfBound(1) + getScoreOfBound(2))) / 3;
 
     expect(
-      analyseSingleMetric({ spec: LATENCY_HISTOGRAM_METRIC, streams: buildStreams(60, 5) ?? [] }).odds,
+      analyseSingleMetric({ spec: LATENCY_HISTOGRAM_METRIC, streams: buildStreams(60, 5) ?? [] }).evidenceScore,
     ).toBeCloseTo(mean, 10);
   });
 
@@ -379,7 +382,7 @@ describe('analysis of a latency metric', () => {
 
     expect(
       analyseSingleMetric({ spec: { ...LATENCY_HISTOGRAM_METRIC, bound: 0.5 }, streams: buildStreams(60, 5) ?? [] })
-        .odds,
+        .evidenceScore,
     ).toBeCloseTo(mean, 10);
   });
 
@@ -390,14 +393,14 @@ describe('analysis of a latency metric', () => {
   });
 
   test('counts a latency metric without bounds as a score of 1', () => {
-    const half = { calibration: { part: 0.5 } };
-    const alone = analyseSingleMetric(buildSinglePollMetric([3, 125], [2, 2_375])).odds ?? 0;
+    const half = { calibration: { evidenceShare: 0.5 } };
+    const alone = analyseSingleMetric(buildSinglePollMetric([3, 125], [2, 2_375])).evidenceScore ?? 0;
     const [merged] = computeVerdictsFromCounts([
       { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
       { spec: LATENCY_HISTOGRAM_METRIC, streams: [], ...half },
     ]);
 
-    expect(merged?.odds).toBeCloseTo((alone + 1) / 2, 10);
+    expect(merged?.evidenceScore).toBeCloseTo((alone + 1) / 2, 10);
   });
 });
 
@@ -441,9 +444,9 @@ describe('robustness of verdicts', () => {
 
   test('uses the default calibration for a metric that has none, even one named `constructor`', () => {
     expect(getMetricCalibration(DEFAULT_PLANNED_ANALYSIS, 'constructor')).toMatchObject({
-      phi: 1,
+      dispersion: 1,
       tolerance: 1.1,
-      part: 1,
+      evidenceShare: 1,
     });
   });
 
@@ -451,12 +454,12 @@ describe('robustness of verdicts', () => {
     const named = { spec: { ...COUNTED_ERROR_METRIC, name }, ticks: FAILING_METRIC.ticks ?? [] };
 
     expect(analyseSingleMetric(named)).toEqual(analyseSingleMetric(FAILING_METRIC));
-    expect(analyseCase(['', named]).map(({ odds }) => Number.isFinite(odds))).toEqual([true]);
+    expect(analyseCase(['', named]).map(({ evidenceScore }) => Number.isFinite(evidenceScore))).toEqual([true]);
   });
 
   test('caps the score at 1e12 for extremely large counts', () => {
     const verdict = analyseSingleMetric(buildSinglePollMetric([1e15, 1e15], [0, 1e15]));
 
-    expect([verdict.kind, verdict.odds]).toEqual(['failed', 1e12]);
+    expect([verdict.kind, verdict.evidenceScore]).toEqual(['failed', 1e12]);
   });
 });

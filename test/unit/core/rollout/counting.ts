@@ -15,7 +15,7 @@ export type CounterPoints = Series['points'];
 export const EMPTY_ERROR_METRIC_STATE = createMetricState('errors', [null]);
 
 export const DEFAULT_COUNTING_OPTIONS: CountingOptions = {
-  arm: 'canary',
+  version: 'canary',
   bounds: [null],
   since: 0,
   scrapeMs: 1_000,
@@ -25,7 +25,7 @@ export const DEFAULT_COUNTING_OPTIONS: CountingOptions = {
   now: 0,
 };
 
-export const buildStatusWithInstances = (containerInstances: VersionStatus['lives']): VersionStatus => ({
+export const buildStatusWithInstances = (containerInstances: VersionStatus['restartFingerprints']): VersionStatus => ({
   uid: 'u',
   replicas: 1,
   ready: 1,
@@ -35,7 +35,7 @@ export const buildStatusWithInstances = (containerInstances: VersionStatus['live
   images: [],
   imageIds: [],
   problem: null,
-  lives: containerInstances,
+  restartFingerprints: containerInstances,
 });
 
 type CounterOrBucketSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
@@ -48,7 +48,7 @@ export const buildPodCounterSample = (
   version: VersionRole = 'canary',
 ): CounterOrBucketSample => ({
   metric: 'errors',
-  arm: version,
+  version: version,
   kind: 'counters',
   requests: Object.entries(pods).map(([pod, [requests]]) => buildPodSeries(pod, requests)),
   failures: Object.entries(pods).flatMap(([pod, [, failures]]) =>
@@ -61,7 +61,7 @@ export const buildPodBucketSample = (
   bounds: readonly (readonly [bound: number, points: CounterPoints])[],
 ): CounterOrBucketSample => ({
   metric: 'latency',
-  arm: 'canary',
+  version: 'canary',
   kind: 'buckets',
   buckets: bounds.map(([bound, points]): BucketSeries => ({ ...buildPodSeries('p', points), bound })),
 });
@@ -74,7 +74,12 @@ export const countSamplesInOrder = (
   let metric = initialState;
   return samples.map(([sample, change]) => {
     const counted = countVersionRequests(metric, sample, { ...DEFAULT_COUNTING_OPTIONS, ...change });
-    metric = { ...metric, cursors: counted.cursors, doubts: counted.doubts, lives: counted.lives };
+    metric = {
+      ...metric,
+      cursors: counted.cursors,
+      suspectedResets: counted.suspectedResets,
+      restartFingerprints: counted.restartFingerprints,
+    };
     return counted;
   });
 };

@@ -60,8 +60,8 @@ const computeOneSampleLogRatio = (
 };
 
 const computeTwoSampleLogRatio = (tick: EvidenceObservation, ratio: number, d: number): number => {
-  const { subject, reference, frozen } = tick;
-  if (frozen !== null) return computeOneSampleLogRatio(tick, subject, d * frozen, ratio);
+  const { subject, reference, referenceUpperLimit } = tick;
+  if (referenceUpperLimit !== null) return computeOneSampleLogRatio(tick, subject, d * referenceUpperLimit, ratio);
   if (subject.requests === 0 || reference.requests === 0) return 0;
   return (
     subject.failures * Math.log(computeSubjectFailureShare(d * ratio, tick) / computeSubjectFailureShare(d, tick)) +
@@ -72,25 +72,29 @@ const computeTwoSampleLogRatio = (tick: EvidenceObservation, ratio: number, d: n
 
 const computeMixtureLikelihoodRatio = (
   ticks: readonly EvidenceObservation[],
-  phi: number,
+  dispersion: number,
   computeLogRatio: (tick: EvidenceObservation, ratio: number) => number,
 ): number =>
   ALTERNATIVES.reduce(
     (sum, { ratio, hundredths }) =>
-      sum + (hundredths / 100) * Math.exp(ticks.reduce((total, tick) => total + computeLogRatio(tick, ratio), 0) / phi),
+      sum +
+      (hundredths / 100) *
+        Math.exp(ticks.reduce((total, tick) => total + computeLogRatio(tick, ratio), 0) / dispersion),
     0,
   );
 
 export const computeReferenceScore = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): number => {
-  const { steps, tolerance, phi, ceiling, floor } = settings;
+  const { steps, tolerance, dispersion, ceiling, floor } = settings;
   const scoreAgainstLimit = (limit: number): number =>
     averageOverStepStarts(ticks, steps, (startTicks) =>
-      computeMixtureLikelihoodRatio(startTicks, phi, (tick, ratio) =>
+      computeMixtureLikelihoodRatio(startTicks, dispersion, (tick, ratio) =>
         computeOneSampleLogRatio(tick, tick.subject, limit, ratio),
       ),
     );
   const relativeScore = averageOverStepStarts(ticks, steps, (startTicks) =>
-    computeMixtureLikelihoodRatio(startTicks, phi, (tick, ratio) => computeTwoSampleLogRatio(tick, ratio, tolerance)),
+    computeMixtureLikelihoodRatio(startTicks, dispersion, (tick, ratio) =>
+      computeTwoSampleLogRatio(tick, ratio, tolerance),
+    ),
   );
   const flooredScore = floor === null ? relativeScore : Math.min(relativeScore, scoreAgainstLimit(floor));
   return Math.min(
@@ -106,10 +110,13 @@ export const computeReferenceScore = (ticks: readonly EvidenceObservation[], set
 export const computeReferenceUpperBoundEvidence = (
   ticks: readonly EvidenceObservation[],
   multiple: number,
-  phi: number,
+  dispersion: number,
 ): number => {
   const logRatio = ticks
-    .filter(({ frozen, subject, reference }) => frozen === null && subject.requests > 0 && reference.requests > 0)
+    .filter(
+      ({ referenceUpperLimit, subject, reference }) =>
+        referenceUpperLimit === null && subject.requests > 0 && reference.requests > 0,
+    )
     .reduce(
       (sum, tick) =>
         sum +
@@ -119,7 +126,7 @@ export const computeReferenceUpperBoundEvidence = (
           Math.log((1 - computeSubjectFailureShare(1, tick)) / (1 - computeSubjectFailureShare(multiple, tick))),
       0,
     );
-  return Math.exp(logRatio / phi);
+  return Math.exp(logRatio / dispersion);
 };
 
 // --- Exact arithmetic with fractions ---

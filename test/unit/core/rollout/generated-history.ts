@@ -64,7 +64,7 @@ export const generateCounterHistory = (options: GeneratedHistoryOptions): Sample
     pods.map((podCounters) => ({ id: `pod=${podCounters.pod}`, pod: podCounters.pod, points: podCounters[counter] }));
   return {
     metric: 'errors',
-    arm: 'stable',
+    version: 'stable',
     kind: 'counters',
     requests: buildSeries('requests'),
     failures: buildSeries('failures'),
@@ -88,5 +88,5 @@ export const generateHistogramHistory = (
       points: requests.map(([at, value]) => [at, value - Math.round(share * value)] as const),
     })),
   ]);
-  return { metric: 'latency', arm: 'stable', kind: 'buckets', buckets };
+  return { metric: 'latency', version: 'stable', kind: 'buckets', buckets };
 };

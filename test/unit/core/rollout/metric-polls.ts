@@ -2,6 +2,7 @@ import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { MetricState, Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../src/base/model/sample.ts';
 import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Ms, VersionRole } from '../../../../src/base/util/units.ts';
 import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
 import { createInitialRollout } from '../../../../src/core/rollout/machine/start.ts';
@@ -12,14 +13,14 @@ export const ROLLOUT_START: Ms = 1_000_000;
 /** An observation without route or pod data. Tests add the fields that they need. */
 export const EMPTY_OBSERVATION: NonNullable<Rollout['observation']> = {
   at: ROLLOUT_START,
-  asked: buildTrafficSplitFromWeight(500),
+  desiredTraffic: buildTrafficSplitFromWeight(500),
   traffic: null,
   trafficProblem: null,
   changedBy: null,
-  asWanted: true,
+  hasDesiredTraffic: true,
   verification: null,
   progress: null,
-  restored: false,
+  isRouteRestored: false,
   stable: null,
   canary: null,
 };
@@ -35,27 +36,29 @@ export const buildRolloutAtFirstWeight = (change: Partial<Plan> = {}): Rollout =
     phase: 'progressing',
     step: 0,
     stage: { ...rollout.stage, name: 'bake', verifiedAt: ROLLOUT_START },
-    traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(500) },
+    traffic: { ...rollout.traffic, desired: buildTrafficSplitFromWeight(500) },
   };
 };
 
 /** Returns the rollout in the given step, with a running record for each step up to it. */
-export const withCurrentStep = (rollout: Rollout, step: number): Rollout => ({
-  ...rollout,
-  step,
-  steps: Array.from({ length: step + 1 }, () => ({
-    weight: 500,
-    intervalMs: 30_000,
-    startedAt: ROLLOUT_START,
-    verifiedAt: ROLLOUT_START,
-    endedAt: null,
-    heldMs: 0,
-    verification: null,
-    observedShare: null,
-    verdict: 'running',
-    metrics: [],
-  })),
-});
+export const withCurrentStep = (rollout: Rollout, step: number): Rollout =>
+  updateRollout(rollout, {
+    step,
+    record: {
+      steps: Array.from({ length: step + 1 }, () => ({
+        weight: 500,
+        intervalMs: 30_000,
+        startedAt: ROLLOUT_START,
+        verifiedAt: ROLLOUT_START,
+        endedAt: null,
+        heldMs: 0,
+        verification: null,
+        observedShare: null,
+        verdict: 'running',
+        metrics: [],
+      })),
+    },
+  });
 
 const buildSinglePointSeries = (pod: string, at: Ms, value: number): Series => ({
   id: pod,
@@ -70,7 +73,7 @@ export const buildErrorCounterSample = (
   pod = `${version}-1`,
 ): Sample => ({
   metric: 'errors',
-  arm: version,
+  version: version,
   kind: 'counters',
   requests: [buildSinglePointSeries(pod, at, requests)],
   failures: [buildSinglePointSeries(pod, at, failures)],
@@ -90,7 +93,7 @@ export const recordCounterTotals = (
   const samples = (['canary', 'stable'] as const).map((version): Sample => {
     const versionTotals = totals[version];
     return versionTotals === undefined
-      ? { metric, arm: version, kind: 'no-data', why: 'empty' }
+      ? { metric, version: version, kind: 'no-data', why: 'empty' }
       : { ...buildErrorCounterSample(version, versionTotals, now), metric };
   });
   return recordMetricSamples(rollout, [metric], samples, now);
@@ -112,12 +115,16 @@ export const recordLatencyTotals = (
       bound,
     });
     const buckets = [buildBucket(0.1, requests - slow), buildBucket(Number.POSITIVE_INFINITY, requests)];
-    return { metric: 'latency', arm: version, kind: 'buckets', buckets };
+    return { metric: 'latency', version: version, kind: 'buckets', buckets };
   });
   return recordMetricSamples(rollout, ['latency'], samples, now);
 };
 
-export const getFirstMetricState = ({ metrics: [metric] }: Rollout): MetricState => {
+export const getFirstMetricState = ({
+  analysis: {
+    metrics: [metric],
+  },
+}: Rollout): MetricState => {
   if (metric === undefined) throw new Error('the plan has no metric');
   return metric;
 };
@@ -129,10 +136,10 @@ export const getFirstMetricEvidence = (rollout: Rollout): MetricState['streams']
 };
 
 /** Returns the rollout after stable's update, past the point of no return, with `canaryWeight` still on the canary. */
-export const withTrafficReturningToStable = (rollout: Rollout, canaryWeight: number): Rollout => ({
-  ...rollout,
-  phase: 'promoting',
-  committedAt: ROLLOUT_START,
-  stage: { ...rollout.stage, name: canaryWeight === 0 ? 'return-all' : 'return-some' },
-  traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(canaryWeight) },
-});
+export const withTrafficReturningToStable = (rollout: Rollout, canaryWeight: number): Rollout =>
+  updateRollout(rollout, {
+    phase: 'promoting',
+    promotion: { committedAt: ROLLOUT_START },
+    stage: { ...rollout.stage, name: canaryWeight === 0 ? 'return-all' : 'return-some' },
+    traffic: { desired: buildTrafficSplitFromWeight(canaryWeight) },
+  });

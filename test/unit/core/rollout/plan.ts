@@ -5,23 +5,23 @@ import type { RouterCapabilities } from '../../../../src/base/model/traffic.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
 
 const REQUEST_SPLIT_CAPABILITIES: RouterCapabilities = {
-  unit: 'requests',
+  splitUnit: 'requests',
   granularity: 10,
-  rung: 'V1',
+  verificationLevel: 'V1',
   settleMs: 2_000,
-  zeroWeightEntry: true,
-  allTraffic: true,
-  header: false,
-  cookie: false,
-  mirror: false,
+  allowsZeroWeight: true,
+  supportsAllTraffic: true,
+  supportsHeader: false,
+  supportsCookie: false,
+  supportsMirror: false,
 };
 
 export const POD_SPLIT_CAPABILITIES: RouterCapabilities = {
   ...REQUEST_SPLIT_CAPABILITIES,
-  unit: 'pods',
-  rung: 'V2',
-  zeroWeightEntry: false,
-  allTraffic: false,
+  splitUnit: 'pods',
+  verificationLevel: 'V2',
+  allowsZeroWeight: false,
+  supportsAllTraffic: false,
 };
 
 export const COUNTED_ERROR_METRIC: CountedSpec = {
@@ -47,7 +47,7 @@ export const P99_THRESHOLD_METRIC: MeasuredSpec = {
   unit: 's',
   failureLimit: 0,
   failedChecks: null,
-  everyMs: 10_000,
+  intervalMs: 10_000,
   onNoData: 'wait',
   dryRun: false,
   replicaLabels: [],
@@ -65,33 +65,33 @@ export const DEFAULT_PLANNED_ANALYSIS: PlannedAnalysis = {
 };
 
 /** Target fields for a stable with a HorizontalPodAutoscaler, which is copied for the canary. */
-export const AUTOSCALED_TARGET: Pick<Plan['target'], 'autoscaler' | 'companions'> = {
+export const AUTOSCALED_TARGET: Pick<Plan['target'], 'autoscaler' | 'copiedResources'> = {
   autoscaler: {
     ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout' },
-    fields: [{ path: '/spec/minReplicas', was: 1, held: 3 }],
+    fields: [{ path: '/spec/minReplicas', originalValue: 1, pinnedValue: 3 }],
   },
-  companions: [{ ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout-canary' }, body: {} }],
+  copiedResources: [{ ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout-canary' }, body: {} }],
 };
 
 /** The original state of a canary Deployment that the user already has. */
-export const EXISTING_CANARY_PAIR: NonNullable<Plan['target']['pair']> = {
+export const EXISTING_CANARY_PAIR: NonNullable<Plan['target']['existingCanary']> = {
   replicas: 1,
   images: [{ container: 'checkout', image: 'checkout:1' }],
-  arms: 'app=checkout',
+  allPodsSelector: 'app=checkout',
 };
 
 /** Target settings for a workload whose canary becomes the next stable, as in Knative. */
-export const CANARY_AS_NEXT_STABLE: NonNullable<Plan['target']['succeeds']> = {
+export const CANARY_AS_NEXT_STABLE: NonNullable<Plan['target']['revisions']> = {
   workload: 'versions',
   title: 'Service',
   stable: 'checkout-1',
-  before: null,
+  previous: null,
   released: null,
 };
 
 /** Builds a plan with three steps of 30s for three stable pods. */
 export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
-  const capabilities = change.abilities ?? REQUEST_SPLIT_CAPABILITIES;
+  const capabilities = change.capabilities ?? REQUEST_SPLIT_CAPABILITIES;
   return {
     target: {
       rolloutId: 'r1',
@@ -99,21 +99,21 @@ export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
       deployment: 'checkout',
       canaryDeployment: 'checkout-canary',
       service: 'checkout',
-      canaryService: capabilities.unit === 'pods' ? null : 'checkout-canary',
-      router: capabilities.unit === 'pods' ? 'replicas' : 'gateway-api',
+      canaryService: capabilities.splitUnit === 'pods' ? null : 'checkout-canary',
+      router: capabilities.splitUnit === 'pods' ? 'replicas' : 'gateway-api',
       routes: [],
-      relabel: { app: 'checkout-canary' },
+      labelOverrides: { app: 'checkout-canary' },
       images: [{ container: 'checkout', image: 'checkout:2' }],
       annotations: {},
       template: null,
-      companions: [],
+      copiedResources: [],
       autoscaler: null,
-      pair: null,
+      existingCanary: null,
     },
     run: { id: '1', url: null, commit: null, repository: null, actor: null, pullRequest: null },
-    abilities: capabilities,
+    capabilities,
     steps: [500, 2_000, 5_000].map((weight) => ({
-      asked: weight,
+      configuredWeight: weight,
       weight,
       intervalMs: 30_000,
       canaryReplicas: Math.max(1, Math.ceil((weight / 10_000) * 3)),
@@ -122,27 +122,27 @@ export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
     metrics: [COUNTED_ERROR_METRIC],
     fromImages: [{ container: 'checkout', image: 'checkout:1' }],
     stableReplicas: 3,
-    stableTemplate: 'template-1',
+    stableTemplateHash: 'template-1',
     uids: {},
-    original: null,
-    judgement: DEFAULT_PLANNED_ANALYSIS,
-    conduct: UNGATED_ROLLOUT_POLICY,
+    originalRoutes: null,
+    analysis: DEFAULT_PLANNED_ANALYSIS,
+    policy: UNGATED_ROLLOUT_POLICY,
     watchdog: null,
     promoteAt: 'all-traffic',
-    beside: [],
+    bypassingObjects: [],
     timings: {
       timeoutMs: 3_600_000,
-      readyMs: 120_000,
+      readyTimeoutMs: 120_000,
       drainMs: 30_000,
-      noDataMs: 60_000,
-      verifyMs: 60_000,
+      noDataTimeoutMs: 60_000,
+      verifyTimeoutMs: 60_000,
       settleMs: 2_000,
-      standMs: 2_000,
-      observeMs: 5_000,
-      counterMs: 1_000,
-      sampleMs: 5_000,
+      revertWaitMs: 2_000,
+      pollIntervalMs: 5_000,
+      counterIntervalMs: 1_000,
+      queryIntervalMs: 5_000,
       minWindowMs: 4_000,
-      returnMs: 5_000,
+      finalHoldMs: 5_000,
     },
     ...change,
   };

@@ -26,45 +26,45 @@ interface Scenario {
 }
 
 const podSteps: Plan['steps'] = [
-  { asked: 2_500, weight: 2_500, intervalMs: 30_000, canaryReplicas: 1, approval: false },
-  { asked: 5_000, weight: 5_000, intervalMs: 30_000, canaryReplicas: 3, approval: false },
+  { configuredWeight: 2_500, weight: 2_500, intervalMs: 30_000, canaryReplicas: 1, approval: false },
+  { configuredWeight: 5_000, weight: 5_000, intervalMs: 30_000, canaryReplicas: 3, approval: false },
 ];
 
 const approvedSteps: Plan['steps'] = buildThreeStepPlan().steps.map((step, index) => ({
   ...step,
   approval: index === 0,
 }));
-const untilPromotionPlan: Partial<Plan> = { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } } };
+const untilPromotionPlan: Partial<Plan> = { policy: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } } };
 const lastStepPlan: Partial<Plan> = { promoteAt: 'last-step' };
 const autoscaledPlan: Partial<Plan> = { target: { ...buildThreeStepPlan().target, ...AUTOSCALED_TARGET } };
 const existingCanaryPlan: Partial<Plan> = {
-  target: { ...buildThreeStepPlan().target, pair: EXISTING_CANARY_PAIR } as Target,
+  target: { ...buildThreeStepPlan().target, existingCanary: EXISTING_CANARY_PAIR } as Target,
 };
 const canaryAsNextStablePlan: Partial<Plan> = {
   target: {
     ...buildThreeStepPlan().target,
     canaryDeployment: 'checkout-2',
     canaryService: null,
-    pair: null,
-    succeeds: CANARY_AS_NEXT_STABLE,
+    existingCanary: null,
+    revisions: CANARY_AS_NEXT_STABLE,
   },
-  abilities: { ...buildThreeStepPlan().abilities, zeroWeightEntry: false },
+  capabilities: { ...buildThreeStepPlan().capabilities, allowsZeroWeight: false },
 };
 const buildPauseCommand = (at: number) => ({ at, name: 'pause' }) as const;
 const resumeAfterMinute: WalkOptions = { opened: { after: 60_000, command: 'resume' } };
 
 const latencyPlan: Partial<Plan> = {
   metrics: [LATENCY_HISTOGRAM_METRIC],
-  judgement: {
+  analysis: {
     ...DEFAULT_PLANNED_ANALYSIS,
-    metrics: { latency: { phi: 1, tolerance: 1.1, bounds: [0.25], part: 1, history: null } },
+    metrics: { latency: { dispersion: 1, tolerance: 1.1, latencyBounds: [0.25], evidenceShare: 1, history: null } },
   },
 };
 const buildRequireEvidencePlan = (requireEvidence: number): Partial<Plan> => ({
-  judgement: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence },
+  analysis: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence },
 });
 
-const smokeTest = { file: 'smoke-test.yml', withinMs: 60_000, at: 'weights', ref: 'main' } as const;
+const smokeTest = { file: 'smoke-test.yml', timeoutMs: 60_000, at: 'weights', ref: 'main' } as const;
 const workflowCheckPlan: Partial<Plan> = {
   metrics: [],
   workflows: [smokeTest],
@@ -82,7 +82,7 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'workflow-at-the-start-only', plan: { ...workflowCheckPlan, workflows: [{ ...smokeTest, at: 'start' }] } },
   {
     file: 'workflow-where-pods-are-the-weight',
-    plan: { ...workflowCheckPlan, abilities: POD_SPLIT_CAPABILITIES, steps: podSteps },
+    plan: { ...workflowCheckPlan, capabilities: POD_SPLIT_CAPABILITIES, steps: podSteps },
   },
   { file: 'workflow-cancelled', plan: workflowCheckPlan, trouble: { cancelAt: 25_000 } },
   {
@@ -158,7 +158,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     file: 'paused-for-too-long',
-    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, holdMs: 30_000 } },
+    plan: { policy: { ...UNGATED_ROLLOUT_POLICY, holdMs: 30_000 } },
     walk: { commands: [buildPauseCommand(20_000)] },
   },
   {
@@ -175,7 +175,7 @@ const SCENARIOS: readonly Scenario[] = [
     file: 'approval-by-somebody-else',
     plan: {
       steps: approvedSteps,
-      conduct: {
+      policy: {
         ...UNGATED_ROLLOUT_POLICY,
         approval: { approvers: ['hubot'], selfApproval: false, timeoutMs: 60_000 },
       },
@@ -184,7 +184,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     file: 'until-a-weight',
-    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 2_000 } } },
+    plan: { policy: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 2_000 } } },
     walk: resumeAfterMinute,
   },
   { file: 'until-promotion', plan: untilPromotionPlan, trouble: { deploys: 'stable' }, walk: resumeAfterMinute },
@@ -207,12 +207,12 @@ const SCENARIOS: readonly Scenario[] = [
   },
   {
     file: 'until-promotion-for-too-long',
-    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' }, holdMs: 30_000 } },
+    plan: { policy: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' }, holdMs: 30_000 } },
     walk: { opened: { after: 60_000, command: null } },
   },
   {
     file: 'cancel-keeps',
-    plan: { conduct: { ...UNGATED_ROLLOUT_POLICY, onCancel: 'keep' } },
+    plan: { policy: { ...UNGATED_ROLLOUT_POLICY, onCancel: 'keep' } },
     trouble: { cancelAt: 20_000 },
     walk: resumeAfterMinute,
   },
@@ -250,12 +250,12 @@ const SCENARIOS: readonly Scenario[] = [
   { file: 'stable-is-worse', trouble: { errors: 0.05, canaryErrors: -0.045, stableErrors: -0.045 } },
   {
     file: 'dry-run',
-    plan: { judgement: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } },
+    plan: { analysis: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } },
     trouble: { canaryErrors: 0.3 },
   },
   {
     file: 'dry-run-without-data',
-    plan: { judgement: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } },
+    plan: { analysis: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } },
     trouble: { dataFrom: 3_600_000 },
   },
   {
@@ -277,10 +277,10 @@ const SCENARIOS: readonly Scenario[] = [
     file: 'held-while-scaling',
     trouble: { canaryErrors: 0.14, errorsSince: 107_500, errorsUntil: 108_500, startMs: 42_000 },
   },
-  { file: 'replicas-good', plan: { abilities: POD_SPLIT_CAPABILITIES, steps: podSteps } },
+  { file: 'replicas-good', plan: { capabilities: POD_SPLIT_CAPABILITIES, steps: podSteps } },
   {
     file: 'replicas-bad',
-    plan: { abilities: POD_SPLIT_CAPABILITIES, steps: podSteps },
+    plan: { capabilities: POD_SPLIT_CAPABILITIES, steps: podSteps },
     trouble: { canaryErrors: 0.3 },
   },
 ];

@@ -7,10 +7,10 @@ import { createMulberry32Random } from './random.ts';
 export { COUNTED_ERROR_METRIC };
 
 export const buildTestCalibration = (changes: Partial<Calibration> = {}): Calibration => ({
-  phi: 1,
+  dispersion: 1,
   tolerance: 1.1,
-  bounds: [],
-  part: 1,
+  latencyBounds: [],
+  evidenceShare: 1,
   history: null,
   ...changes,
 });
@@ -91,7 +91,7 @@ const toCumulativeSeries = (intervals: readonly PodInterval[], getIncrease: (int
 
 export const intervalsToCounterSample = (intervals: readonly PodInterval[], metric = 'errors'): Sample => ({
   metric,
-  arm: 'stable',
+  version: 'stable',
   kind: 'counters',
   requests: toCumulativeSeries(intervals, ({ requests }) => requests),
   failures: toCumulativeSeries(intervals, ({ failures }) => failures),
@@ -99,7 +99,7 @@ export const intervalsToCounterSample = (intervals: readonly PodInterval[], metr
 
 export const intervalsToHistogramSample = (intervals: readonly PodInterval[]): Sample => ({
   metric: 'slow',
-  arm: 'stable',
+  version: 'stable',
   kind: 'buckets',
   buckets: [
     ...toCumulativeSeries(intervals, ({ requests, failures }) => requests - failures).map((series) => ({

@@ -9,7 +9,7 @@ import type { SimulatedWorld } from './world.ts';
  * traffic.
  */
 export const routeToLatestRevision = (world: SimulatedWorld): void => {
-  if (!world.wayBackMark && world.canary !== null) world.stableImage = 'new';
+  if (!world.rollbackMark && world.canary !== null) world.stableImage = 'new';
   else if (world.canary !== null) world.harm.push('the route leads to the refused version');
   world.canary = null;
   world.weight = 0;
@@ -23,4 +23,4 @@ export const hasCanaryBecomeStable = (
   { stableImage }: SimulatedWorld,
   { target }: Plan,
   desiredWeight: BasisPoints,
-): boolean => target.succeeds !== undefined && stableImage === 'new' && desiredWeight === 10_000;
+): boolean => target.revisions !== undefined && stableImage === 'new' && desiredWeight === 10_000;

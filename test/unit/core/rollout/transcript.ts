@@ -7,7 +7,7 @@ import { runSimulatedRollout, type WalkOptions, type WalkTraceEntry } from './wa
 import { SIMULATION_START, type SimulatedFaults, type SimulatedWorld } from './world.ts';
 
 const formatWriteIntent = (intent: WriteIntent): string => {
-  if (intent.kind === 'traffic') return `write weight ${formatWeight(intent.want.canary)}`;
+  if (intent.kind === 'traffic') return `write weight ${formatWeight(intent.desired.canary)}`;
   if (intent.kind !== 'workload') return `write ${intent.kind}`;
   return intent.stage.kind === 'canary' ? `write canary of ${intent.stage.replicas}` : `write ${intent.stage.kind}`;
 };
@@ -23,18 +23,20 @@ const formatEvent = (event: RolloutEvent, before: Rollout): string => {
   if (event.kind === 'cancel-requested') return 'cancel-requested';
   if (event.kind === 'lock-lost') return 'lock-lost';
   if (event.kind !== 'written') return event.kind;
-  const effect = before.open.find(({ id }) => id === event.effect);
+  const effect = before.effects.pending.find(({ id }) => id === event.effect);
   const writeText = effect === undefined ? 'an old write' : formatEffect(effect).replace('write ', '');
   return event.outcome.kind === 'done' ? `written ${writeText}` : `${event.outcome.kind} ${writeText}`;
 };
 
 const listOpenedEffects = ({ before, after }: WalkTraceEntry): readonly string[] => {
-  const fresh = after.open.filter(({ id, kind }) => id >= before.nextEffect && kind !== 'wake').map(formatEffect);
-  const superseded = after.open.filter(
+  const fresh = after.effects.pending
+    .filter(({ id, kind }) => id >= before.effects.nextId && kind !== 'wake')
+    .map(formatEffect);
+  const superseded = after.effects.pending.filter(
     (effect) =>
       effect.kind === 'write' &&
       effect.superseded &&
-      before.open.some((old) => old.id === effect.id && old.kind === 'write' && !old.superseded),
+      before.effects.pending.some((old) => old.id === effect.id && old.kind === 'write' && !old.superseded),
   );
   return [...superseded.map(formatEffect), ...fresh];
 };
@@ -47,11 +49,11 @@ export const formatTranscriptTurn = (trace: WalkTraceEntry): string => {
   const { event, before, after } = trace;
   const time = `${((event.now - SIMULATION_START) / 1000).toFixed(1)} s`.padStart(8);
   const position = `${after.phase}/${after.stage.name}`;
-  const waits = after.waits.map(({ kind }) => ` waiting: ${kind}`).join('');
+  const waits = after.control.waits.map(({ kind }) => ` waiting: ${kind}`).join('');
   const line = [
     time,
     formatEvent(event, before).padEnd(24),
-    `${position} ${formatWeight(after.traffic.wanted.canary)}${waits}`.padEnd(34),
+    `${position} ${formatWeight(after.traffic.desired.canary)}${waits}`.padEnd(34),
     listOpenedEffects(trace).join(' + '),
   ]
     .join('  ')
@@ -70,7 +72,7 @@ const isNotableTurn = (trace: WalkTraceEntry): boolean => {
   const { before, after, event } = trace;
   if (before === after) return false;
   const isMove = before.stage.name !== after.stage.name || before.phase !== after.phase;
-  const isWait = JSON.stringify(before.waits) !== JSON.stringify(after.waits);
+  const isWait = JSON.stringify(before.control.waits) !== JSON.stringify(after.control.waits);
   const isWrite = event.kind === 'written' || listOpenedEffects(trace).some((text) => text.startsWith('write'));
   const isLogged = buildEventLogEntries(before, event, after).some(({ level }) => level !== 'debug');
   return isMove || isWait || isWrite || isLogged || event.kind === 'cancel-requested';
@@ -78,25 +80,25 @@ const isNotableTurn = (trace: WalkTraceEntry): boolean => {
 
 const describeFinalCanary = ({ plan }: Rollout, world: SimulatedWorld): string => {
   if (world.canary !== null) return String(world.canary.replicas);
-  return plan.target.pair === null ? 'gone' : `${world.pair} again`;
+  return plan.target.existingCanary === null ? 'gone' : `${world.pair} again`;
 };
 
 const formatFinalState = (rollout: Rollout, world: SimulatedWorld): string =>
   [
     `end: ${rollout.phase}, ${rollout.reason?.code ?? 'no reason'}: ${rollout.reason?.text ?? ''}`,
     `cluster: weight ${formatWeight(world.weight)}, entry ${world.hasEntry ? 'left' : 'gone'}, canary ${describeFinalCanary(rollout, world)}, Service ${world.hasService ? 'left' : 'gone'}, marks ${world.holder === null ? 'gone' : 'left'}, stable ${world.stableImage}`,
-    ...rollout.steps.map(
+    ...rollout.record.steps.map(
       ({ weight, verdict, heldMs, verification, observedShare }) =>
         `step ${formatWeight(weight)}: ${verdict}, held ${Math.round(heldMs / 1000)} s, ${verification ?? 'not verified'}, share ${observedShare === null ? 'not seen' : formatWeight(observedShare)}`,
     ),
-    ...rollout.metrics.flatMap(({ name, wouldHave }) =>
-      wouldHave === null
+    ...rollout.analysis.metrics.flatMap(({ name, dryRunFailure }) =>
+      dryRunFailure === null
         ? []
         : [
-            `would have rolled back at ${formatDuration(wouldHave.at - SIMULATION_START)}: ${name}: ${wouldHave.explanation}`,
+            `would have rolled back at ${formatDuration(dryRunFailure.at - SIMULATION_START)}: ${name}: ${dryRunFailure.explanation}`,
           ],
     ),
-    ...rollout.warnings.map((text) => `warning: ${text}`),
+    ...rollout.record.warnings.map((text) => `warning: ${text}`),
   ].join('\n');
 
 /** Simulates a rollout and renders it as a transcript, which can be read as the state machine's specification. */

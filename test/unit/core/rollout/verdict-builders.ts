@@ -23,7 +23,7 @@ export interface PollFailureCounts {
   readonly frozen?: number;
 }
 
-/** A metric and its polls. A latency metric uses `streams`, with one entry for each bound, instead of `ticks`. */
+/** A metric and its polls. A latency metric uses `streams`, with one entry for each bound, instead of `intervals`. */
 export interface MetricUnderAnalysis {
   readonly spec?: EvidenceSpec;
   readonly ticks?: readonly PollFailureCounts[];
@@ -49,33 +49,36 @@ export const LATENCY_HISTOGRAM_METRIC: LatencySpec = {
 };
 
 export const DEFAULT_ANALYSIS_CONTEXT: AnalysisContext = {
-  judgement: DEFAULT_PLANNED_ANALYSIS,
-  subject: 'canary',
+  analysis: DEFAULT_PLANNED_ANALYSIS,
+  versionUnderTest: 'canary',
   steps: 5,
   isHeldLongEnough: false,
-  isLast: false,
+  isLastStep: false,
   canaryPods: 1,
 };
 
 const toRequestCounts = ([failures, requests]: readonly [number, number]): RequestCounts => ({ requests, failures });
 
-const CALIBRATION: Calibration = { phi: 1, tolerance: 1.1, bounds: [], part: 1, history: null };
+const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceShare: 1, history: null };
 
 const withMetricCalibrations = (
   metrics: readonly MetricUnderAnalysis[],
-  judgement: PlannedAnalysis,
+  analysis: PlannedAnalysis,
 ): PlannedAnalysis => ({
-  ...judgement,
+  ...analysis,
   metrics: Object.fromEntries(
     metrics.map(({ spec = COUNTED_ERROR_METRIC, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),
   ),
 });
 
-const buildMetricInput = (metric: MetricUnderAnalysis, { judgement, steps, subject }: AnalysisContext): MetricInput => {
+const buildMetricInput = (
+  metric: MetricUnderAnalysis,
+  { analysis, steps, versionUnderTest }: AnalysisContext,
+): MetricInput => {
   const { spec = COUNTED_ERROR_METRIC, ticks, streams, failuresByPod = {} } = metric;
   const buildStream = (bound: number | null, polls: readonly PollFailureCounts[]): EvidenceStream => {
-    const settings = buildEvidenceSettings(spec, getMetricCalibration(judgement, spec.name), steps, bound);
-    const other = getOtherVersion(subject);
+    const settings = buildEvidenceSettings(spec, getMetricCalibration(analysis, spec.name), steps, bound);
+    const other = getOtherVersion(versionUnderTest);
     let stream = createSequentialTestState(bound);
     for (const { step = 0, frozen = null, ...poll } of polls) {
       const counts = { subject: toRequestCounts(poll.subject), reference: toRequestCounts(poll.reference) };
@@ -84,10 +87,10 @@ const buildMetricInput = (metric: MetricUnderAnalysis, { judgement, steps, subje
         ...markStepStartInTotals(stream, step),
         total: {
           ...total,
-          [subject]: addRequestCounts(total[subject], counts.subject),
+          [versionUnderTest]: addRequestCounts(total[versionUnderTest], counts.subject),
           [other]: addRequestCounts(total[other], counts.reference),
         },
-        evidence: updateEvidence(evidence, { ...counts, step, frozen }, settings),
+        evidence: updateEvidence(evidence, { ...counts, step, referenceUpperLimit: frozen }, settings),
       };
     }
     return stream;
@@ -101,7 +104,7 @@ const buildMetricInput = (metric: MetricUnderAnalysis, { judgement, steps, subje
     spec,
     state: {
       streams: allStreams.map(({ bound, ticks: counts }) => buildStream(bound, counts)),
-      step: { stable: noRequests, canary: noRequests, [subject]: toRequestCounts([0, stepRequests]) },
+      step: { stable: noRequests, canary: noRequests, [versionUnderTest]: toRequestCounts([0, stepRequests]) },
       failuresByPod,
     },
   };
@@ -113,7 +116,7 @@ export const computeVerdictsFromCounts = (
   change: Partial<AnalysisContext> = {},
 ): readonly MetricVerdict[] => {
   const context = { ...DEFAULT_ANALYSIS_CONTEXT, ...change };
-  const calibratedContext = { ...context, judgement: withMetricCalibrations(metrics, context.judgement) };
+  const calibratedContext = { ...context, analysis: withMetricCalibrations(metrics, context.analysis) };
   return analyseMetrics(
     metrics.map((metric) => buildMetricInput(metric, calibratedContext)),
     calibratedContext,

@@ -2,6 +2,7 @@ import type { CommandName, RolloutCommand } from '../../../../src/base/model/com
 import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Effect, Phase, Rollout } from '../../../../src/base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../../src/base/model/rollout-events.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Ms } from '../../../../src/base/util/units.ts';
 import { applyRolloutEvent } from '../../../../src/core/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../../src/core/rollout/machine/reopen.ts';
@@ -59,9 +60,9 @@ export interface WalkResult {
 const buildCommand = (name: CommandName): RolloutCommand => ({
   name,
   rolloutId: null,
-  by: 'octocat',
+  sender: 'octocat',
   id: null,
-  raw: name,
+  annotationValue: name,
 });
 
 const MAX_EVENTS = 20_000;
@@ -181,7 +182,7 @@ export const runSimulatedRollout = (plan: Plan, faults: SimulatedFaults, options
     const before = rollout;
     rollout = applyRolloutEvent(before, event);
     each({ event, before, after: rollout, world, saved });
-    for (const effect of rollout.open) {
+    for (const effect of rollout.effects.pending) {
       if (startedEffectIds.has(effect.id)) continue;
       startedEffectIds.add(effect.id);
       startEffect(effect);
@@ -206,7 +207,7 @@ export const runSimulatedRollout = (plan: Plan, faults: SimulatedFaults, options
     token += 1;
     rollout = reopenSavedRollout(savedRollout, options.resumes === true ? null : cancelReason, world.now);
     startedEffectIds = new Set();
-    applySimulatedWrite(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
+    applySimulatedWrite(world, { kind: rollout.promotion.committedAt === null ? 'claim' : 'hold' }, plan, token);
     dispatchEvent({ kind: 'started', now: world.now });
   };
 
@@ -219,13 +220,13 @@ export const runSimulatedRollout = (plan: Plan, faults: SimulatedFaults, options
       action.run();
     }
     scheduled = [];
-    if (rollout.committedAt !== null) runUserDeployStep(world, faults);
+    if (rollout.promotion.committedAt !== null) runUserDeployStep(world, faults);
     advanceSimulatedTime(world, world.now + 15_000 + after, faults);
     token += 1;
     const reopened = reopenSavedRollout(savedRollout, null, world.now);
-    rollout = name === null ? { ...reopened, checks: true } : reopened;
+    rollout = name === null ? updateRollout(reopened, { control: { isSampleOnly: true } }) : reopened;
     startedEffectIds = new Set();
-    applySimulatedWrite(world, { kind: rollout.committedAt === null ? 'claim' : 'hold' }, plan, token);
+    applySimulatedWrite(world, { kind: rollout.promotion.committedAt === null ? 'claim' : 'hold' }, plan, token);
     if (name !== null) dispatchEvent({ kind: 'commanded', now: world.now, command: buildCommand(name) });
     dispatchEvent({ kind: 'started', now: world.now });
   };
@@ -249,8 +250,8 @@ export const runSimulatedRollout = (plan: Plan, faults: SimulatedFaults, options
     advanceSimulatedTime(world, Math.max(world.now, next.at), faults);
     if (faults.cancelAt !== null && !isCancelled && world.now - SIMULATION_START >= faults.cancelAt) {
       isCancelled = true;
-      cancelledInTime = rollout.committedAt === null;
-      dispatchEvent({ kind: 'cancel-requested', now: readJitteredClock(), wayBackSent: false });
+      cancelledInTime = rollout.promotion.committedAt === null;
+      dispatchEvent({ kind: 'cancel-requested', now: readJitteredClock(), rollbackSent: false });
     }
     const event = next.run();
     if (event !== null && next.token === token) dispatchEvent(event);

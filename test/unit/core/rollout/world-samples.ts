@@ -20,11 +20,11 @@ export const querySimulatedMetric = (
 ): Sample => {
   const isEmpty =
     !hasReachedOffset(faults.dataFrom, world) || (version === 'canary' && (world.canary?.ready ?? 0) === 0);
-  if (isEmpty) return { metric, arm: version, kind: 'no-data', why: 'empty' };
+  if (isEmpty) return { metric, version: version, kind: 'no-data', why: 'empty' };
   const spec = plan.metrics.find(({ name }) => name === metric);
   if (spec?.kind === 'measured') {
     const isNew = version === 'canary' || world.stableImage === 'new';
-    return { metric, arm: version, kind: 'value', value: isNew ? faults.latency : 0.1, at: world.now };
+    return { metric, version: version, kind: 'value', value: isNew ? faults.latency : 0.1, at: world.now };
   }
   const points = listScrapedPoints(world, version, from, faults);
   const buildSeries = (value: (point: SimulatedCounters['points'][number]) => number) => ({
@@ -36,18 +36,18 @@ export const querySimulatedMetric = (
   if (spec?.kind !== 'latency')
     return {
       metric,
-      arm: version,
+      version: version,
       kind: 'counters',
       requests: [requests],
       failures: [buildSeries(({ failures }) => failures)],
     };
-  const { bounds = [] } = plan.judgement.metrics[metric] ?? {};
+  const { latencyBounds = [] } = plan.analysis.metrics[metric] ?? {};
   const fast = buildSeries((point) => point.requests - point.slow);
   return {
     metric,
-    arm: version,
+    version: version,
     kind: 'buckets',
-    buckets: [...bounds.map((bound) => ({ ...fast, bound })), { ...requests, bound: Number.POSITIVE_INFINITY }],
+    buckets: [...latencyBounds.map((bound) => ({ ...fast, bound })), { ...requests, bound: Number.POSITIVE_INFINITY }],
   };
 };
 

@@ -10,7 +10,7 @@ const QUEUED_MS: Ms = 3_000;
  * Returns the state of a workflow run on the simulated GitHub. Each run spends its first three seconds in the queue.
  */
 export const pollSimulatedWorkflow = (
-  { workflows = [] }: Rollout,
+  { checks: { workflows = [] } }: Rollout,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
   { runs = DEFAULT_WORKFLOW_RUN }: SimulatedFaults,
   now: Ms,
@@ -20,7 +20,7 @@ export const pollSimulatedWorkflow = (
   );
   if (cancels || requestedCheck === undefined) return { kind: 'cancelled' };
   const run = { id: step + 2, url: `https://github.example/acme/shop/actions/runs/${step + 2}` };
-  const elapsedMs = now - requestedCheck.askedAt;
+  const elapsedMs = now - requestedCheck.requestedAt;
   if (elapsedMs >= runs.takesMs) return { kind: 'over', run, conclusion: runs.ends };
   return { kind: 'running', run, waitsFor: elapsedMs < QUEUED_MS ? 'no runner has taken it yet' : null };
 };

@@ -139,7 +139,7 @@ export interface SimulatedWorld {
   /** The fencing token of the run whose forward writes are accepted. */
   holder: number | null;
   /** True while the route has the rollback token, which allows rollback patches. */
-  wayBackMark: boolean;
+  rollbackMark: boolean;
   refusals: number;
   /** The route's generation. A forward write that was planned before the last change is a conflict. */
   generation: number;
@@ -170,7 +170,7 @@ export const createSimulatedWorld = (faults: SimulatedFaults): SimulatedWorld =>
   pair: 'found',
   lastResort: false,
   holder: null,
-  wayBackMark: false,
+  rollbackMark: false,
   refusals: faults.wayBackRefusals,
   generation: 1,
   stableImage: 'old',
@@ -210,26 +210,26 @@ export const applySimulatedWrite = (
 ): WriteOutcome => {
   if (intent.kind === 'claim' || intent.kind === 'hold') {
     world.holder = token;
-    world.wayBackMark ||= intent.kind === 'claim';
+    world.rollbackMark ||= intent.kind === 'claim';
     return DONE;
   }
   if (intent.kind === 'way-back' || intent.kind === 'last-resort') return applyRollbackWrite(world, intent, plan);
   if (isWriteAlreadyApplied(world, intent)) return DONE;
   if (world.holder !== token) return intent.kind === 'unclaim' ? DONE : CONFLICT;
-  if (intent.kind === 'commit') world.wayBackMark = false;
-  if (intent.kind === 'traffic') setWeight(world, plan, intent.want.canary);
-  if (intent.kind === 'restore-route' && plan.target.succeeds !== undefined) {
+  if (intent.kind === 'commit') world.rollbackMark = false;
+  if (intent.kind === 'traffic') setWeight(world, plan, intent.desired.canary);
+  if (intent.kind === 'restore-route' && plan.target.revisions !== undefined) {
     routeToLatestRevision(world);
     return DONE;
   }
   if (intent.kind === 'restore-route') {
-    if (plan.abilities.unit === 'requests') world.weight = 0;
+    if (plan.capabilities.splitUnit === 'requests') world.weight = 0;
     world.hasEntry = false;
     world.generation += 1;
   }
   if (intent.kind === 'unclaim') {
     world.holder = null;
-    world.wayBackMark = false;
+    world.rollbackMark = false;
   }
   if (intent.kind === 'workload') applyWorkloadWrite(world, plan, intent.stage);
   return DONE;
@@ -253,7 +253,7 @@ const applyRollbackWrite = (world: SimulatedWorld, intent: WriteIntent, plan: Pl
     return DONE;
   }
   if (world.weight === 0) return DONE;
-  if (!world.wayBackMark) return ROLLBACK_TOKEN_GONE;
+  if (!world.rollbackMark) return ROLLBACK_TOKEN_GONE;
   setWeight(world, plan, 0);
   return DONE;
 };
@@ -269,7 +269,7 @@ export const runUserDeployStep = (world: SimulatedWorld, { deploys }: SimulatedF
 };
 
 const setWeight = (world: SimulatedWorld, plan: Plan, weight: BasisPoints): void => {
-  const isSplitByPods = plan.abilities.unit === 'pods';
+  const isSplitByPods = plan.capabilities.splitUnit === 'pods';
   if (isSplitByPods && world.canary === null) return;
   if (!isSplitByPods && weight > world.weight && hasTooFewCanaryPods(world, weight))
     world.harm.push(`the canary got ${weight / 100} % with ${world.canary?.replicas ?? 0} pods`);
@@ -295,10 +295,10 @@ const applyWorkloadWrite = (
   plan: Plan,
   stage: Extract<WriteIntent, { kind: 'workload' }>['stage'],
 ): void => {
-  const hasCanaryTraffic = plan.abilities.unit === 'requests' && world.weight > 0 && !world.lastResort;
+  const hasCanaryTraffic = plan.capabilities.splitUnit === 'requests' && world.weight > 0 && !world.lastResort;
   if (stage.kind === 'canary-service') world.hasService = true;
   if (stage.kind === 'pin') world.isPinned = true;
-  if (stage.kind === 'canary' && plan.target.succeeds !== undefined && !world.isPinned)
+  if (stage.kind === 'canary' && plan.target.revisions !== undefined && !world.isPinned)
     world.harm.push('the new version got all traffic as soon as it was ready');
   if (stage.kind === 'withdraw') {
     if (hasCanaryTraffic) world.harm.push('the canary was withdrawn while it had traffic');
@@ -315,16 +315,17 @@ const applyWorkloadWrite = (
     if (world.hasEntry) world.harm.push('the Service was removed while the route names it');
     world.hasService = false;
   }
-  if (stage.kind === 'canary' && plan.target.companions.length > 0 && !world.hasCopy)
+  if (stage.kind === 'canary' && plan.target.copiedResources.length > 0 && !world.hasCopy)
     world.harm.push('the canary was made before its autoscaler');
-  if (stage.kind === 'canary' && plan.target.pair !== null) world.pair = 'adopted';
+  if (stage.kind === 'canary' && plan.target.existingCanary !== null) world.pair = 'adopted';
   if (stage.kind === 'canary') scaleCanary(world, Math.max(world.canary?.replicas ?? 0, stage.replicas));
-  if (stage.kind === 'remove-canary' && plan.target.pair !== null) world.harm.push("the user's Deployment was removed");
+  if (stage.kind === 'remove-canary' && plan.target.existingCanary !== null)
+    world.harm.push("the user's Deployment was removed");
   if (stage.kind === 'give-back') world.pair = stage.images;
   if (stage.kind === 'remove-canary' || stage.kind === 'give-back') {
     if (hasCanaryTraffic) world.harm.push('the canary was removed while it had traffic');
     world.canary = null;
-    if (plan.abilities.unit === 'pods') world.weight = 0;
+    if (plan.capabilities.splitUnit === 'pods') world.weight = 0;
   }
   if (stage.kind === 'update-stable' && world.stableImage === 'old') {
     if (hasCanaryTraffic && world.weight < 10_000 && !isStableUpdatedInPlace(plan))
@@ -341,7 +342,7 @@ const buildVersionStatus = (
   replicas: number,
   ready: number,
   template: string,
-  lives: VersionStatus['lives'],
+  restartFingerprints: VersionStatus['restartFingerprints'],
 ): VersionStatus => ({
   uid: template,
   replicas,
@@ -352,7 +353,7 @@ const buildVersionStatus = (
   images: [],
   imageIds: [],
   problem: ready < replicas ? 'ContainerCreating' : null,
-  lives,
+  restartFingerprints,
 });
 
 export const observeSimulatedWorld = (
@@ -361,17 +362,17 @@ export const observeSimulatedWorld = (
   faults: SimulatedFaults,
   plan: Plan,
 ): Observation => {
-  const desiredWeight = effect.want.canary;
+  const desiredWeight = effect.desired.canary;
   const isStableReady = isSimulatedStableReady(world, faults);
   // A rolling update keeps the old pods until the new ones are up.
   const hasPods = isStableReady || (isStableUpdatedInPlace(plan) && !faults.stableDies);
-  const canary = world.canary ?? (plan.target.pair === null ? null : { replicas: 1, ready: 0 });
+  const canary = world.canary ?? (plan.target.existingCanary === null ? null : { replicas: 1, ready: 0 });
   // The load is low, so an autoscaler that is not pinned keeps only one pod.
   const stableReplicas = plan.target.autoscaler === null || world.isHeld ? STABLE_PODS : 1;
   const isWritten =
-    world.weight === desiredWeight && (world.hasEntry || desiredWeight === 0 || plan.abilities.unit === 'pods');
+    world.weight === desiredWeight && (world.hasEntry || desiredWeight === 0 || plan.capabilities.splitUnit === 'pods');
   const isWeightInEffect = isWritten || hasCanaryBecomeStable(world, plan, desiredWeight);
-  const arePodsUp = plan.abilities.unit === 'requests' || canary === null || canary.ready === canary.replicas;
+  const arePodsUp = plan.capabilities.splitUnit === 'requests' || canary === null || canary.ready === canary.replicas;
   const isConfirmed = isWeightInEffect && arePodsUp && (faults.confirms || desiredWeight === 0);
   const isChangedByOthers = hasReachedOffset(faults.foreignAt, world) && desiredWeight > 0;
   const getContainerInstances = (pod: VersionRole, restarts: number) =>
@@ -379,19 +380,19 @@ export const observeSimulatedWorld = (
   const template = hasReachedOffset(faults.stableChangedAt, world) ? 'template-9' : 'template-1';
   return {
     at: world.now,
-    asked: effect.want,
-    traffic: { canary: world.weight, cohort: null, mirror: 0 },
+    desiredTraffic: effect.desired,
+    traffic: { canary: world.weight, headerRouting: null, mirror: 0 },
     trafficProblem: null,
     changedBy: null,
-    asWanted: isWeightInEffect && !isChangedByOthers,
+    hasDesiredTraffic: isWeightInEffect && !isChangedByOthers,
     verification: isConfirmed
-      ? { kind: 'reached', rung: plan.abilities.rung }
+      ? { kind: 'reached', level: plan.capabilities.verificationLevel }
       : { kind: 'pending', waitingFor: 'the router to accept the weights' },
     progress:
       effect.stage?.kind === 'update-stable' && (!isStableReady || world.stableImage === 'old')
         ? { kind: 'pending', waitingFor: '0 of 3 pods of stable ready' }
         : effect.stage && { kind: 'done' },
-    restored: !world.hasEntry && !world.isPinned,
+    isRouteRestored: !world.hasEntry && !world.isPinned,
     stable: {
       ...buildVersionStatus(
         stableReplicas,
@@ -399,7 +400,7 @@ export const observeSimulatedWorld = (
         world.stableImage === 'old' ? template : 'template-2',
         getContainerInstances('stable', 0),
       ),
-      ...(world.stableImage === 'new' && plan.target.succeeds === undefined && { isReleased: true }),
+      ...(world.stableImage === 'new' && plan.target.revisions === undefined && { isReleased: true }),
     },
     canary:
       canary === null
@@ -411,7 +412,7 @@ export const observeSimulatedWorld = (
               'template-2',
               getContainerInstances('canary', world.restarts),
             ),
-            ...(plan.target.succeeds !== undefined && { isReleased: true }),
+            ...(plan.target.revisions !== undefined && { isReleased: true }),
             images: world.pair === 'found' ? [] : plan.target.images,
           },
   };

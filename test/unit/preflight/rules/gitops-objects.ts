@@ -133,7 +133,7 @@ export const buildGitopsContext = ({
     spec: buildTestSpec(spec),
     target: fullTarget,
     plan: { ...basePlan, target: fullTarget },
-    fields: { [toCacheKey(GITOPS_ROUTE_REF)]: fields },
-    paths: [],
+    writtenFields: { [toCacheKey(GITOPS_ROUTE_REF)]: fields },
+    routeKinds: [],
   };
 };

@@ -53,12 +53,12 @@ describe('a stable Deployment that a GitOps tool manages', () => {
   });
 
   test('accepts a GitOps-managed stable with `until: promotion`, but not with an `until` weight', () => {
-    const conduct = { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } as const };
+    const policy = { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } as const };
 
-    expect(checkStableOwner(ARGO_DEPLOYMENT_METADATA, { spec: { conduct } })).toEqual([]);
+    expect(checkStableOwner(ARGO_DEPLOYMENT_METADATA, { spec: { policy } })).toEqual([]);
     expect(
       checkStableOwner(ARGO_DEPLOYMENT_METADATA, {
-        spec: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 500 } } },
+        spec: { policy: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 500 } } },
       }),
     ).toHaveLength(1);
   });
@@ -123,7 +123,7 @@ describe('an owner reference without `controller: true`', () => {
   test('accepts an owner reference with `until: promotion`, because the owner updates stable', () => {
     expect(
       checkStableOwner(OWNED_BY_APP, {
-        spec: { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } } },
+        spec: { policy: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } } },
       }),
     ).toEqual([]);
   });
@@ -171,7 +171,7 @@ describe('an OpenShift image trigger on stable', () => {
 });
 
 describe('a user-owned canary Deployment that a GitOps tool manages', () => {
-  const pair = { replicas: 0, images: [], arms: '' };
+  const existingCanary = { replicas: 0, images: [], allPodsSelector: '' };
   const checkCanaryOwner = (metadata: OwnerMetadata, target = {}) =>
     gitopsCheck.find(
       buildGitopsContext({ target }),
@@ -181,10 +181,10 @@ describe('a user-owned canary Deployment that a GitOps tool manages', () => {
   test("rejects a user's canary Deployment that Argo CD manages, but not one installed by Helm", () => {
     const tracking = { labels: { 'argocd.argoproj.io/instance': 'shop' } };
 
-    expect(checkCanaryOwner(tracking, { pair })).toMatchObject([
+    expect(checkCanaryOwner(tracking, { existingCanary })).toMatchObject([
       { rule: 'gitops-owns-canary', severity: 'error', where: 'Deployment shop/checkout-canary', allow: 'drift' },
     ]);
-    expect(checkCanaryOwner(HELM_CLI_METADATA, { pair })).toEqual([]);
+    expect(checkCanaryOwner(HELM_CLI_METADATA, { existingCanary })).toEqual([]);
     expect(checkCanaryOwner(tracking)).toEqual([]);
   });
 });
@@ -203,9 +203,9 @@ describe('a route that a GitOps tool manages', () => {
   };
 
   test('omits the 2s wait for a GitOps revert if the router adds no canary backend at weight 0', () => {
-    const { abilities } = buildThreeStepPlan();
+    const { capabilities } = buildThreeStepPlan();
     const { message } = getAdviceSnippet(ARGO_ROUTE_METADATA, {
-      plan: { abilities: { ...abilities, zeroWeightEntry: false } },
+      plan: { capabilities: { ...capabilities, allowsZeroWeight: false } },
     });
 
     expect(message).not.toContain('2s');
@@ -317,7 +317,7 @@ describe('a route that a GitOps tool manages', () => {
 
 describe('a HorizontalPodAutoscaler that the rollout holds and a GitOps tool manages', () => {
   const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
-  const fields = [{ path: '/spec/minReplicas', was: 2, held: 3 }];
+  const fields = [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 }];
   const buildHpa = (metadata: OwnerMetadata) => ({
     apiVersion: ref.apiVersion,
     kind: ref.kind,

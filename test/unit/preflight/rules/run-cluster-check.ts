@@ -101,8 +101,8 @@ export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = 
     spec: buildTestSpec(setup.spec),
     target,
     plan,
-    fields: {},
-    paths: selectServedRouteKinds(routers, null),
+    writtenFields: {},
+    routeKinds: selectServedRouteKinds(routers, null),
   };
   const refs = [
     ...check.listReads(context, cacheWithSamplePod),
@@ -118,7 +118,7 @@ export const runCheckPart = (
   target: Target,
 ): readonly Finding[] =>
   collectFindings((report) =>
-    check({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [], cache }, report),
+    check({ spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [], cache }, report),
   );
 
 /** Formats each finding as its severity, its reason code and the `allow` value that overrides it, if any. */

@@ -7,11 +7,11 @@ import type { Host, SavedRun } from '../../../../src/base/ports/host.ts';
 import type { Workload } from '../../../../src/base/ports/workload.ts';
 import { type Adapters, runReleaseCommand } from '../../../../src/releases/commands/dispatch.ts';
 import { EXTERNAL_CONTROLLERS } from '../../../../src/releases/controllers/adapters/index.ts';
-import { createEmptyApplication } from '../../../fakes/application.ts';
 import { createFakeClock } from '../../../fakes/clock.ts';
 import { createFakeCluster } from '../../../fakes/cluster.ts';
 import { buildTestObservation } from '../../../fakes/rollout.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
+import { createEmptyApplication } from '../../../fakes/whole-release.ts';
 import { buildThreeStepPlan } from '../../core/rollout/plan.ts';
 import {
   buildServiceSelectingApp,
@@ -52,9 +52,9 @@ const runReleaseInMemory = async (
     },
     reporters: { progress: ({ phase }) => phases.push(phase), reportOther: async () => true, notifier: null },
   };
-  const { routers, refused, checks, watchdog, source, presets } = buildPreflightInput(cluster);
+  const { routers, unsupportedRouters, clusterChecks, watchdog, provider, presets } = buildPreflightInput(cluster);
   const adapters: Adapters = {
-    ...{ cluster, routers, refused, checks, watchdog, source, presets, workload },
+    ...{ cluster, routers, unsupportedRouters, clusterChecks, watchdog, provider, presets, workload },
     workloads: [workload],
     controllers: EXTERNAL_CONTROLLERS,
     clock: createFakeClock(),
@@ -62,7 +62,7 @@ const runReleaseInMemory = async (
     openStateStore: () => createMockStateStore(),
     listOpen: async () => ({ kind: 'ok', value: [] }),
   };
-  const { outcome } = await runReleaseCommand(host, adapters, { spec, sourcePermissions: [], sourceNotices: [] });
+  const { outcome } = await runReleaseCommand(host, adapters, { spec, providerPermissions: [], providerNotes: [] });
   return { outcome, saved, phases, lines, resolved: resolveCalls };
 };
 
@@ -100,9 +100,9 @@ test('saves the `run-order` warning when an older run is re-run, unless `allow` 
     { ...stable, metadata: { ...stable.metadata, annotations: { [LAST_RELEASE_ANNOTATION]: lastRelease } } },
   ];
   const listSavedRules = async (allow: readonly string[]) => {
-    const spec = buildTestSpec({ surroundings: { ...buildTestSpec().surroundings, allow } });
+    const spec = buildTestSpec({ clusterOptions: { ...buildTestSpec().clusterOptions, allow } });
     const { outcome } = await runReleaseInMemory(objects, spec, { order, attempt: 2 });
-    return outcome.kind === 'finished' ? outcome.rollout.findings?.map(({ rule }) => rule) : null;
+    return outcome.kind === 'finished' ? outcome.rollout.record.findings?.map(({ rule }) => rule) : null;
   };
 
   expect(await listSavedRules([])).toContain('run-order');

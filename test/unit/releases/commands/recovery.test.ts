@@ -5,13 +5,13 @@ import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../../fakes/manifes
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import { buildThreeStepPlan } from '../../core/rollout/plan.ts';
 
-const { manifest: _manifest, ...target } = buildThreeStepPlan().target;
+const { manifestHash: _manifest, ...target } = buildThreeStepPlan().target;
 const IMAGE_ROLLOUT = { plan: { ...buildThreeStepPlan(), target } };
 const TEMPLATE_ROLLOUT = { plan: { ...buildThreeStepPlan(), target: { ...target, template: MANIFEST_POD_TEMPLATE } } };
 const MANIFEST_ROLLOUT = {
   plan: {
     ...TEMPLATE_ROLLOUT.plan,
-    target: { ...TEMPLATE_ROLLOUT.plan.target, manifest: hashManifestTemplate(buildTestManifest()) },
+    target: { ...TEMPLATE_ROLLOUT.plan.target, manifestHash: hashManifestTemplate(buildTestManifest()) },
   },
 };
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createObjectRef, POD } from '../../../../src/base/kube/objects/objects.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { MetricsProvider } from '../../../../src/base/ports/metrics-provider.ts';
 import type { AcquireLockResult, SavedRollout, StateStore } from '../../../../src/base/ports/state-store.ts';
 import type { Workload } from '../../../../src/base/ports/workload.ts';
@@ -8,10 +9,10 @@ import { runRolloutToEnd } from '../../../../src/core/rollout/reconciler/run-to-
 import { finishRolloutInPostStep } from '../../../../src/releases/commands/post-step.ts';
 import { runCanaryRelease } from '../../../../src/releases/commands/release.ts';
 import type { ReleaseInput } from '../../../../src/releases/commands/release-input.ts';
-import { createEmptyApplication } from '../../../fakes/application.ts';
 import { createFakeClock } from '../../../fakes/clock.ts';
 import { createFakeCluster } from '../../../fakes/cluster.ts';
 import { buildTestObservation } from '../../../fakes/rollout.ts';
+import { createEmptyApplication } from '../../../fakes/whole-release.ts';
 import { P99_THRESHOLD_METRIC } from '../../core/rollout/plan.ts';
 import {
   buildServiceSelectingApp,
@@ -54,7 +55,10 @@ const buildReleaseInput = (store: Partial<StateStore>): ReleaseInput => ({
 
 const haltedRollout: SavedRollout = {
   kind: 'rollout',
-  rollout: { ...createInitialRollout(buildSplitRoutePlan(), 0), phase: 'halted', reopensAs: 'rolling-back' },
+  rollout: updateRollout(createInitialRollout(buildSplitRoutePlan(), 0), {
+    phase: 'halted',
+    control: { reopensAs: 'rolling-back' },
+  }),
 };
 
 describe('runCanaryRelease', () => {
@@ -123,17 +127,17 @@ describe('progress reports', () => {
       objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout')],
     });
     const flappingProvider: MetricsProvider = {
-      check: async () => ({ findings: [], scrapeIntervalMs: 1_000, paceMs: 5_000 }),
+      check: async () => ({ findings: [], scrapeIntervalMs: 1_000, minPollIntervalMs: 5_000 }),
       readHistory: async () => [],
       sample: async (queries) =>
-        queries.map(({ metric, arm: version }) => {
+        queries.map(({ metric, version }) => {
           sampleCount += 1;
           return sampleCount % 4 < 2
-            ? { metric, arm: version, kind: 'no-data', why: 'empty' }
-            : { metric, arm: version, kind: 'value', value: 0.1, at: clock.now() };
+            ? { metric, version: version, kind: 'no-data', why: 'empty' }
+            : { metric, version: version, kind: 'value', value: 0.1, at: clock.now() };
         }),
     };
-    const plan = buildSplitRoutePlan({ metrics: [{ ...P99_THRESHOLD_METRIC, everyMs: 5_000 }] });
+    const plan = buildSplitRoutePlan({ metrics: [{ ...P99_THRESHOLD_METRIC, intervalMs: 5_000 }] });
     const steps = plan.steps.slice(0, 1).map((step) => ({ ...step, intervalMs: 600_000 }));
     const { stable } = buildTestObservation();
     const buildVersionState = (template: string) => (stable === null ? null : { ...stable, template });
@@ -143,7 +147,7 @@ describe('progress reports', () => {
     };
     const context = createMockReconcileContext(cluster, {
       clock,
-      source: flappingProvider,
+      provider: flappingProvider,
       workload: workloadWithCanary,
     });
 
@@ -176,7 +180,7 @@ describe('releasing the lock after a rollout', () => {
       createMockReconcileContext(createFakeCluster()),
       ended,
     );
-    return outcome.kind === 'finished' ? outcome.rollout.warnings : null;
+    return outcome.kind === 'finished' ? outcome.rollout.record.warnings : null;
   };
 
   test('retries a failed release of the lock, without a warning', async () => {

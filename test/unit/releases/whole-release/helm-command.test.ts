@@ -15,7 +15,7 @@ test.each([
 ])('splits %j into words as a shell does', (line, words) => {
   expect(splitShellWords(line, ENVIRONMENT)).toEqual({
     ok: true,
-    value: { words, unset: [], variables: expect.any(Object) },
+    value: { words, unsetVariables: [], variables: expect.any(Object) },
   });
 });
 
@@ -25,13 +25,11 @@ test('extracts the release, namespace, timeout and chart from a Helm command', (
     {},
   );
   expect(result).toMatchObject({
-    value: { release: 'web', namespace: 'shop', timeoutMs: 90_000, chart: './chart', unset: ['NONE'] },
+    value: { release: 'web', namespace: 'shop', timeoutMs: 90_000, chart: './chart', unsetVariables: ['NONE'] },
   });
-  expect(result.ok && [result.value.args[0], result.value.has('--wait'), result.value.has('--atomic')]).toEqual([
-    'upgrade',
-    true,
-    false,
-  ]);
+  expect(result.ok && [result.value.args[0], result.value.hasFlag('--wait'), result.value.hasFlag('--atomic')]).toEqual(
+    ['upgrade', true, false],
+  );
 });
 
 test.each([

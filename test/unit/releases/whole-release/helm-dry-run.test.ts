@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { createSecretMasker } from '../../../../src/config/secrets/masker.ts';
 import { createHelmClient } from '../../../../src/releases/whole-release/helm/client.ts';
 import { parseHelmCommand } from '../../../../src/releases/whole-release/helm/command.ts';
-import { createFakeTools } from '../../../fakes/application.ts';
+import { createFakeTools } from '../../../fakes/whole-release.ts';
 
 const HELM_WORDS = [
   ...[

@@ -28,10 +28,16 @@ test.each([
   ['pipeline', ['KEPT', 'DROPPED', 'SHARED', 'FOREIGN'], ['apply-keeps-fields']],
 ])('an object that %s applied server-side keeps %j', (manager, keys, rules) => {
   const live = buildLiveConfigMap(manager);
-  const next = simulateKubectlApply(DESIRED, live);
-  const item = { ref: createObjectRef(CONFIG_MAP, 'shop', 'settings'), live, desired: DESIRED, next, request: null };
+  const afterRelease = simulateKubectlApply(DESIRED, live);
+  const item = {
+    ref: createObjectRef(CONFIG_MAP, 'shop', 'settings'),
+    live,
+    desired: DESIRED,
+    afterRelease,
+    request: null,
+  };
 
-  expect(Object.keys(next['data'] as object)).toEqual(keys);
+  expect(Object.keys(afterRelease['data'] as object)).toEqual(keys);
   expect(collectFindings((report) => checkFieldsOfOtherApplyManagers([item], report)).map(({ rule }) => rule)).toEqual(
     rules,
   );

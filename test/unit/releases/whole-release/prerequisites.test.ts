@@ -24,9 +24,9 @@ const planRelease = (live: object, next: { kind: string }) => {
     metadata: { name: 'web' },
     spec: { template: { spec: { containers: [{ env }] } } },
   };
-  const item = { ref: { apiVersion: 'v1', kind: next.kind, name: 'keys' }, live, next, request: {} };
+  const item = { ref: { apiVersion: 'v1', kind: next.kind, name: 'keys' }, live, afterRelease: next, request: {} };
   const findings = collectFindings((report) =>
-    checkLatePrerequisites({ items: [item], plan: { changes: [] }, canaries: [{ next: web }] } as never, report),
+    checkLatePrerequisites({ items: [item], plan: { changes: [] }, canaries: [{ nextStable: web }] } as never, report),
   );
   return findings.map(({ severity, rule }) => `${severity} ${rule}`);
 };

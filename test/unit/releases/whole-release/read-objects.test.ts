@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Program, RunOptions, Tools } from '../../../../src/base/ports/application.ts';
+import type { Program, RunOptions, Tools } from '../../../../src/base/ports/whole-release.ts';
 import { readManifestObjects } from '../../../../src/releases/whole-release/objects/convert.ts';
 import { parseKubeObjects } from '../../../../src/releases/whole-release/objects/documents.ts';
 
@@ -136,8 +136,8 @@ describe('readManifestObjects', () => {
 test('rejects an integer above 2^53, except in manifests that Helm applies itself', () => {
   const text = 'apiVersion: example.com/v1\nkind: Quota\nmetadata: { name: a }\nspec: { limit: 9007199254740993 }\n';
 
-  expect([parseKubeObjects('a.yaml', text).ok, parseKubeObjects('a.yaml', text, { mayRound: true }).ok]).toEqual([
-    false,
-    true,
-  ]);
+  expect([
+    parseKubeObjects('a.yaml', text).ok,
+    parseKubeObjects('a.yaml', text, { mayRoundIntegers: true }).ok,
+  ]).toEqual([false, true]);
 });

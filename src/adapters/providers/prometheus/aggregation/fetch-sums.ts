@@ -90,7 +90,7 @@ const fetchShard = async (
     signal,
   );
   if (!response.ok) return response;
-  const pods = new Set(response.value.untimed.map((labels) => labels[plan.podLabel] ?? ''));
+  const pods = new Set(response.value.untimedLabels.map((labels) => labels[plan.podLabel] ?? ''));
   const series = dropIncompleteLastScrapes(response.value, plan.targetLabels).filter(
     ({ labels }) => !pods.has(labels[plan.podLabel] ?? ''),
   );
@@ -127,16 +127,16 @@ const hasDecrease = ({ points }: LabelledSeries): boolean =>
  * parts, so the rest may still arrive. Returns both the sums and the sizes.
  */
 const dropIncompleteLastScrapes = (
-  { series, sizes }: SubqueryResult,
+  { series, seriesCounts }: SubqueryResult,
   targetLabels: readonly string[],
 ): readonly LabelledSeries[] => {
   const incompleteAtByTarget = new Map<string, number>();
-  for (const { labels, points } of sizes) {
+  for (const { labels, points } of seriesCounts) {
     const [before, last] = [points.at(-2), points.at(-1)];
     if (before !== undefined && last !== undefined && last[1] < before[1])
       incompleteAtByTarget.set(buildLabelValuesKey(labels, targetLabels), last[0]);
   }
-  const allSeries = [...series, ...sizes];
+  const allSeries = [...series, ...seriesCounts];
   if (incompleteAtByTarget.size === 0) return allSeries;
   return allSeries.map(({ labels, points }) => {
     const incompleteAt = incompleteAtByTarget.get(buildLabelValuesKey(labels, targetLabels));

@@ -159,14 +159,14 @@ const listFailureLabels = (query: CounterOrLatencyQuery): readonly string[] => {
 /** Lists the values of the last route label, such as the path or the gRPC method, busiest first and without probes. */
 const listBusiestRoutes = async (
   runQuery: RunQuery,
-  { selector, extract }: CounterSource,
+  { selector, histogramFunction }: CounterSource,
   routeLabels: readonly string[],
   at: Ms,
   signal: AbortSignal,
 ): Promise<Result<readonly string[], QueryProblem>> => {
   const label = routeLabels.at(-1);
   if (label === undefined) return ok([]);
-  const counters = extract === undefined ? selector : `${extract}(${selector})`;
+  const counters = histogramFunction === undefined ? selector : `${histogramFunction}(${selector})`;
   const query = `topk(${2 * MAX_NAMED_ROUTES}, sum by (${routeLabels.join(', ')}) (${counters}))`;
   const response = await runQuery(query, at, signal);
   if (!response.ok) return response;

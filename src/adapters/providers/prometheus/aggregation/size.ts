@@ -55,7 +55,7 @@ export const measureLargeSource = async (
     if (!buckets.ok) return buckets;
     series *= buckets.value.series[0]?.points[0]?.[1] ?? 1;
   }
-  const cost = source.extract === undefined ? series : NATIVE_SERIES_COST * series;
+  const cost = source.histogramFunction === undefined ? series : NATIVE_SERIES_COST * series;
   return ok(cost > maxRawSeries ? { series, totalSeries, podLabel, largestPod } : null);
 };
 
@@ -76,10 +76,10 @@ export const fetchRepresentativeSeries = async (
   const size = await measureLargeSource(runQuery, source, { at, maxRawSeries: MAX_RAW_SERIES }, signal);
   if (!size.ok) return size;
   const narrowSource = narrowCounterSource(source, size.value === null ? [] : [size.value.largestPod]);
-  const { selector, extract } = narrowSource;
-  if (extract === undefined) return runQuery(buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE), at, signal);
+  const { selector, histogramFunction } = narrowSource;
+  if (histogramFunction === undefined) return runQuery(buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE), at, signal);
   // A subquery needs an explicit time. The count has the provider's time, and is empty for ordinary series.
-  const count = await runQuery(`count(${extract}(${selector}))`, at, signal);
+  const count = await runQuery(`count(${histogramFunction}(${selector}))`, at, signal);
   const to = count.ok ? count.value.series[0]?.points[0]?.[0] : undefined;
   if (to === undefined) return count;
   return fetchCounterSeries(runQuery, query, narrowSource, { from: to - REPRESENTATIVE_RANGE_MS, to }, signal);

@@ -36,9 +36,9 @@ export interface ScrapeSubquery {
 export interface SubqueryResult {
   readonly series: readonly LabelledSeries[];
   /** For each scrape target, the number of the selector's series in each scrape. */
-  readonly sizes: readonly LabelledSeries[];
+  readonly seriesCounts: readonly LabelledSeries[];
   /** The labels of the results that lack a point, because `timeSelector` has no sample in that scrape. */
-  readonly untimed: readonly Labels[];
+  readonly untimedLabels: readonly Labels[];
 }
 
 /**
@@ -105,6 +105,6 @@ export const fetchAtScrapeTimes = async (
     return { labels, points: scrapes };
   };
   const series = (seriesByPart.get(undefined) ?? []).map(withScrapeTimes);
-  const sizes = (seriesByPart.get('size') ?? []).map(withScrapeTimes);
-  return ok({ series, sizes, untimed: [...untimed] });
+  const seriesCounts = (seriesByPart.get('size') ?? []).map(withScrapeTimes);
+  return ok({ series, seriesCounts, untimedLabels: [...untimed] });
 };

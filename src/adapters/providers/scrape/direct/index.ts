@@ -1,4 +1,4 @@
-import type { SourcesSpec } from '../../../../base/model/providers-spec.ts';
+import type { ProvidersSpec } from '../../../../base/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../../base/model/sample.ts';
 import type { MetricsProvider } from '../../../../base/ports/metrics-provider.ts';
 import type { Ms, VersionRole } from '../../../../base/util/units.ts';
@@ -26,10 +26,11 @@ const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
 
 /**
  * True for a counter or histogram query in PromQL. Queries for vendors such as Datadog are excluded, because they use
- * other query languages. Web and external metrics never get here, because `withWebAndExternalMetrics` routes them elsewhere.
+ * other query languages. Web and external metrics never get here, because `withWebAndExternalMetrics` routes them
+ * elsewhere.
  */
 const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
-  isCounterQuery(query) && query.store === undefined;
+  isCounterQuery(query) && query.provider === undefined;
 
 /**
  * Extends Prometheus counters with direct scrapes of the pods, which is the default when `scrape` is not set.
@@ -37,7 +38,7 @@ const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
  */
 export const withDirectScrape = (
   provider: MetricsProvider,
-  sources: SourcesSpec,
+  sources: ProvidersSpec,
   options: DirectScrapeOptions,
 ): MetricsProvider => {
   const { prometheus, scrape, scrapeRouter, scrapeOff } = sources;
@@ -47,11 +48,11 @@ export const withDirectScrape = (
     metrics: [],
     source: provider,
   };
-  const readAhead: NonNullable<MetricsProvider['readAhead']> = async (queries, signal) => {
-    const stableQueries = queries.filter(isPrometheusCounterQuery).filter(({ arm }) => arm === 'stable');
+  const enableDirectScrape: NonNullable<MetricsProvider['enableDirectScrape']> = async (queries, signal) => {
+    const stableQueries = queries.filter(isPrometheusCounterQuery).filter(({ version }) => version === 'stable');
     if (stableQueries.length === 0) return null;
     hasTriedDirectScrape = true;
-    const { metrics, uncounted, how, scraper } = await chooseDirectScrapeMetrics(
+    const { metrics, metricsIgnoringScrapes, explanation, scraper } = await chooseDirectScrapeMetrics(
       provider,
       stableQueries,
       options,
@@ -64,16 +65,16 @@ export const withDirectScrape = (
           ? provider
           : withMissingLabelDetection(combinePrometheusAndScrapes(provider, scraper, options)),
     };
-    return { metrics, uncounted, how };
+    return { metrics, metricsIgnoringScrapes, explanation };
   };
   return {
     ...provider,
-    readAhead,
+    enableDirectScrape,
     sample: async (queries, from, to, signal) => {
-      const isRollout = queries.some(({ arm }) => arm === 'canary');
+      const isRollout = queries.some(({ version }) => version === 'canary');
       // A job that resumes a rollout has run no pre-flight and may have different permissions, so direct scraping is
       // set up here. Polls do not wait for the setup.
-      if (isRollout && !hasTriedDirectScrape) readAhead(queries, signal).catch(() => null);
+      if (isRollout && !hasTriedDirectScrape) enableDirectScrape(queries, signal).catch(() => null);
       const directQueries = isRollout ? queries.filter(({ metric }) => directScrape.metrics.includes(metric)) : [];
       if (directQueries.length === 0) return provider.sample(queries, from, to, signal);
       const otherQueries = queries.filter((query) => !directQueries.includes(query));
@@ -87,9 +88,9 @@ export const withDirectScrape = (
 };
 
 const findSampleForQuery = (
-  { metric, arm }: Pick<Sample, 'metric' | 'arm'>,
+  { metric, version }: Pick<Sample, 'metric' | 'version'>,
   samples: readonly Sample[],
-): Sample | undefined => samples.find((sample) => sample.metric === metric && sample.arm === arm);
+): Sample | undefined => samples.find((sample) => sample.metric === metric && sample.version === version);
 
 const combinePrometheusAndScrapes = (
   provider: MetricsProvider,
@@ -102,8 +103,9 @@ const combinePrometheusAndScrapes = (
     stable: { count: 0, at: 0 },
     canary: { count: 0, at: 0 },
   };
-  const shouldScrape = ({ arm }: BoundQuery): boolean =>
-    failedPolls[arm].count < UNRESPONSIVE_BACKOFF.polls || clock.now() - failedPolls[arm].at >= UNRESPONSIVE_BACKOFF.ms;
+  const shouldScrape = ({ version }: BoundQuery): boolean =>
+    failedPolls[version].count < UNRESPONSIVE_BACKOFF.polls ||
+    clock.now() - failedPolls[version].at >= UNRESPONSIVE_BACKOFF.ms;
   return {
     ...provider,
     sample: async (queries, from, to, signal) => {
@@ -112,16 +114,19 @@ const combinePrometheusAndScrapes = (
         (arePodsResponding() ? throttledProvider : provider).sample(queries, from, to, signal),
         scraper.sample(queries.filter(shouldScrape), from, to, withTimeoutSignal(SCRAPE_TIMEOUT_MS, signal)),
       ]);
-      for (const [arm, samples] of Map.groupBy(scrapedSamples, (sample) => sample.arm)) {
+      for (const [version, samples] of Map.groupBy(scrapedSamples, (sample) => sample.version)) {
         const isUnresponsive = !samples.some(isCounterSample) && samples.some(({ kind }) => kind === 'error');
-        failedPolls[arm] = { count: isUnresponsive ? failedPolls[arm].count + 1 : 0, at: clock.now() };
+        failedPolls[version] = { count: isUnresponsive ? failedPolls[version].count + 1 : 0, at: clock.now() };
       }
-      const isAhead = Math.max(failedPolls.stable.count, failedPolls.canary.count) < UNRESPONSIVE_BACKOFF.polls;
+      const hasDirectScrape = Math.max(failedPolls.stable.count, failedPolls.canary.count) < UNRESPONSIVE_BACKOFF.polls;
       return storedSamples.map((sample) => {
-        const key = `${sample.arm} ${sample.metric}`;
+        const key = `${sample.version} ${sample.metric}`;
         const merge = mergers.get(key) ?? createSampleMerger();
         mergers.set(key, merge);
-        return { ...merge(sample, findSampleForQuery(sample, scrapedSamples), from), ...(isAhead && { isAhead }) };
+        return {
+          ...merge(sample, findSampleForQuery(sample, scrapedSamples), from),
+          ...(hasDirectScrape && { hasDirectScrape }),
+        };
       });
     },
   };

@@ -12,7 +12,7 @@ type Points = Series['points'];
  */
 interface ScrapedCounterHistory<Kind> {
   readonly series: Kind;
-  readonly first: Points[number];
+  readonly firstPoint: Points[number];
 }
 
 /**
@@ -24,11 +24,11 @@ const MAX_CLOCK_SKEW_MS: Ms = 10_000;
 /** Uses the directly scraped points for the period that they cover, and Prometheus's points before and after it. */
 const mergePrometheusAndScrapedPoints = (
   storedPoints: Points,
-  { series: { points }, first }: ScrapedCounterHistory<Series>,
+  { series: { points }, firstPoint }: ScrapedCounterHistory<Series>,
 ): Points => {
-  const last = points.at(-1) ?? first;
+  const last = points.at(-1) ?? firstPoint;
   return [
-    ...storedPoints.filter(([at, value]) => at < first[0] - (value > first[1] ? MAX_CLOCK_SKEW_MS : 0)),
+    ...storedPoints.filter(([at, value]) => at < firstPoint[0] - (value > firstPoint[1] ? MAX_CLOCK_SKEW_MS : 0)),
     ...points,
     ...storedPoints.filter(([at, value]) => at > last[0] + (value < last[1] ? MAX_CLOCK_SKEW_MS : 0)),
   ];
@@ -39,7 +39,7 @@ const appendScrapedPoints = <Kind extends Series>(
   scraped: Kind,
   from: Ms,
 ): ScrapedCounterHistory<Kind> => {
-  if (track === undefined) return { series: scraped, first: scraped.points[0] ?? [0, 0] };
+  if (track === undefined) return { series: scraped, firstPoint: scraped.points[0] ?? [0, 0] };
   const knownPoints = track.series.points;
   const allPoints = [...knownPoints, ...scraped.points.filter(([at]) => at > (knownPoints.at(-1)?.[0] ?? 0))];
   const start = allPoints.findLastIndex(([at]) => at <= from);
@@ -103,7 +103,7 @@ export const createSampleMerger = (): MergeSamples => {
   const mergeBuckets = createSeriesMerger<BucketSeries>();
   const mergeSums = createSeriesMerger<Series>();
   return (stored, scraped, from) => {
-    const { metric, arm } = stored;
+    const { metric, version } = stored;
     const { kind } = stored.kind === 'no-data' && isCounterSample(scraped) ? scraped : stored;
     const [storedLists, scrapedLists] = [toSeriesLists(stored), toSeriesLists(scraped)];
     if (kind === 'buckets') {
@@ -111,7 +111,7 @@ export const createSampleMerger = (): MergeSamples => {
       const sumsField = mergedSums.length > 0 ? { sums: mergedSums } : {};
       return {
         metric,
-        arm,
+        version,
         kind,
         buckets: mergeBuckets(storedLists.buckets, scrapedLists.buckets, from),
         ...sumsField,
@@ -120,7 +120,7 @@ export const createSampleMerger = (): MergeSamples => {
     if (kind !== 'counters') return stored;
     return {
       metric,
-      arm,
+      version,
       kind,
       requests: mergeRequests(storedLists.requests, scrapedLists.requests, from),
       failures: mergeFailures(storedLists.failures, scrapedLists.failures, from),

@@ -27,8 +27,8 @@ export interface DirectScrapeOptions {
 }
 
 /**
- * The metrics that are scraped directly from the pods. `how` describes the endpoint, or the reason why no metric is
- * scraped.
+ * The metrics that are scraped directly from the pods. `explanation` describes the endpoint, or the reason why no
+ * metric is scraped.
  */
 interface DirectScrapeChoice extends DirectScrapeTrial {
   readonly scraper: MetricsProvider | null;
@@ -40,7 +40,12 @@ interface DirectScrapeChoice extends DirectScrapeTrial {
  */
 const MIN_ROUND_INTERVAL_MS: Ms = 200;
 
-const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], uncounted: [], how, scraper: null });
+const declineDirectScrape = (explanation: string): DirectScrapeChoice => ({
+  metrics: [],
+  metricsIgnoringScrapes: [],
+  explanation,
+  scraper: null,
+});
 
 /**
  * Chooses the metrics to scrape directly from the pods, by trying stable's queries. If there is any doubt, a metric is
@@ -80,7 +85,7 @@ export const chooseDirectScrapeMetrics = async (
   for (const candidate of orderEndpointsForTrial(endpoints, stored)) {
     const choice = await probeMetricsEndpoint(candidate, queries, stored, options, signal);
     if (choice.scraper !== null) return choice;
-    reasons.push(choice.how);
+    reasons.push(choice.explanation);
   }
   return declineDirectScrape(reasons.join('; '));
 };
@@ -135,12 +140,14 @@ const probeMetricsEndpoint = async (
     }),
   );
   const metrics = queries.filter((_, index) => objections[index] === null).map(({ metric }) => metric);
-  const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${declaredBy})`;
-  if (metrics.length === 0) return declineDirectScrape(`${how} ${objections[0]}`);
+  const explanation = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${declaredBy})`;
+  if (metrics.length === 0) return declineDirectScrape(`${explanation} ${objections[0]}`);
   return {
     metrics,
-    uncounted: metrics.filter((name) => !stored.some((sample) => sample.metric === name && isBusy(sample))),
-    how,
+    metricsIgnoringScrapes: metrics.filter(
+      (name) => !stored.some((sample) => sample.metric === name && isBusy(sample)),
+    ),
+    explanation,
     scraper: createAppPodScraper({ ...proxyOnlyOptions, spec, roundMs: MIN_ROUND_INTERVAL_MS }),
   };
 };

@@ -21,7 +21,7 @@ export interface MirroredRule {
   /** The share of requests that is mirrored to the canary. Null if the rule has no mirror entry for the canary. */
   readonly share: BasisPoints | null;
   /** JSON Patch `test` operations that fail if the canary's mirror entry has moved within the route. */
-  readonly identity: readonly PatchOperation[];
+  readonly identityTests: readonly PatchOperation[];
   /** Builds the operations that add the canary's mirror entry or change its share. */
   readonly setShare: (share: BasisPoints) => readonly PatchOperation[];
   /** The operations that remove the canary's mirror entry, if the rule has one. */
@@ -67,14 +67,14 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
     for (const { ref, rules } of listMirroredRoutes(cache, target)) {
       const operations = rules
         .filter(({ share }) => share !== null && (isDeferred || share !== 0))
-        .flatMap((rule) => [...rule.identity, ...rule.setShare(0)]);
-      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
+        .flatMap((rule) => [...rule.identityTests, ...rule.setShare(0)]);
+      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.rollbackPatch)], operations);
     }
     return requests;
   };
   return {
     ...router,
-    abilities: { ...router.abilities, mirror: true },
+    capabilities: { ...router.capabilities, supportsMirror: true },
     check: (cache, target, original) => {
       const findings = [...router.check(cache, target, original)];
       const report = reportTo(findings);
@@ -114,7 +114,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       for (const { ref, rules } of listMirroredRoutes(cache, target)) {
         const operations = rules
           .filter(({ share }) => share !== null)
-          .flatMap((rule) => [...rule.identity, ...rule.remove]);
+          .flatMap((rule) => [...rule.identityTests, ...rule.remove]);
         requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
       }
       return requests;

@@ -2,7 +2,7 @@ import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts
 import type { ManagedObjectContent } from '../../../../base/kube/objects/managed.ts';
 import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
 import type { HeaderPatternType } from '../../../../base/model/header-pattern.ts';
-import type { Cohort, Verification } from '../../../../base/model/traffic.ts';
+import type { HeaderRouting, Verification } from '../../../../base/model/traffic.ts';
 import type { PreviewCapability } from '../../../../base/ports/traffic-router.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Json, Result } from '../../../../base/util/units.ts';
@@ -31,12 +31,16 @@ export interface PreviewRouteAdapter {
    * Builds the preview route by copying the user's rules that route to `service`, and adding the preview's header or
    * cookie condition to each. The copied rules still route to `service`.
    */
-  readonly copy: (object: KubeObject, service: string, cohort: Cohort) => Result<ManagedObjectContent, string>;
-  readonly address?: FindPublicAddress;
+  readonly copy: (
+    object: KubeObject,
+    service: string,
+    headerRouting: HeaderRouting,
+  ) => Result<ManagedObjectContent, string>;
+  readonly findAddress?: FindPublicAddress;
   /**
    * Describes a conflict between the preview route and other routes in the namespace. Returns null if there is none.
    */
-  readonly describeObstacle?: (userRoute: UserRoute, cohort: Cohort) => string | null;
+  readonly describeObstacle?: (userRoute: UserRoute, headerRouting: HeaderRouting) => string | null;
   /**
    * The annotation that holds the preview condition, if the spec has no field for it. Without that annotation, the
    * preview route would match all requests.
@@ -56,7 +60,7 @@ export interface PreviewRule {
    */
   readonly service: string | null;
   /** JSON Patch `test` operations that fail if the preview rule has moved within the route. */
-  readonly identity: readonly PatchOperation[];
+  readonly identityTests: readonly PatchOperation[];
   readonly pointAtService: (service: string) => readonly PatchOperation[];
   readonly remove: readonly PatchOperation[];
 }
@@ -70,13 +74,13 @@ export interface PreviewRulesAdapter {
    * conditions plus the preview's header or cookie, and routes to `previewService`. Fails with a reason if that is
    * impossible.
    */
-  readonly open: (
+  readonly addRules: (
     object: KubeObject,
     service: string,
     previewService: string,
-    cohort: Cohort,
+    headerRouting: HeaderRouting,
   ) => Result<readonly PatchOperation[], string>;
-  readonly address?: FindPublicAddress;
+  readonly findAddress?: FindPublicAddress;
   /**
    * Set if the preview rules must be added early, together with the canary backend, and route to stable at first. The
    * proxy then learns of the preview Service before any request is sent to it.
@@ -86,7 +90,12 @@ export interface PreviewRulesAdapter {
    * Lists this rollout's preview rules, in order. `preview` is their target Service, which is the canary Service if the
    * `match` input is set.
    */
-  readonly listRules: (object: KubeObject, service: string, preview: string, cohort?: Cohort) => readonly PreviewRule[];
+  readonly listRules: (
+    object: KubeObject,
+    service: string,
+    preview: string,
+    headerRouting?: HeaderRouting,
+  ) => readonly PreviewRule[];
   /** Lists the field paths of the preview rules for display, such as `spec.http[NAME]`. */
   readonly listWrittenFields: (object: KubeObject, service: string) => readonly string[];
 }
@@ -99,8 +108,11 @@ export const toPreviewServiceNames = ({ metadata }: KubeObject, service: string,
   namespace: metadata.namespace ?? '',
   service,
   canaryService: null,
-  companions: [],
-  preview: { cohort: { kind: 'header', name: '', value: '' }, own: { deployment: '', service: preview, relabel: {} } },
+  copiedResources: [],
+  preview: {
+    headerRouting: { kind: 'header', name: '', value: '' },
+    pod: { deployment: '', service: preview, labelOverrides: {} },
+  },
 });
 
 /** Formats a public address such as `shop.example/pay`. Returns null if the host is missing or a wildcard. */

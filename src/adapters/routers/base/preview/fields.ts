@@ -17,7 +17,7 @@ import {
 } from '../../../../base/kube/objects/objects.ts';
 import type { HeaderPatternType } from '../../../../base/model/header-pattern.ts';
 import type { Target } from '../../../../base/model/target.ts';
-import type { Cohort } from '../../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok } from '../../../../base/util/units.ts';
 import { reportPreviewUnsupported } from '../findings.ts';
@@ -32,15 +32,15 @@ import type { FindPublicAddress } from './adapter.ts';
 export interface PreviewFieldsAdapter {
   /** The patterns by which the route can match a header's value. */
   readonly headerPatterns: readonly HeaderPatternType[];
-  readonly open: (cohort: Cohort) => readonly RouteFieldValue[];
+  readonly listOpenFields: (headerRouting: HeaderRouting) => readonly RouteFieldValue[];
   /**
    * Returns the field values that turn the preview off by matching no request. They can safely overwrite any current
    * value.
    */
-  readonly listClosedFields: (cohort: Cohort) => readonly RouteFieldValue[];
-  readonly address?: FindPublicAddress;
+  readonly listClosedFields: (headerRouting: HeaderRouting) => readonly RouteFieldValue[];
+  readonly findAddress?: FindPublicAddress;
   /** Explains why the router cannot match the preview's header or cookie. Returns null if it can. */
-  readonly describeObstacle: (cohort: Cohort) => string | null;
+  readonly describeObstacle: (headerRouting: HeaderRouting) => string | null;
 }
 
 const hasFieldValues = (object: KubeObject | null, fields: readonly RouteFieldValue[]): boolean =>
@@ -64,41 +64,57 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
     isDeferred: boolean,
   ): readonly WriteRequest[] => {
     if (target.preview === undefined) return weightRequests;
-    const disabledFields = adapter.listClosedFields(target.preview.cohort);
+    const disabledFields = adapter.listClosedFields(target.preview.headerRouting);
     const operations = disabledFields.map(([pointer, value]) => buildAddOperation(pointer, value));
     let requests = weightRequests;
     for (const { ref, copy } of listCanaryCopies(cache, target)) {
       if (copy === null || !isCreatedByRollout(copy, guard)) continue;
       if (!isDeferred && hasFieldValues(copy, disabledFields)) continue;
-      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
+      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.rollbackPatch)], operations);
     }
     return requests;
   };
   return {
     ...router,
-    abilities: { ...router.abilities, header: true, cookie: true, headerPatterns: adapter.headerPatterns },
-    preview: { permissions: [], ownPod: false, findPublicAddress: adapter.address ?? (() => null) },
+    capabilities: {
+      ...router.capabilities,
+      supportsHeader: true,
+      supportsCookie: true,
+      headerPatterns: adapter.headerPatterns,
+    },
+    preview: { permissions: [], supportsPreviewPod: false, findPublicAddress: adapter.findAddress ?? (() => null) },
     check: (cache, target, original) => {
       const findings = [...router.check(cache, target, original)];
       if (original !== undefined || target.preview === undefined) return findings;
-      const { cohort } = target.preview;
-      const reason = adapter.describeObstacle(cohort);
+      const { headerRouting } = target.preview;
+      const reason = adapter.describeObstacle(headerRouting);
       if (reason === null) return findings;
-      for (const ref of target.routes) reportPreviewUnsupported(ref, reason, cohort, reportTo(findings));
+      for (const ref of target.routes) reportPreviewUnsupported(ref, reason, headerRouting, reportTo(findings));
       return findings;
     },
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(cache, target, original);
-      const cohort = target.preview?.cohort;
-      if (!traffic.ok || cohort === undefined) return traffic;
-      const isOpen = listCanaryCopies(cache, target).every(({ copy }) => hasFieldValues(copy, adapter.open(cohort)));
-      return ok({ ...traffic.value, cohort: isOpen ? cohort : null });
+      const headerRouting = target.preview?.headerRouting;
+      if (!traffic.ok || headerRouting === undefined) return traffic;
+      const isOpen = listCanaryCopies(cache, target).every(({ copy }) =>
+        hasFieldValues(copy, adapter.listOpenFields(headerRouting)),
+      );
+      return ok({ ...traffic.value, headerRouting: isOpen ? headerRouting : null });
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
-      const cohort = target.preview?.cohort;
-      if (!weightRequests.ok || cohort === undefined) return weightRequests;
-      const desiredFields = desiredTraffic.cohort === null ? adapter.listClosedFields(cohort) : adapter.open(cohort);
+      const weightRequests = router.planTraffic(
+        cache,
+        target,
+        { ...desiredTraffic, headerRouting: null },
+        guard,
+        original,
+      );
+      const headerRouting = target.preview?.headerRouting;
+      if (!weightRequests.ok || headerRouting === undefined) return weightRequests;
+      const desiredFields =
+        desiredTraffic.headerRouting === null
+          ? adapter.listClosedFields(headerRouting)
+          : adapter.listOpenFields(headerRouting);
       let requests = weightRequests.value;
       for (const { ref, copy } of listCanaryCopies(cache, target)) {
         const operations: PatchOperation[] = [];
@@ -116,16 +132,16 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
     planDeferredRollback: (cache, target, guard) =>
       addPreviewRollback(router.planDeferredRollback(cache, target, guard), { cache, target, guard }, true),
     verify: (cache, target, desiredTraffic, original) => {
-      const { cohort } = desiredTraffic;
+      const { headerRouting } = desiredTraffic;
       const pendingCopy = listCanaryCopies(cache, target).find(
-        ({ copy }) => cohort !== null && !hasFieldValues(copy, adapter.open(cohort)),
+        ({ copy }) => headerRouting !== null && !hasFieldValues(copy, adapter.listOpenFields(headerRouting)),
       );
       if (pendingCopy !== undefined)
         return {
           kind: 'pending',
           waitingFor: `${formatObjectRef(pendingCopy.ref)} to route preview traffic to the canary`,
         };
-      return router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
+      return router.verify(cache, target, { ...desiredTraffic, headerRouting: null }, original);
     },
   };
 };

@@ -9,7 +9,10 @@ import {
   toCacheKey,
   type WriteRequest,
 } from '../../../../base/kube/objects/objects.ts';
-import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
+import {
+  findServiceForHeaderOrCookieRoute,
+  routesUsersByHeaderOrCookie,
+} from '../../../../base/model/matched-users.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
@@ -36,7 +39,7 @@ const buildOperationsPointingRulesAtService = (
 ): readonly PatchOperation[] =>
   rules
     .filter((rule) => rule.service !== null && (isDeferred || rule.service !== service))
-    .flatMap((rule) => [...rule.identity, ...rule.pointAtService(service)]);
+    .flatMap((rule) => [...rule.identityTests, ...rule.pointAtService(service)]);
 
 const doesPreviewRoutePointAtService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
@@ -51,7 +54,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       object,
       target.service ?? '',
       findServiceForHeaderOrCookieRoute(target) ?? '',
-      target.preview?.cohort,
+      target.preview?.headerRouting,
     );
   const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] => {
     if (findServiceForHeaderOrCookieRoute(target) === null || target.service === null) return [];
@@ -70,7 +73,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     for (const route of readRoutes(cache, target)) {
       const guards = [buildFencingTokenTest(route.ref, guard.holder)];
       const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
-      const operations = patchedRules.toReversed().flatMap((rule) => [...rule.identity, ...rule.remove]);
+      const operations = patchedRules.toReversed().flatMap((rule) => [...rule.identityTests, ...rule.remove]);
       requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
     }
     return requests;
@@ -82,7 +85,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
   ): readonly WriteRequest[] => {
     let requests = weightRequests;
     for (const route of readRoutes(cache, target)) {
-      const guards = [buildFencingTokenTest(route.ref, guard.wayBack)];
+      const guards = [buildFencingTokenTest(route.ref, guard.rollbackPatch)];
       const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
       const operations = buildOperationsPointingRulesAtService(patchedRules, target.service ?? '', isDeferred);
       requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
@@ -91,16 +94,21 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
   };
   return {
     ...router,
-    abilities: { ...router.abilities, header: true, cookie: true, headerPatterns: adapter.headerPatterns },
-    preview: { permissions: [], ownPod: true, findPublicAddress: adapter.address ?? (() => null) },
+    capabilities: {
+      ...router.capabilities,
+      supportsHeader: true,
+      supportsCookie: true,
+      headerPatterns: adapter.headerPatterns,
+    },
+    preview: { permissions: [], supportsPreviewPod: true, findPublicAddress: adapter.findAddress ?? (() => null) },
     check: (cache, target, original) => {
       const findings = [...router.check(cache, target, original)];
       const { preview, service } = target;
       if (original !== undefined || preview === undefined || service === null) return findings;
       for (const { ref, object } of readRoutes(cache, target)) {
         if (isRouteAnnotatedByThisRollout({ object }, target)) continue;
-        const insertion = adapter.open(object, service, service, preview.cohort);
-        if (!insertion.ok) reportPreviewUnsupported(ref, insertion.problem, preview.cohort, reportTo(findings));
+        const insertion = adapter.addRules(object, service, service, preview.headerRouting);
+        if (!insertion.ok) reportPreviewUnsupported(ref, insertion.problem, preview.headerRouting, reportTo(findings));
       }
       return findings;
     },
@@ -109,33 +117,39 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = readRoutes(cache, target).every((route) => doesPreviewRoutePointAtService(route, previewService));
-      return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
+      return ok({ ...traffic.value, headerRouting: isOpen ? (target.preview?.headerRouting ?? null) : null });
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
+      const weightRequests = router.planTraffic(
+        cache,
+        target,
+        { ...desiredTraffic, headerRouting: null },
+        guard,
+        original,
+      );
       const { service } = target;
       const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // When routing by the `match` input ends, its rules are removed instead of being pointed at stable. Otherwise the
       // matching users would be excluded from the weighted split.
-      if (desiredTraffic.cohort === null && routesUsersByHeaderOrCookie(target))
+      if (desiredTraffic.headerRouting === null && routesUsersByHeaderOrCookie(target))
         return ok(addPreviewRuleRemoval(weightRequests.value, cache, target, guard));
-      const cohort =
-        desiredTraffic.cohort ??
-        (adapter.isCreatedDisabled && desiredTraffic.canary === 0 ? target.preview?.cohort : undefined);
+      const headerRouting =
+        desiredTraffic.headerRouting ??
+        (adapter.isCreatedDisabled && desiredTraffic.canary === 0 ? target.preview?.headerRouting : undefined);
       let requests = weightRequests.value;
       for (const route of readRoutes(cache, target)) {
         const { ref, object, rules } = route;
         const guards = [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
-        if (rules.length === 0 && cohort !== undefined) {
-          const insertion = adapter.open(object, service, previewService, cohort);
+        if (rules.length === 0 && headerRouting !== undefined) {
+          const insertion = adapter.addRules(object, service, previewService, headerRouting);
           if (!insertion.ok) return problem(`${formatObjectRef(ref)}: ${insertion.problem}`);
           requests = mergeOperationsIntoPatch(requests, ref, guards, insertion.value);
           // New preview rules already route to the preview Service.
-          if (desiredTraffic.cohort !== null) continue;
+          if (desiredTraffic.headerRouting !== null) continue;
         }
         const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
-        const desiredService = desiredTraffic.cohort === null ? service : previewService;
+        const desiredService = desiredTraffic.headerRouting === null ? service : previewService;
         const operations = buildOperationsPointingRulesAtService(patchedRules, desiredService);
         requests = mergeOperationsIntoPatch(requests, ref, guards, operations);
       }
@@ -163,12 +177,12 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       const pendingRoute = readRoutes(cache, target).find(
         (route) => previewService !== null && !doesPreviewRoutePointAtService(route, previewService),
       );
-      if (desiredTraffic.cohort !== null && pendingRoute !== undefined)
+      if (desiredTraffic.headerRouting !== null && pendingRoute !== undefined)
         return {
           kind: 'pending',
           waitingFor: `${formatObjectRef(pendingRoute.ref)} to route to Service ${previewService}`,
         };
-      return router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
+      return router.verify(cache, target, { ...desiredTraffic, headerRouting: null }, original);
     },
   };
 };

@@ -1,6 +1,6 @@
 // Checks a header pattern against Envoy's limit on RE2 programs. Envoy rejects a route configuration that exceeds it.
 import { parseHeaderPattern } from '../../../../base/model/header-pattern.ts';
-import type { Cohort } from '../../../../base/model/traffic.ts';
+import type { HeaderRouting } from '../../../../base/model/traffic.ts';
 import type { RegexAlternatives, RegexNode } from '../../../../base/util/regex/parse.ts';
 
 /** RE2 matches bytes, so a dot or a negated class needs instructions for each length of a UTF-8 sequence. */
@@ -31,7 +31,7 @@ const estimateAlternativesSize = (alternatives: RegexAlternatives, ignoresCase: 
   alternatives.flat().reduce((sum, node) => sum + estimateNodeSize(node, ignoresCase), alternatives.length - 1);
 
 /** Returns null if the pattern fits. The size is estimated, because re2js counts characters and not bytes. */
-export const describeOversizedHeaderPattern = ({ pattern }: Cohort, maxProgramSize: number): string | null => {
+export const describeOversizedHeaderPattern = ({ pattern }: HeaderRouting, maxProgramSize: number): string | null => {
   if (pattern === undefined) return null;
   const { alternatives, ignoresCase } = parseHeaderPattern(pattern);
   const size = FIXED_INSTRUCTIONS + estimateAlternativesSize(alternatives, ignoresCase);

@@ -31,10 +31,13 @@ import {
   type WriteRequest,
 } from '../../../../base/kube/objects/objects.ts';
 import { buildAnnotationsForCanaryObject } from '../../../../base/kube/objects/tracking.ts';
-import { findServiceForHeaderOrCookieRoute, routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
 import { HEADER_PATTERN_TYPES } from '../../../../base/model/header-pattern.ts';
+import {
+  findServiceForHeaderOrCookieRoute,
+  routesUsersByHeaderOrCookie,
+} from '../../../../base/model/matched-users.ts';
 import type { Target } from '../../../../base/model/target.ts';
-import type { Cohort, Verification } from '../../../../base/model/traffic.ts';
+import type { HeaderRouting, Verification } from '../../../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../../../base/util/units.ts';
 import { isRouteAnnotatedByThisRollout, reportPreviewUnsupported } from '../findings.ts';
@@ -136,7 +139,11 @@ const buildPatchPointingPreviewAtService = (
 const planPreviewRoute = (
   pair: PreviewPair,
   target: Target,
-  { service, to, cohort }: { readonly service: string; readonly to: string; readonly cohort: Cohort },
+  {
+    service,
+    to,
+    headerRouting,
+  }: { readonly service: string; readonly to: string; readonly headerRouting: HeaderRouting },
   guard: FencingGuard,
 ): Result<readonly WriteRequest[], string> => {
   const { adapter, ref, userRoute, copyRef, copy } = pair;
@@ -147,7 +154,7 @@ const planPreviewRoute = (
     return ok([buildPatchPointingPreviewAtService(pair, copy, to, guard.holder, conditionTests)]);
   }
   if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
-  const content = adapter.copy(userRoute, service, cohort);
+  const content = adapter.copy(userRoute, service, headerRouting);
   if (!content.ok) return problem(`${formatObjectRef(ref)}: ${content.problem}`);
   // The annotations are copied because they select the controller and configure authentication, such as Kong's plugins.
   const createRequest = buildTemporaryObjectCreateRequest(
@@ -193,24 +200,24 @@ const checkPreviewSupport = (
   adapters: readonly PreviewRouteAdapter[],
   cache: ObjectCache,
   target: Target,
-  cohort: Cohort,
+  headerRouting: HeaderRouting,
   report: ReportFinding,
 ): void => {
   for (const ref of target.routes) {
     const adapter = findPreviewAdapter(adapters, ref);
     if (adapter === null) {
-      reportPreviewUnsupported(ref, `${ref.kind} cannot match on headers`, cohort, report);
+      reportPreviewUnsupported(ref, `${ref.kind} cannot match on headers`, headerRouting, report);
       continue;
     }
     const object = getCachedObject(cache, ref);
     if (object === null || isRouteAnnotatedByThisRollout({ object }, target)) continue;
-    const content = adapter.copy(object, target.service ?? '', cohort);
+    const content = adapter.copy(object, target.service ?? '', headerRouting);
     if (!content.ok) {
-      reportPreviewUnsupported(ref, content.problem, cohort, report);
+      reportPreviewUnsupported(ref, content.problem, headerRouting, report);
       continue;
     }
-    const reason = adapter.describeObstacle?.(readUserRoute(cache, ref, object), cohort) ?? null;
-    if (reason !== null) reportPreviewUnsupported(ref, reason, cohort, report);
+    const reason = adapter.describeObstacle?.(readUserRoute(cache, ref, object), headerRouting) ?? null;
+    if (reason !== null) reportPreviewUnsupported(ref, reason, headerRouting, report);
   }
 };
 
@@ -242,7 +249,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     for (const pair of listPairs(cache, target)) {
       if (pair.copy === null || !isCreatedByRollout(pair.copy, guard)) continue;
       if (isDeferred || !doesPreviewRoutePointAtService(pair, service))
-        requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.wayBack));
+        requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.rollbackPatch));
     }
     return requests;
   };
@@ -251,12 +258,12 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
   );
   return {
     ...router,
-    abilities: { ...router.abilities, header: true, cookie: true, headerPatterns },
+    capabilities: { ...router.capabilities, supportsHeader: true, supportsCookie: true, headerPatterns },
     preview: {
       permissions: listPreviewPermissions(router.kinds, adapters),
-      ownPod: true,
+      supportsPreviewPod: true,
       findPublicAddress: (object, service) =>
-        adapters.find(({ handlesKind }) => handlesKind(object))?.address?.(object, service) ?? null,
+        adapters.find(({ handlesKind }) => handlesKind(object))?.findAddress?.(object, service) ?? null,
     },
     // Auto-detection skips routes that this action created, because an orphaned preview route also routes to stable.
     selectRoutes: (objects, service) =>
@@ -269,7 +276,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     check: (cache, target, original) => {
       const findings = [...router.check(cache, target, original)];
       if (original !== undefined || target.preview === undefined) return findings;
-      checkPreviewSupport(adapters, cache, target, target.preview.cohort, reportTo(findings));
+      checkPreviewSupport(adapters, cache, target, target.preview.headerRouting, reportTo(findings));
       return findings;
     },
     readTraffic: (cache, target, original) => {
@@ -279,18 +286,24 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       const isOpen = listPairs(cache, target).every(
         (pair) => doesPreviewRoutePointAtService(pair, previewService) && hasPreviewCondition(pair),
       );
-      return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
+      return ok({ ...traffic.value, headerRouting: isOpen ? (target.preview?.headerRouting ?? null) : null });
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
+      const weightRequests = router.planTraffic(
+        cache,
+        target,
+        { ...desiredTraffic, headerRouting: null },
+        guard,
+        original,
+      );
       const { service } = target;
       const previewService = findServiceForHeaderOrCookieRoute(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // When routing by the `match` input ends, its route is deleted instead of being pointed at stable. Otherwise the
       // matching users would be excluded from the weighted split.
-      if (desiredTraffic.cohort === null && routesUsersByHeaderOrCookie(target))
+      if (desiredTraffic.headerRouting === null && routesUsersByHeaderOrCookie(target))
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
-      if (desiredTraffic.cohort === null) {
+      if (desiredTraffic.headerRouting === null) {
         const disableRequests: WriteRequest[] = [];
         for (const pair of listPairs(cache, target)) {
           if (pair.copy !== null && !doesPreviewRoutePointAtService(pair, service))
@@ -303,7 +316,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
         const previewRequests = planPreviewRoute(
           pair,
           target,
-          { service, to: previewService, cohort: desiredTraffic.cohort },
+          { service, to: previewService, headerRouting: desiredTraffic.headerRouting },
           guard,
         );
         if (!previewRequests.ok) return previewRequests;
@@ -324,9 +337,9 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       ...router.restore(cache, target, original, guard),
     ],
     verify: (cache, target, desiredTraffic, original) => {
-      const weightVerification = router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
+      const weightVerification = router.verify(cache, target, { ...desiredTraffic, headerRouting: null }, original);
       const previewService = findServiceForHeaderOrCookieRoute(target);
-      if (desiredTraffic.cohort === null || previewService === null) return weightVerification;
+      if (desiredTraffic.headerRouting === null || previewService === null) return weightVerification;
       const verifications = listPairs(cache, target).flatMap((pair) => verifyPreviewRoute(pair, previewService) ?? []);
       return selectWeakestVerification([...verifications, weightVerification]) ?? weightVerification;
     },

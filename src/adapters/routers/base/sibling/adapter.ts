@@ -55,9 +55,9 @@ export interface SiblingRouteAdapter {
   /**
    * The number of parts into which traffic can be divided: 100 for whole percentages, or 1000 for tenths of a percent.
    */
-  readonly parts: 100 | 1000;
+  readonly weightTotal: 100 | 1000;
   /** The maximum length of an object name of this kind. */
-  readonly nameLimit: number;
+  readonly maxNameLength: number;
   /** Returns true if this router handles the object. It is needed if several routers use the same kind. */
   readonly handlesObject?: (object: KubeObject) => boolean;
   /** True if `check` needs the other objects of this kind in the namespace. */
@@ -86,7 +86,7 @@ export interface SiblingRouteAdapter {
    */
   readonly sharedFields: (object: KubeObject) => readonly SharedRouteField[];
   /** The JSON Pointer to the weight in the canary's copy of the route. */
-  readonly weightAt: string;
+  readonly weightPointer: string;
   /** The weight value that sends the canary no traffic. */
   readonly zeroWeight: Json;
   /** Lists the fields that a rollback must also set, because they keep clients on the canary at weight 0. */
@@ -99,7 +99,7 @@ export interface SiblingRouteAdapter {
    */
   readonly read: (object: KubeObject) => BasisPoints | null;
   /** The path of the weight field, as shown in plans and messages. */
-  readonly field: string;
+  readonly weightField: string;
   /**
    * Runs the checks that are specific to this route kind, in addition to those for all routes. Called before the first
    * write and again during the rollout.

@@ -71,10 +71,10 @@ export const toTargetWithServices = (target: Target): TargetWithServices | null 
 const buildCanaryCopyRef = (
   ref: ObjectRef,
   { service, canaryService }: TargetWithServices,
-  { nameLimit }: SiblingRouteAdapter,
+  { maxNameLength }: SiblingRouteAdapter,
 ): ObjectRef => ({
   ...ref,
-  name: truncateNameWithHash(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, nameLimit),
+  name: truncateNameWithHash(ref.name === service ? canaryService : `${ref.name}-${canaryService}`, maxNameLength),
 });
 
 export const listCanaryCopyRefs = (target: Target, adapter: SiblingRouteAdapter): readonly ObjectRef[] => {
@@ -220,7 +220,7 @@ export const readCanaryCopyWeight = (
   const share = copy === null ? 0 : adapter.read(copy);
   return share !== null && share <= ALL_TRAFFIC
     ? ok(share)
-    : problem(`${formatObjectRef(copyRef)}: ${adapter.field} no longer holds a weight set by this rollout`);
+    : problem(`${formatObjectRef(copyRef)}: ${adapter.weightField} no longer holds a weight set by this rollout`);
 };
 
 /** Builds a JSON Patch test of a field's current value, or of its absence. */
@@ -261,8 +261,8 @@ const buildCanaryRouteCreateRequest = (
     .write(0, target)
     .filter(([, value]) => value !== null)
     .map(([pointer, value]) => buildAddOperation(pointer, value));
-  const canRollBack = readFencingToken(userRoute, guard.wayBack) === guard.wayBack.value;
-  if (!canRollBack) operations.push(buildRemoveOperation(buildFencingTokenPath(pair.ref.kind, guard.wayBack)));
+  const canRollBack = readFencingToken(userRoute, guard.rollbackPatch) === guard.rollbackPatch.value;
+  if (!canRollBack) operations.push(buildRemoveOperation(buildFencingTokenPath(pair.ref.kind, guard.rollbackPatch)));
   return { ...request, body: applyJsonPatch(request.body, operations) };
 };
 
@@ -292,7 +292,7 @@ export const planCanaryCopyWeight = (
     const initialFields = new Map(adapter.write(0, target));
     const weightOperations = [
       buildFencingTokenTest(copyRef, guard.holder),
-      buildTestOperation(adapter.weightAt, adapter.zeroWeight),
+      buildTestOperation(adapter.weightPointer, adapter.zeroWeight),
       ...buildSameControllerPatchTests(userRoute, adapter, share),
       ...buildSetFieldOperations(
         adapter.write(share, target).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
@@ -322,12 +322,12 @@ export const buildCanaryRouteRollbackPatch = (
   { copyRef }: PairWithCopy,
   target: Target,
   adapter: SiblingRouteAdapter,
-  { wayBack }: FencingGuard,
+  { rollbackPatch }: FencingGuard,
 ): WriteRequest =>
   buildJsonPatchRequest(copyRef, [
-    buildFencingTokenTest(copyRef, wayBack),
+    buildFencingTokenTest(copyRef, rollbackPatch),
     ...buildSetFieldOperations(adapter.listRollbackFields?.(target) ?? []),
-    buildAddOperation(adapter.weightAt, adapter.zeroWeight),
+    buildAddOperation(adapter.weightPointer, adapter.zeroWeight),
   ]);
 
 export const isCanaryCopyRolledBack = (copy: KubeObject, target: Target, adapter: SiblingRouteAdapter): boolean =>

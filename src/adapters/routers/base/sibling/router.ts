@@ -52,9 +52,9 @@ export interface SiblingRouterDefinition {
   readonly title: string;
   readonly dataPlanes: readonly DataPlane[];
   readonly adapter: SiblingRouteAdapter;
-  readonly unsplit?: readonly UnsplittableKindAdapter[];
+  readonly unsplittableKinds?: readonly UnsplittableKindAdapter[];
   readonly settleMs: RouterCapabilities['settleMs'];
-  readonly writes: TrafficRouter['writes'];
+  readonly writtenFields: TrafficRouter['writtenFields'];
 }
 
 const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingRouteAdapter): readonly Permission[] => [
@@ -68,17 +68,17 @@ const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingRouteAdapt
 ];
 
 const buildSiblingRouterCapabilities = ({ adapter, settleMs }: SiblingRouterDefinition): RouterCapabilities => ({
-  unit: 'requests',
-  granularity: 10_000 / adapter.parts,
+  splitUnit: 'requests',
+  granularity: 10_000 / adapter.weightTotal,
   // The canary weight can only be confirmed as stored by the API server (level V0). The route's status does not show
   // whether the proxies have applied it.
-  rung: 'V0',
+  verificationLevel: 'V0',
   settleMs,
-  zeroWeightEntry: true,
-  allTraffic: true,
-  header: false,
-  cookie: false,
-  mirror: false,
+  allowsZeroWeight: true,
+  supportsAllTraffic: true,
+  supportsHeader: false,
+  supportsCookie: false,
+  supportsMirror: false,
 });
 
 const isDetectableRouteToService = (
@@ -98,11 +98,12 @@ const isDetectableRouteToService = (
 };
 
 const describeUnsupportedTrafficSplit = (
-  { canary, cohort, mirror }: Traffic,
-  { parts }: SiblingRouteAdapter,
+  { canary, headerRouting, mirror }: Traffic,
+  { weightTotal }: SiblingRouteAdapter,
 ): string | null => {
-  if (cohort !== null || mirror > 0) return 'header routing, cookie routing and mirroring cannot be set as weights';
-  const isWhole = Number.isInteger((canary * parts) / 10_000) && canary >= 0 && canary <= 10_000;
+  if (headerRouting !== null || mirror > 0)
+    return 'header routing, cookie routing and mirroring cannot be set as weights';
+  const isWhole = Number.isInteger((canary * weightTotal) / 10_000) && canary >= 0 && canary <= 10_000;
   return isWhole ? null : `a weight of ${canary / 100}% is not supported`;
 };
 
@@ -135,16 +136,16 @@ const readCommonCanaryWeight = (
  * weight, and deletes the copy at the end.
  */
 export const createSiblingRouter = (definition: SiblingRouterDefinition): TrafficRouter => {
-  const { name, title, dataPlanes, adapter, unsplit = [], writes } = definition;
+  const { name, title, dataPlanes, adapter, unsplittableKinds = [], writtenFields } = definition;
   const listCopyRefs = (target: Target): readonly ObjectRef[] => listCanaryCopyRefs(target, adapter);
   return {
     name,
     title,
     kinds: [adapter.kind],
-    unsplit: unsplit.map(({ kind }) => kind),
-    writes,
+    unsplittableKinds: unsplittableKinds.map(({ kind }) => kind),
+    writtenFields,
     dataPlanes,
-    abilities: { ...buildSiblingRouterCapabilities(definition), ...toStableRequirementCapability(dataPlanes) },
+    capabilities: { ...buildSiblingRouterCapabilities(definition), ...toStableRequirementCapability(dataPlanes) },
     permissions: listSiblingRouterPermissions(adapter),
     listCreatedObjects: listCopyRefs,
     selectRoutes: (objects, service) =>
@@ -152,7 +153,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
         .filter((object) => isDetectableRouteToService(object, adapter, service.namespace, service.name))
         .map((object) => toRouteRef(object, adapter.kind, service.namespace)),
     routesToService: (object, service) => {
-      const unsplittable = unsplit.find(({ kind }) => matchesGroupAndKind(object, kind));
+      const unsplittable = unsplittableKinds.find(({ kind }) => matchesGroupAndKind(object, kind));
       if (unsplittable !== undefined) return unsplittable.routesToService(object, service);
       if (!matchesGroupAndKind(object, adapter.kind)) return null;
       const routesToService = adapter.routesToService(object, service);
@@ -222,13 +223,13 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       }
       const share = readCommonCanaryWeight(pairs, adapter);
       if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
-      if (share.value === desiredTraffic.canary) return { kind: 'reached', rung: 'V0' };
+      if (share.value === desiredTraffic.canary) return { kind: 'reached', level: 'V0' };
       return {
         kind: 'pending',
         waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
       };
     },
     listWrittenFields: (_cache, target) =>
-      Object.fromEntries(listCopyRefs(target).map((ref) => [toCacheKey(ref), [adapter.field]])),
+      Object.fromEntries(listCopyRefs(target).map((ref) => [toCacheKey(ref), [adapter.weightField]])),
   };
 };

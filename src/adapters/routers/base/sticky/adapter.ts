@@ -34,7 +34,7 @@ export interface StickyAdapter {
    * Returns the route without the added rules that match the sticky session cookie. The code that sets weights must not
    * see them. All other rules keep their indexes.
    */
-  readonly hide?: (route: StickyRoute) => KubeObject;
+  readonly withoutCookieRules?: (route: StickyRoute) => KubeObject;
   /** Returns the user's original value of a field that `write` replaces. */
   readonly recordOriginal?: (route: StickyRoute) => Json;
   /** Lists the versions to which a cookie currently pins clients, regardless of the weights. */
@@ -50,7 +50,7 @@ export interface StickyAdapter {
    * Builds the operations that unpin clients from the canary in a rollback. The operations must stay valid after any
    * later `write`, and must test the list positions that they rely on.
    */
-  readonly release: (route: StickyRoute) => readonly PatchOperation[];
+  readonly unpinClients: (route: StickyRoute) => readonly PatchOperation[];
   /** Builds the operations that remove all sticky session settings that `write` added. */
   readonly remove: (route: StickyRoute) => readonly PatchOperation[];
   /** Lists the fields that `write` changes, for display in a plan. */

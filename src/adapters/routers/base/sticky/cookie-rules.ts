@@ -14,7 +14,7 @@ import {
   type PatchOperation,
 } from '../../../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import { buildCookieHeaderRegex } from '../../../../base/model/cohort-text.ts';
+import { buildCookieHeaderRegex } from '../../../../base/model/header-routing.ts';
 import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
@@ -38,11 +38,11 @@ export interface SourceRule {
 export interface CookieRuleFormat {
   readonly kinds: string;
   /**
-   * `list` names the field of `spec` that holds the route's rules. `matches` names the field of a rule that holds its
-   * match conditions.
+   * `rulesField` names the field of `spec` that holds the route's rules. `matchesField` names the field of a rule that
+   * holds its match conditions.
    */
-  readonly list: string;
-  readonly matches: string;
+  readonly rulesField: string;
+  readonly matchesField: string;
   /** The field of a backend that holds its response headers. */
   readonly headers: string;
   /**
@@ -97,21 +97,21 @@ interface CookieRule {
   readonly index: number;
   readonly fields: UnknownRecord;
   readonly version: StickyVersion;
-  readonly pins: boolean;
+  readonly pinsClient: boolean;
 }
 
-const listSpecRules = ({ list }: CookieRuleFormat, { object }: StickyRoute): readonly UnknownRecord[] =>
-  asArray(asRecord(object['spec'])[list]).map(asRecord);
+const listSpecRules = ({ rulesField }: CookieRuleFormat, { object }: StickyRoute): readonly UnknownRecord[] =>
+  asArray(asRecord(object['spec'])[rulesField]).map(asRecord);
 
 const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly CookieRule[] => {
   const cookieRules: CookieRule[] = [];
   for (const [index, fields] of listSpecRules(format, route).entries()) {
-    const matches = fields[format.matches];
+    const matches = fields[format.matchesField];
     for (const version of VERSIONS) {
       if (!jsonContainsText(matches, `${route.cookie.name}=${version}`)) continue;
       const pattern = buildVersionCookiePattern(withRoundOfCookieRule(route, fields), version, true);
-      const pins = jsonContainsText(matches, pattern);
-      cookieRules.push({ index, fields, version, pins });
+      const pinsClient = jsonContainsText(matches, pattern);
+      cookieRules.push({ index, fields, version, pinsClient });
     }
   }
   return cookieRules;
@@ -125,11 +125,11 @@ const withoutCookieRules = (format: CookieRuleFormat, route: StickyRoute): KubeO
   const cookieRuleIndexes = new Set(listCookieRules(format, route).map(({ index }) => index));
   if (cookieRuleIndexes.size === 0) return route.object;
   const spec = asRecord(route.object['spec']);
-  const specRules = asArray(spec[format.list]);
+  const specRules = asArray(spec[format.rulesField]);
   const rules = specRules
     .slice(0, specRules.findLastIndex((_, index) => !cookieRuleIndexes.has(index)) + 1)
     .map((rule, index) => (cookieRuleIndexes.has(index) ? {} : rule));
-  return { ...route.object, spec: cloneJsonWithChanges({ ...spec, [format.list]: rules }) };
+  return { ...route.object, spec: cloneJsonWithChanges({ ...spec, [format.rulesField]: rules }) };
 };
 
 const readWeightedRules = (
@@ -138,7 +138,9 @@ const readWeightedRules = (
   { target }: StickyRoute,
 ): readonly RouteRule[] => {
   const rules = format.rules(object, target);
-  return rules.ok ? rules.value.filter(({ backends }) => backends[0]?.at.startsWith(`/spec/${format.list}/`)) : [];
+  return rules.ok
+    ? rules.value.filter(({ backends }) => backends[0]?.pointer.startsWith(`/spec/${format.rulesField}/`))
+    : [];
 };
 
 const listUserRulesWithStableBackend = (format: CookieRuleFormat, route: StickyRoute): readonly SourceRule[] =>
@@ -180,7 +182,7 @@ const buildSetCookieOperations = (
   backend: Backend,
   value: string | null,
 ): readonly PatchOperation[] => {
-  const pointer = `${backend.at}/${format.headers}`;
+  const pointer = `${backend.pointer}/${format.headers}`;
   const desiredHeaders = buildBackendHeaders(format, route, backend, value);
   if (toCanonicalJson(desiredHeaders ?? null) === toCanonicalJson(backend.fields[format.headers] ?? null)) return [];
   return [
@@ -232,7 +234,7 @@ const buildCookieRulesWithIndexes = (
 const buildRemoveCookieRulesOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] =>
   listCookieRules(format, route)
     .toReversed()
-    .map(({ index }) => buildRemoveOperation(`/spec/${format.list}/${index}`));
+    .map(({ index }) => buildRemoveOperation(`/spec/${format.rulesField}/${index}`));
 
 const buildStickySessionOperations = (
   format: CookieRuleFormat,
@@ -247,7 +249,9 @@ const buildStickySessionOperations = (
   const desiredRules = buildCookieRulesWithIndexes(format, route, shouldPin);
   const existingRules = listCookieRules(format, route).map(({ index, fields }) => [index, fields]);
   if (toCanonicalJson(desiredRules) === toCanonicalJson(existingRules)) return cookieOperations;
-  const addOperations = desiredRules.map(([index, rule]) => buildAddOperation(`/spec/${format.list}/${index}`, rule));
+  const addOperations = desiredRules.map(([index, rule]) =>
+    buildAddOperation(`/spec/${format.rulesField}/${index}`, rule),
+  );
   return [...cookieOperations, ...buildRemoveCookieRulesOperations(format, route), ...addOperations];
 };
 
@@ -263,13 +267,16 @@ const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute
   listCookieRules(format, route)
     .filter(({ version }) => version === 'canary')
     .flatMap(({ index, fields }) => {
-      const pointer = `/spec/${format.list}/${index}/${format.matches}`;
+      const pointer = `/spec/${format.rulesField}/${index}/${format.matchesField}`;
       const backends =
         readWeightedRules(format, route.object, route).find((rule) => rule.index === index)?.backends ?? [];
-      const disabledMatches = JSON.stringify(fields[format.matches])
+      const disabledMatches = JSON.stringify(fields[format.matchesField])
         .split(buildVersionCookiePattern(route, 'canary', true))
         .join(buildVersionCookiePattern(route, 'canary', false));
-      return [...backends.flatMap(({ identity }) => identity), buildAddOperation(pointer, JSON.parse(disabledMatches))];
+      return [
+        ...backends.flatMap(({ identityTests }) => identityTests),
+        buildAddOperation(pointer, JSON.parse(disabledMatches)),
+      ];
     });
 
 const hasStickySessionsOnAllRules = (format: CookieRuleFormat, route: StickyRoute): boolean => {
@@ -277,7 +284,7 @@ const hasStickySessionsOnAllRules = (format: CookieRuleFormat, route: StickyRout
   const cookieRules = listCookieRules(format, route);
   const current = withRoundOfCookieRule(route, cookieRules.find(({ version }) => version === 'stable')?.fields);
   const isVersionPinned = (version: StickyVersion): boolean =>
-    cookieRules.filter((copy) => copy.pins && copy.version === version).length === splits.length &&
+    cookieRules.filter((copy) => copy.pinsClient && copy.version === version).length === splits.length &&
     splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(current, version)));
   return splits.length > 0 && VERSIONS.every(isVersionPinned);
 };
@@ -301,7 +308,7 @@ const checkRuleSupportsStickiness = (
     listBackendsByRole(rule, 'foreign').some(({ weight }) => weight > 0)
   ) {
     rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
-  } else if (mentionsHeader(fields[format.matches], 'cookie')) {
+  } else if (mentionsHeader(fields[format.matchesField], 'cookie')) {
     rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
   } else if (mentionsHeader(fields, 'set-cookie')) {
     rejectRule('already changes the Set-Cookie header', 'Set that cookie in the application, or remove `sticky`.');
@@ -315,14 +322,14 @@ export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapte
     format.check(route, sources, report);
     for (const source of sources) checkRuleSupportsStickiness(format, route, source, report);
   },
-  hide: (route) => withoutCookieRules(format, route),
+  withoutCookieRules: (route) => withoutCookieRules(format, route),
   listPinnedVersions: (route) =>
     listCookieRules(format, route)
-      .filter(({ pins }) => pins)
+      .filter(({ pinsClient }) => pinsClient)
       .map(({ version }) => version),
   isPinned: (route) => hasStickySessionsOnAllRules(format, route),
   write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
-  release: (route) => buildUnpinCanaryOperations(format, route),
+  unpinClients: (route) => buildUnpinCanaryOperations(format, route),
   remove: (route) => buildRemoveStickinessOperations(format, route),
   listWrittenFields: (route) => [
     ...listUserRulesWithStableBackend(format, route).flatMap(({ rule }) =>

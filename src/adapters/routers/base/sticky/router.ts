@@ -82,9 +82,9 @@ const mergeStickyOperationsIntoWeightPatches = (
 export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter): TrafficRouter => {
   const withoutCookieRules = (cache: ObjectCache, target: Target): ObjectCache => {
     const routes = listStickyRoutes(cache, target);
-    if (adapter.hide === undefined || routes.length === 0) return cache;
+    if (adapter.withoutCookieRules === undefined || routes.length === 0) return cache;
     const objects = new Map(cache.objects);
-    for (const route of routes) objects.set(toCacheKey(route.ref), adapter.hide(route));
+    for (const route of routes) objects.set(toCacheKey(route.ref), adapter.withoutCookieRules(route));
     return { ...cache, objects };
   };
   const addUnpinOperations = (
@@ -94,8 +94,8 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
   ): readonly WriteRequest[] => {
     let requests = weightRequests;
     for (const route of routes) {
-      const guards = [buildFencingTokenTest(route.ref, guard.wayBack)];
-      requests = mergeOperationsIntoPatch(requests, route.ref, guards, adapter.release(route));
+      const guards = [buildFencingTokenTest(route.ref, guard.rollbackPatch)];
+      requests = mergeOperationsIntoPatch(requests, route.ref, guards, adapter.unpinClients(route));
     }
     return requests;
   };

@@ -10,7 +10,7 @@ import type { Json, Result } from '../../../../base/util/units.ts';
 /** The namespace and Service names that distinguish stable and canary backends from all others. */
 export type ServiceNames = Pick<
   Target,
-  'namespace' | 'service' | 'canaryService' | 'companions' | 'preview' | 'mirrors' | 'sticky' | 'subsets'
+  'namespace' | 'service' | 'canaryService' | 'copiedResources' | 'preview' | 'mirrors' | 'sticky' | 'subsets'
 >;
 
 export type BackendRole = 'stable' | 'canary' | 'foreign';
@@ -20,19 +20,19 @@ export interface Backend {
   readonly role: BackendRole;
   /** The backend's name in messages. */
   readonly name: string;
-  /** The JSON Pointer to the backend's entry in the route. `weightAt` points to its weight. */
-  readonly at: string;
-  readonly weightAt: string;
+  /** The JSON Pointer to the backend's entry in the route. `weightPointer` points to its weight. */
+  readonly pointer: string;
+  readonly weightPointer: string;
   /** The backend's current effective weight, including a default for an omitted weight. */
   readonly weight: number;
   /** The weight as it is written in the route, or null if the field is omitted. */
-  readonly written: number | null;
+  readonly writtenWeight: number | null;
   /** A key that identifies the backend even if it moves within the list. */
   readonly key: string;
   /** A key that is equal for a stable backend and its canary copy. It is usually the port. */
-  readonly pair: string;
+  readonly pairKey: string;
   /** JSON Patch `test` operations that fail if the backend's entry has moved within its list. */
-  readonly identity: readonly PatchOperation[];
+  readonly identityTests: readonly PatchOperation[];
   readonly fields: UnknownRecord;
 }
 
@@ -99,17 +99,17 @@ interface BackendCountLimit {
 export interface RelativeLimits extends BackendCountLimit {
   readonly relative: {
     /** The largest weight that the API accepts. */
-    readonly largest: number;
+    readonly maxWeight: number;
     /**
      * The number of parts into which traffic can be divided: 100 for whole percentages, or 1000 for tenths of a
      * percent.
      */
-    readonly parts: 100 | 1000;
+    readonly weightTotal: 100 | 1000;
     /**
-     * If set, a rule falls back to whole percentages (100 parts) when finer steps would need weights above `largest`.
+     * If set, a rule falls back to whole percentages (100 parts) when finer steps would need weights above `maxWeight`.
      * If unset, the rule is rejected in that case.
      */
-    readonly coarser?: 100;
+    readonly fallbackTotal?: 100;
   };
   readonly sum?: never;
 }
@@ -150,7 +150,7 @@ export interface RouteAdapter {
    */
   readonly detectLimits?: (object: KubeObject) => WeightLimits;
   /** True if a canary backend stays in the route at weight 0. Otherwise setting weight 0 removes it. */
-  readonly zeroWeightEntry: boolean;
+  readonly allowsZeroWeight: boolean;
   /**
    * Parses every rule of the route that can split requests. On failure, the message is a clause that follows the
    * object's name.
@@ -188,7 +188,7 @@ export interface RouteAdapter {
    * True if a backend without a weight gets no traffic when the rule has other backends. Cleanup then keeps stable's
    * explicit weight if a backend was added during the rollout, because stable would otherwise lose its traffic.
    */
-  readonly noneIfAbsent?: boolean;
+  readonly missingWeightIsZero?: boolean;
   /**
    * Returns true if `insert` also writes stable's weight. That is the case if a rule with one destination has no weight
    * field.
@@ -202,12 +202,12 @@ export interface RouteAdapter {
    * Builds the operations that add definitions which the canary backends need elsewhere in the object, such as an
    * upstream.
    */
-  readonly define?: (route: WeightedRoute, serviceNames: ServiceNames) => readonly PatchOperation[];
+  readonly addDefinitions?: (route: WeightedRoute, serviceNames: ServiceNames) => readonly PatchOperation[];
   /**
-   * Builds the operations that remove the definitions added by `define`, with tests of their positions. Returns none if
-   * they are already gone.
+   * Builds the operations that remove the definitions added by `addDefinitions`, with tests of their positions. Returns
+   * none if they are already gone.
    */
-  readonly undefine?: (route: WeightedRoute, serviceNames: ServiceNames) => readonly PatchOperation[];
+  readonly removeDefinitions?: (route: WeightedRoute, serviceNames: ServiceNames) => readonly PatchOperation[];
   /**
    * Translates JSON Patch operations on the parsed rules into operations on the object, for weights that are stored as
    * text in an annotation. With `shouldTestOldText`, the patch fails if that text has changed.

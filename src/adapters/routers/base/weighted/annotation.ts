@@ -61,8 +61,8 @@ export const buildOriginalWeightOperations = (
   backend: Backend,
   { written }: OriginalWeight,
 ): readonly PatchOperation[] => {
-  if (written !== null) return [buildAddOperation(backend.weightAt, written)];
-  return backend.written === null ? [] : [buildRemoveOperation(backend.weightAt)];
+  if (written !== null) return [buildAddOperation(backend.weightPointer, written)];
+  return backend.writtenWeight === null ? [] : [buildRemoveOperation(backend.weightPointer)];
 };
 
 /**

@@ -65,7 +65,7 @@ const checkRuleCanBeSplit = (
     return;
   }
   if (!fitsWeightLimits(record, limits)) {
-    const text = `: ${rule.text} cannot be split exactly. Multiplied by ${record.factor}, its weights exceed the maximum of ${limits.relative?.largest}`;
+    const text = `: ${rule.text} cannot be split exactly. Multiplied by ${record.factor}, its weights exceed the maximum of ${limits.relative?.maxWeight}`;
     report('route-weights-inexact', {
       ...aboutRoute(route, text),
       advice: 'Use smaller weights in the same proportion.',
@@ -75,8 +75,8 @@ const checkRuleCanBeSplit = (
   if (record.factor === null || record.factor === 1) return;
   const scalingNote = `${rule.text} also routes to ${otherNames.join(', ') || 'a second port'}. Its weights are multiplied by ${record.factor} during the rollout and restored afterwards`;
   report('route-weights-scaled', aboutRoute(route, `: ${scalingNote}`));
-  if (limits.relative?.coarser !== undefined && supportsOnlyWholePercents(record)) {
-    const text = `: ${rule.text} supports only whole percentages because the maximum weight is ${limits.relative.largest}`;
+  if (limits.relative?.fallbackTotal !== undefined && supportsOnlyWholePercents(record)) {
+    const text = `: ${rule.text} supports only whole percentages because the maximum weight is ${limits.relative.maxWeight}`;
     report('route-whole-percents', { ...aboutRoute(route, text), advice: 'Use whole numbers in `weights`.' });
   }
 };

@@ -22,7 +22,7 @@ export interface BackendDescription {
    * A key that is equal for a stable backend and its canary copy, because a list may have several such pairs. It is
    * usually the port.
    */
-  readonly pair: string;
+  readonly pairKey: string;
   /**
    * Identifies the backend. Backends with equal keys are distinguished by their order. The key is saved with the
    * rollout, so its format must not change.
@@ -32,7 +32,7 @@ export interface BackendDescription {
    * The fields that identify the backend, as JSON Pointers relative to its entry, such as `/name` and `/port`. A patch
    * that addresses the backend by index first tests those of the fields that are set.
    */
-  readonly identity: readonly string[];
+  readonly identityTests: readonly string[];
 }
 
 export interface BackendListFormat {
@@ -60,7 +60,7 @@ export const classifyBackendService = (service: ServiceHost | null, serviceNames
 export const buildBackendIdentityTests = (
   entry: UnknownRecord,
   entryPointer: string,
-  identity: BackendDescription['identity'],
+  identity: BackendDescription['identityTests'],
 ): readonly PatchOperation[] =>
   identity.flatMap((pointer) => {
     const value = getValueAtPointer(entry, pointer) ?? '';
@@ -94,20 +94,20 @@ export const parseBackendList = (
   for (const [index, fields] of list.entries()) {
     const description = describeBackend(fields);
     if (description === null) return null;
-    const { role, name, pair, key, identity } = description;
+    const { role, name, pairKey, key, identityTests } = description;
     const occurrence = occurrencesByKey.get(key) ?? 0;
     occurrencesByKey.set(key, occurrence + 1);
     const entryPointer = `${listPointer}/${index}`;
     backends.push({
       role,
       name,
-      pair,
-      at: entryPointer,
-      weightAt: `${entryPointer}/${weight}`,
+      pairKey,
+      pointer: entryPointer,
+      weightPointer: `${entryPointer}/${weight}`,
       weight: writtenWeights[index] ?? getDefaultWeight(writtenWeights),
-      written: writtenWeights[index] ?? null,
+      writtenWeight: writtenWeights[index] ?? null,
       key: `${key}#${occurrence}`,
-      identity: buildBackendIdentityTests(fields, entryPointer, identity),
+      identityTests: buildBackendIdentityTests(fields, entryPointer, identityTests),
       fields,
     });
   }
@@ -134,13 +134,15 @@ export const cloneJsonWithChanges = (fields: object, changes: Readonly<Record<st
   JSON.parse(JSON.stringify({ ...fields, ...changes }));
 
 /** Builds a JSON Patch operation that inserts a value directly after a list entry. */
-export const buildInsertAfterOperation = ({ at }: Pick<Backend, 'at'>, value: Json): PatchOperation => {
-  const lastSlash = at.lastIndexOf('/');
-  return buildAddOperation(`${at.slice(0, lastSlash)}/${Number(at.slice(lastSlash + 1)) + 1}`, value);
+export const buildInsertAfterOperation = ({ pointer }: Pick<Backend, 'pointer'>, value: Json): PatchOperation => {
+  const lastSlash = pointer.lastIndexOf('/');
+  return buildAddOperation(`${pointer.slice(0, lastSlash)}/${Number(pointer.slice(lastSlash + 1)) + 1}`, value);
 };
 
 /** Removes a backend from a plain list, which needs only one JSON Patch operation. */
-export const buildRemoveBackendOperations: RouteAdapter['remove'] = (_rule, { at }) => [buildRemoveOperation(at)];
+export const buildRemoveBackendOperations: RouteAdapter['remove'] = (_rule, { pointer }) => [
+  buildRemoveOperation(pointer),
+];
 
 /**
  * Creates a route adapter's write functions for a plain list of backends that name their Service in one field.
@@ -160,7 +162,8 @@ export const createBackendListWriters = (
       ),
     ],
     remove: buildRemoveBackendOperations,
-    rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/${serviceField}`, service)]),
+    rename: ({ pointer }, { service }) =>
+      service === null ? [] : [buildAddOperation(`${pointer}/${serviceField}`, service)],
     listWrittenFields: (rule, { service, canaryService }, isScaled) => {
       const list = formatListPath(rule);
       return [

@@ -46,7 +46,9 @@ export interface RuleChange {
 export type SetWeight = (backend: Backend, weight: number) => readonly PatchOperation[];
 
 /** Sets a backend's weight, whatever its value is when the patch arrives. */
-export const setWeightUnconditionally: SetWeight = ({ weightAt }, weight) => [buildAddOperation(weightAt, weight)];
+export const setWeightUnconditionally: SetWeight = ({ weightPointer }, weight) => [
+  buildAddOperation(weightPointer, weight),
+];
 
 /**
  * Sets a backend's weight, unless its effective weight and any explicit weight in the route already have this value.
@@ -54,12 +56,14 @@ export const setWeightUnconditionally: SetWeight = ({ weightAt }, weight) => [bu
  * weights.
  */
 export const setWeightIfChanged: SetWeight = (backend, weight) =>
-  backend.weight === weight && (backend.written ?? weight) === weight ? [] : setWeightUnconditionally(backend, weight);
+  backend.weight === weight && (backend.writtenWeight ?? weight) === weight
+    ? []
+    : setWeightUnconditionally(backend, weight);
 
 const toJsonPatchOperations = (changes: readonly RuleChange[]): readonly PatchOperation[] => {
   const nonEmptyChanges = changes.filter(({ operations }) => operations.length > 0);
   return [
-    ...nonEmptyChanges.flatMap(({ testedBackends }) => testedBackends.flatMap(({ identity }) => identity)),
+    ...nonEmptyChanges.flatMap(({ testedBackends }) => testedBackends.flatMap(({ identityTests }) => identityTests)),
     ...nonEmptyChanges.flatMap(({ operations }) => operations),
   ];
 };
@@ -107,7 +111,9 @@ export const buildGuardedRoutePatch = (
   guards.push(...buildUnchangedRouteTests(route), buildFencingTokenTest(route.ref, holderToken));
   const needsDefinitions = changes.some(({ hasCanary }) => hasCanary);
   const definitions =
-    (needsDefinitions ? adapter.define?.(route, serviceNames) : adapter.undefine?.(route, serviceNames)) ?? [];
+    (needsDefinitions
+      ? adapter.addDefinitions?.(route, serviceNames)
+      : adapter.removeDefinitions?.(route, serviceNames)) ?? [];
   const operations = [...toJsonPatchOperations(changes), ...definitions];
   return buildRoutePatch(route, adapter, guards, operations, true);
 };
@@ -164,15 +170,16 @@ export const planRuleWeightChange = (
     canary,
   }: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames; readonly canary: BasisPoints },
 ): Result<RuleChange, string> => {
-  const { pairs, strays } = pairStableAndCanaryBackends(rule);
+  const { pairs, unpairedCanaries } = pairStableAndCanaryBackends(rule);
   if (pairs.length !== record.stable.length)
     return problem(
       `${rule.text} had ${record.stable.length} backends for Service ${serviceNames.service} and now has ${pairs.length}`,
     );
-  if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
+  if (unpairedCanaries.length > 0)
+    return problem(`${rule.text} has a canary backend without a matching stable backend`);
   const scaleOperations = scaleOtherBackendWeights(rule, record);
   if (!scaleOperations.ok) return scaleOperations;
-  const keepsCanaryBackend = canary > 0 || adapter.zeroWeightEntry;
+  const keepsCanaryBackend = canary > 0 || adapter.allowsZeroWeight;
   const limits = getWeightLimits(adapter, route.object);
   // This route kind's weights must add up to a fixed total, and only stable had weight at the start. Weight on another
   // backend is therefore an outside edit, and the planned weights would break the total.
@@ -199,7 +206,7 @@ export const planRuleWeightChange = (
     } else if (keepsCanaryBackend) {
       // An omitted weight may have a different default once the canary backend is added, so stable's weight is written
       // even if it seems correct.
-      const setStableWeight = stable.written === null ? setWeightUnconditionally : setWeightIfChanged;
+      const setStableWeight = stable.writtenWeight === null ? setWeightUnconditionally : setWeightIfChanged;
       if (adapter.insertSetsStableWeight?.(rule) !== true)
         weightOperations.push(...setStableWeight(stable, desiredWeights.stable));
       listOperations.unshift(...adapter.insert(rule, stable, desiredWeights, serviceNames, route.object));
@@ -238,7 +245,7 @@ const buildBackendListTest = (
 ): readonly PatchOperation[] => {
   const [first] = backends;
   if (first === undefined) return [];
-  const listPointer = first.at.slice(0, first.at.lastIndexOf('/'));
+  const listPointer = first.pointer.slice(0, first.pointer.lastIndexOf('/'));
   const listOperations = operations.map((operation) => ({
     ...operation,
     path: operation.path.slice(listPointer.length),
@@ -268,17 +275,20 @@ export const planRuleRollback = (
     set = setWeightIfChanged,
   }: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames; readonly set?: SetWeight },
 ): RuleChange => {
-  const { pairs, strays } = pairStableAndCanaryBackends(rule);
+  const { pairs, unpairedCanaries } = pairStableAndCanaryBackends(rule);
   const canaries = listBackendsByRole(rule, 'canary');
   const [first] = pairs;
   const hasCanary = canaries.length > 0;
   if (first === undefined) {
-    const [replacementBackend] = sumBackendWeights(rule.backends) === 0 ? strays : [];
+    const [replacementBackend] = sumBackendWeights(rule.backends) === 0 ? unpairedCanaries : [];
     const weightOperations =
       replacementBackend === undefined ? [] : set(replacementBackend, adapter.limits.sum?.total ?? 1);
     return {
-      testedBackends: strays,
-      operations: [...weightOperations, ...strays.flatMap((backend) => adapter.rename(backend, serviceNames))],
+      testedBackends: unpairedCanaries,
+      operations: [
+        ...weightOperations,
+        ...unpairedCanaries.flatMap((backend) => adapter.rename(backend, serviceNames)),
+      ],
       hasCanary,
     };
   }
@@ -289,12 +299,12 @@ export const planRuleRollback = (
   const requiredTotal = adapter.limits.sum?.total;
   const missingWeight = requiredTotal === undefined ? 1 : Math.max(0, requiredTotal - sumBackendWeights(rule.backends));
   // The first stable backend also gets the weight of any canary backends that have no matching stable backend.
-  const unpairedWeight = sumBackendWeights(strays) + (isEmpty ? missingWeight : 0);
+  const unpairedWeight = sumBackendWeights(unpairedCanaries) + (isEmpty ? missingWeight : 0);
   const stableOperations = pairs.flatMap(({ stable, canary }) => {
     const extraWeight = stable === first.stable ? unpairedWeight : 0;
     return set(stable, roundWeight(stable.weight + (canary?.weight ?? 0) + extraWeight));
   });
-  const canaryOperations = adapter.zeroWeightEntry
+  const canaryOperations = adapter.allowsZeroWeight
     ? canaries.flatMap((backend) => set(backend, 0))
     : buildRemoveCanaryBackendOperations(route, rule, adapter);
   const operations = [...stableOperations, ...canaryOperations];

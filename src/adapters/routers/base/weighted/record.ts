@@ -38,7 +38,10 @@ const computeWeightScaleFactor = (rule: RouteRule, parts: number, steps: number)
   return parts / weights.reduce(greatestCommonDivisor, parts);
 };
 
-const toOriginalWeight = ({ written, weight }: Backend): OriginalWeight => ({ written, counts: weight });
+const toOriginalWeight = ({ writtenWeight, weight }: Backend): OriginalWeight => ({
+  written: writtenWeight,
+  counts: weight,
+});
 
 export const recordOriginalRuleWeights = (rule: RouteRule, limits: WeightLimits): RuleRecord => {
   const record = {
@@ -46,12 +49,15 @@ export const recordOriginalRuleWeights = (rule: RouteRule, limits: WeightLimits)
     text: rule.text,
     signature: rule.signature,
     factor: computeWeightScaleFactor(rule, getWeightResolution(limits), getDecimalWeightMultiplier(limits)),
-    stable: listBackendsByRole(rule, 'stable').map((backend) => ({ ...toOriginalWeight(backend), pair: backend.pair })),
+    stable: listBackendsByRole(rule, 'stable').map((backend) => ({
+      ...toOriginalWeight(backend),
+      pair: backend.pairKey,
+    })),
     foreign: listBackendsByRole(rule, 'foreign').map((backend) => ({ key: backend.key, ...toOriginalWeight(backend) })),
     form: rule.form,
   };
-  if (limits.relative?.coarser === undefined || fitsWeightLimits(record, limits)) return record;
-  const coarserRecord = { ...record, factor: computeWeightScaleFactor(rule, limits.relative.coarser, 1) };
+  if (limits.relative?.fallbackTotal === undefined || fitsWeightLimits(record, limits)) return record;
+  const coarserRecord = { ...record, factor: computeWeightScaleFactor(rule, limits.relative.fallbackTotal, 1) };
   return fitsWeightLimits(coarserRecord, limits) ? coarserRecord : record;
 };
 
@@ -63,7 +69,7 @@ export const supportsOnlyWholePercents = ({ factor, stable }: RuleRecord): boole
 export const fitsWeightLimits = ({ factor, stable, foreign }: RuleRecord, { relative, sum }: WeightLimits): boolean => {
   if (factor === null) return true;
   if (sum !== undefined && factor !== 1) return false;
-  const largest = relative?.largest ?? sum?.total ?? 0;
+  const largest = relative?.maxWeight ?? sum?.total ?? 0;
   return [...stable, ...foreign].every(({ counts }) => counts * factor <= largest);
 };
 
@@ -96,7 +102,7 @@ export const matchOriginalStableWeights = (
   const takeOriginalAt = (index: number): OriginalWeight | undefined =>
     index < 0 ? undefined : unmatchedOriginals.splice(index, 1)[0];
   const matchesByPair = stables.map((stable) =>
-    takeOriginalAt(unmatchedOriginals.findIndex(({ pair }) => pair === stable.pair)),
+    takeOriginalAt(unmatchedOriginals.findIndex(({ pair }) => pair === stable.pairKey)),
   );
   return matchesByPair.map((original) => original ?? unmatchedOriginals.shift());
 };
@@ -242,9 +248,10 @@ const readRuleCanaryShare = (
   record: RuleRecord | null,
   serviceNames: ServiceNames,
 ): Result<CanaryShare, string> => {
-  const { pairs, strays } = pairStableAndCanaryBackends(rule);
+  const { pairs, unpairedCanaries } = pairStableAndCanaryBackends(rule);
   if (pairs.length === 0) return problem(`${rule.text} lost its backend for Service ${serviceNames.service}`);
-  if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
+  if (unpairedCanaries.length > 0)
+    return problem(`${rule.text} has a canary backend without a matching stable backend`);
   const share = computeCanaryShareFromWeights(rule, record, pairs);
   if (!share.ok || share.value === 'absent') return share;
   const foreignEdit = describeOtherBackendWeightEdit(rule, record);

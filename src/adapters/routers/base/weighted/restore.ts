@@ -28,10 +28,10 @@ const restoreBackendWeight = (
   { written, counts }: { readonly written: number | null; readonly counts: number },
   shouldOmitAgain: boolean,
 ): readonly PatchOperation[] => {
-  const isSame = written === null ? !shouldOmitAgain : (backend.written ?? written) === written;
+  const isSame = written === null ? !shouldOmitAgain : (backend.writtenWeight ?? written) === written;
   if (backend.weight === counts && isSame) return [];
-  if (written !== null) return [buildAddOperation(backend.weightAt, written)];
-  return backend.written === null ? [] : [buildRemoveOperation(backend.weightAt)];
+  if (written !== null) return [buildAddOperation(backend.weightPointer, written)];
+  return backend.writtenWeight === null ? [] : [buildRemoveOperation(backend.weightPointer)];
 };
 
 /**
@@ -77,7 +77,7 @@ const buildStableRollbackOperations = (
   context: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames },
 ): readonly PatchOperation[] =>
   planRuleRollback(route, rule, context).operations.filter(({ path }) =>
-    listBackendsByRole(rule, 'stable').some(({ weightAt }) => path === weightAt),
+    listBackendsByRole(rule, 'stable').some(({ weightPointer }) => path === weightPointer),
   );
 
 /**
@@ -98,8 +98,12 @@ const areAllOriginalWeightsZero = (rule: RouteRule, record: RuleRecord): boolean
  * Returns true if backends would lose traffic when their weights are omitted again. That happens if the rule relied on
  * default weights, and another backend was added during the rollout.
  */
-const wouldOmittedWeightsLoseTraffic = (rule: RouteRule, record: RuleRecord, { noneIfAbsent }: RouteAdapter): boolean =>
-  noneIfAbsent === true &&
+const wouldOmittedWeightsLoseTraffic = (
+  rule: RouteRule,
+  record: RuleRecord,
+  { missingWeightIsZero }: RouteAdapter,
+): boolean =>
+  missingWeightIsZero === true &&
   (listBackendsByRole(rule, 'stable').length > record.stable.length ||
     listBackendsByRole(rule, 'foreign').some(
       ({ key }) => !record.foreign.some((originalWeight) => originalWeight.key === key),
@@ -109,7 +113,7 @@ const wouldOmittedWeightsLoseTraffic = (rule: RouteRule, record: RuleRecord, { n
 /** Sets stable's weight to the current sum of the stable and canary weights. */
 const mergeCanaryWeightIntoStable = (rule: RouteRule, index: number): readonly PatchOperation[] => {
   const pair = pairStableAndCanaryBackends(rule).pairs[index];
-  if (pair === undefined || pair.stable.written === null) return [];
+  if (pair === undefined || pair.stable.writtenWeight === null) return [];
   return setWeightIfChanged(pair.stable, pair.stable.weight + (pair.canary?.weight ?? 0));
 };
 

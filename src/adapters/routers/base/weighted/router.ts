@@ -67,7 +67,7 @@ export const toServiceNames = ({ namespace, name, subsets }: StableService): Ser
   namespace,
   service: name,
   canaryService: null,
-  companions: [],
+  copiedResources: [],
   ...(subsets && { subsets }),
 });
 
@@ -95,11 +95,11 @@ export interface WeightedRouterDefinition {
   readonly dataPlanes: readonly DataPlane[];
   /** One adapter for each route kind that the router supports. */
   readonly adapters: readonly RouteAdapter[];
-  readonly unsplit?: readonly UnsplittableKindAdapter[];
-  readonly rung: RouterCapabilities['rung'];
+  readonly unsplittableKinds?: readonly UnsplittableKindAdapter[];
+  readonly verificationLevel: RouterCapabilities['verificationLevel'];
   readonly settleMs: RouterCapabilities['settleMs'];
   readonly getSettleMs?: (routes: readonly WeightedRoute[]) => number;
-  readonly writes: TrafficRouter['writes'];
+  readonly writtenFields: TrafficRouter['writtenFields'];
   /** RBAC permissions that the router needs in addition to those for its route kinds. */
   readonly permissions?: readonly Permission[];
   /**
@@ -113,18 +113,18 @@ export interface WeightedRouterDefinition {
 
 const buildWeightedRouterCapabilities = ({
   adapters,
-  rung,
+  verificationLevel,
   settleMs,
 }: WeightedRouterDefinition): RouterCapabilities => ({
-  unit: 'requests',
+  splitUnit: 'requests',
   granularity: Math.max(...adapters.map(({ limits }) => 10_000 / getWeightResolution(limits))),
-  rung,
+  verificationLevel,
   settleMs,
-  zeroWeightEntry: adapters.every(({ zeroWeightEntry }) => zeroWeightEntry),
-  allTraffic: true,
-  header: false,
-  cookie: false,
-  mirror: false,
+  allowsZeroWeight: adapters.every(({ allowsZeroWeight }) => allowsZeroWeight),
+  supportsAllTraffic: true,
+  supportsHeader: false,
+  supportsCookie: false,
+  supportsMirror: false,
 });
 
 interface RouteWithAdapter {
@@ -163,10 +163,11 @@ const listParsableRoutes = (
 };
 
 const describeUnsupportedTrafficSetting = (
-  { canary, cohort, mirror }: Traffic,
+  { canary, headerRouting, mirror }: Traffic,
   adapters: readonly RouteAdapter[],
 ): string | null => {
-  if (cohort !== null || mirror > 0) return 'header routing, cookie routing and mirroring cannot be set as weights';
+  if (headerRouting !== null || mirror > 0)
+    return 'header routing, cookie routing and mirroring cannot be set as weights';
   return adapters.every(({ limits }) => isWeightRepresentable(canary, limits))
     ? null
     : `a weight of ${canary / 100}% is not supported`;
@@ -211,7 +212,16 @@ const planRouteRestore = (
 
 /** Creates a router for route kinds that hold their backends' weights, from one adapter for each kind. */
 export const createWeightedRouter = (definition: WeightedRouterDefinition): TrafficRouter => {
-  const { name, title, dataPlanes, adapters, unsplit = [], rung, writes, getSettleMs } = definition;
+  const {
+    name,
+    title,
+    dataPlanes,
+    adapters,
+    unsplittableKinds = [],
+    verificationLevel,
+    writtenFields,
+    getSettleMs,
+  } = definition;
   const kinds = adapters.map(({ kind }) => kind);
   const findAdapter: FindRouteAdapter = (route) =>
     adapters.find(({ kind }) => kind.kind === route.kind && getApiGroup(kind) === getApiGroup(route)) ?? null;
@@ -219,10 +229,10 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
     name,
     title,
     kinds,
-    unsplit: unsplit.map(({ kind }) => kind),
-    writes,
+    unsplittableKinds: unsplittableKinds.map(({ kind }) => kind),
+    writtenFields,
     dataPlanes,
-    abilities: { ...buildWeightedRouterCapabilities(definition), ...toStableRequirementCapability(dataPlanes) },
+    capabilities: { ...buildWeightedRouterCapabilities(definition), ...toStableRequirementCapability(dataPlanes) },
     permissions: [...listRouteKindPermissions(kinds), ...(definition.permissions ?? [])],
     selectRoutes: (objects, service) => {
       const refs: ObjectRef[] = [];
@@ -236,7 +246,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       return refs;
     },
     routesToService: (object, service) => {
-      const unsplittable = unsplit.find(({ kind }) => matchesGroupAndKind(object, kind));
+      const unsplittable = unsplittableKinds.find(({ kind }) => matchesGroupAndKind(object, kind));
       if (unsplittable !== undefined) return unsplittable.routesToService(object, service);
       const adapter = findAdapter(object);
       if (adapter === null || adapter.handlesObject?.(object) === false) return null;
@@ -279,17 +289,17 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
     planRollback: (cache, target, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route }) => {
         const changes = route.rules.map((rule) => planRuleRollback(route, rule, { adapter, serviceNames: target }));
-        return buildRollbackRoutePatch(route, adapter, guard.wayBack, changes, true);
+        return buildRollbackRoutePatch(route, adapter, guard.rollbackPatch, changes, true);
       }),
     planDeferredRollback: (cache, target, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route: currentRoute }) => {
-        const route = adapter.zeroWeightEntry
+        const route = adapter.allowsZeroWeight
           ? currentRoute
           : withCanaryBackendsAdded(currentRoute, adapter, target, guard.holder);
         const changes = route.rules.map((rule) =>
           planRuleRollback(route, rule, { adapter, serviceNames: target, set: setWeightUnconditionally }),
         );
-        return buildRollbackRoutePatch(route, adapter, guard.wayBack, changes, false);
+        return buildRollbackRoutePatch(route, adapter, guard.rollbackPatch, changes, false);
       }),
     restore: (cache, target, original, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route }) => {
@@ -316,7 +326,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
           waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
         };
       const verifications = routes.value.flatMap(({ adapter, route }) => adapter.readStatus?.(route) ?? []);
-      return selectWeakestVerification(verifications) ?? { kind: 'reached', rung };
+      return selectWeakestVerification(verifications) ?? { kind: 'reached', level: verificationLevel };
     },
     ...(getSettleMs && {
       settleMs: (cache, target) =>

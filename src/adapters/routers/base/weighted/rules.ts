@@ -60,17 +60,17 @@ export const hasCanaryBackend = (rule: RouteRule): boolean => listBackendsByRole
 export interface BackendPairing {
   readonly pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[];
   /** The canary backends that have no matching stable backend. */
-  readonly strays: readonly Backend[];
+  readonly unpairedCanaries: readonly Backend[];
 }
 
 export const pairStableAndCanaryBackends = (rule: RouteRule): BackendPairing => {
-  let strays = listBackendsByRole(rule, 'canary');
+  let unpairedCanaries = listBackendsByRole(rule, 'canary');
   const pairs = listBackendsByRole(rule, 'stable').map((stable) => {
-    const canary = strays.find(({ pair }) => pair === stable.pair) ?? null;
-    strays = strays.filter((entry) => entry !== canary);
+    const canary = unpairedCanaries.find(({ pairKey }) => pairKey === stable.pairKey) ?? null;
+    unpairedCanaries = unpairedCanaries.filter((entry) => entry !== canary);
     return { stable, canary };
   });
-  return { pairs, strays };
+  return { pairs, unpairedCanaries };
 };
 
 /** No supported API accepts weights with more than two decimal places. */
@@ -91,7 +91,7 @@ export const getDecimalWeightMultiplier = ({ sum }: WeightLimits): number => 10 
 
 /** Returns the number of equal parts into which the route's weights can divide traffic. */
 export const getWeightResolution = (limits: WeightLimits): number =>
-  limits.sum === undefined ? limits.relative.parts : limits.sum.total * getDecimalWeightMultiplier(limits);
+  limits.sum === undefined ? limits.relative.weightTotal : limits.sum.total * getDecimalWeightMultiplier(limits);
 
 /**
  * Parses a backend's weight. Returns null if it is not a non-negative number, or has more decimal places than the API

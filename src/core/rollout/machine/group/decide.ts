@@ -2,6 +2,7 @@
 
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../../base/model/rollout-events.ts';
+import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { findCommandRejection, isCommandRecorded } from '../commands.ts';
 import { applyRolloutEvent, handleRolloutEvent, makeNextStateTransition, withWaitsAndEffects } from '../decide.ts';
@@ -29,11 +30,17 @@ const handleGroupCommand = (
   if (members.some((member) => isCommandRecorded(member, command))) return members;
   const openMembers = members.filter(({ phase }) => !isTerminalPhase(phase));
   const isAccepted = openMembers.some((member) => findCommandRejection(member, command) === null);
-  const refused = isAccepted ? null : findCommandRejection(combineMembers(members), command);
-  return members.map((member) => ({
-    ...handleRolloutEvent(member, event),
-    asked: [...member.asked, { ...command, at: now, refused, acknowledged: member !== openMembers[0] }],
-  }));
+  const rejection = isAccepted ? null : findCommandRejection(combineMembers(members), command);
+  return members.map((member) =>
+    updateRollout(handleRolloutEvent(member, event), {
+      control: {
+        commands: [
+          ...member.control.commands,
+          { ...command, at: now, rejection, isAcknowledged: member !== openMembers[0] },
+        ],
+      },
+    }),
+  );
 };
 
 const handleMemberEvent = (
@@ -75,6 +82,6 @@ export const applyMemberEvent = (
   return current.map((member, index) => {
     if (member !== members[index]) return withWaitsAndEffects(withGroupWait(member, current, event.now), event.now);
     // Each save holds all members, so it also stands for the periodic save of the others.
-    return event.kind === 'saved' ? { ...member, savedAt: event.now } : member;
+    return event.kind === 'saved' ? updateRollout(member, { effects: { savedAt: event.now } }) : member;
   });
 };

@@ -1,4 +1,5 @@
-// Divides a rollout into numbered sections. A member of a group enters a section only when all members are ready for it.
+// Divides a rollout into numbered sections. A member of a group enters a section only when all members are ready for
+// it.
 
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { getStageProperties } from '../../../../base/model/stages.ts';
@@ -33,15 +34,15 @@ export const SECTIONS = {
 
 /** Steps are numbered by weight, because members can have different steps. An approval follows its step. */
 const getStepSection = (rollout: Rollout): number => {
-  const { asked, mirror } = getCurrentPlannedStep(rollout);
-  const section = FIRST_STEP + (mirror === undefined ? asked : 0);
-  return rollout.approval?.step === rollout.step ? section + 0.5 : section;
+  const { configuredWeight, mirror } = getCurrentPlannedStep(rollout);
+  const section = FIRST_STEP + (mirror === undefined ? configuredWeight : 0);
+  return rollout.control.approval?.step === rollout.step ? section + 0.5 : section;
 };
 
 /** Returns the section that a member is in, or in which it has halted or paused. */
 export const getSection = (rollout: Rollout): number => {
   const { section } = getStageProperties(rollout.stage);
-  const phase = rollout.reopensAs ?? rollout.phase;
+  const phase = rollout.control.reopensAs ?? rollout.phase;
   if (phase === 'progressing') return getStepSection(rollout);
   if (phase === 'preparing' || phase === 'promoting') return SECTIONS[section];
   return Math.max(SECTIONS[section], SECTIONS.canaryRemoval);

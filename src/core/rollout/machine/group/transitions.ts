@@ -9,6 +9,7 @@ import { prefixWithDeployment } from '../../../../base/model/group.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../../base/model/stages.ts';
+import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { canUndoPromotion, isMovedPortUnderTraffic } from '../commands.ts';
 import { makeNextStateTransition } from '../decide.ts';
@@ -25,14 +26,17 @@ interface Proposal {
 }
 
 /** A halt before the point of no return is a rollback that could not begin or end. */
-const isGoingBack = ({ phase, undoes, committedAt }: Rollout): boolean =>
-  phase === 'rolling-back' || phase === 'rolled-back' || undoes || (phase === 'halted' && committedAt === null);
+const isGoingBack = ({ phase, promotion }: Rollout): boolean =>
+  phase === 'rolling-back' ||
+  phase === 'rolled-back' ||
+  promotion.isUndoing ||
+  (phase === 'halted' && promotion.committedAt === null);
 
 /** True if a task of the whole release has failed. A promotion fails and is undone at once only by such a task. */
-const hasReleaseTaskFailed = ({ reason, undoes }: Rollout): boolean =>
+const hasReleaseTaskFailed = ({ reason, promotion }: Rollout): boolean =>
   reason?.code === 'migration-failed' ||
   reason?.code === 'release-incomplete' ||
-  (undoes && reason?.code === 'promote-failed');
+  (promotion.isUndoing && reason?.code === 'promote-failed');
 
 const buildReasonForOtherMembers = (failed: Rollout): Reason => {
   const { reason } = failed;
@@ -45,7 +49,7 @@ const buildReasonForOtherMembers = (failed: Rollout): Reason => {
 
 const followRollback = (member: Rollout, reason: Reason, now: Ms): Rollout => {
   if (isTerminalPhase(member.phase) || isGoingBack(member)) return member;
-  if (member.committedAt === null) return startRollback(member, reason, now);
+  if (member.promotion.committedAt === null) return startRollback(member, reason, now);
   // A failed `helm upgrade --atomic` moves the ports back itself, and the other members must follow it.
   const canGoBack = canUndoPromotion(member) || isMovedPortUnderTraffic(member);
   return canGoBack ? undoPromotion(dropCancellableEffects(member), reason, now) : member;
@@ -59,7 +63,9 @@ const getWantedSection = ({ current, next }: Proposal): number =>
 
 /** All members pass the point of no return at one instant, so that a cancellation treats them alike. */
 const withSharedCommitTime = (member: Rollout, now: Ms): Rollout =>
-  hasStageFlag(member.stage, 'isPointOfNoReturn') ? { ...member, committedAt: member.committedAt ?? now } : member;
+  hasStageFlag(member.stage, 'isPointOfNoReturn')
+    ? updateRollout(member, { promotion: { committedAt: member.promotion.committedAt ?? now } })
+    : member;
 
 const advanceTogether = (proposals: readonly Proposal[], now: Ms): readonly Rollout[] => {
   const openSection = Math.min(...proposals.map(getWantedSection));
@@ -71,15 +77,21 @@ const advanceTogether = (proposals: readonly Proposal[], now: Ms): readonly Roll
 
 const endLikeStoppedMember = (member: Rollout, stopped: Rollout, now: Ms): Rollout => {
   if (isTerminalPhase(member.phase)) return member;
-  const { paused, untilReached, reason } = stopped;
-  if (stopped.phase === 'left') return enterTerminalPhase({ ...member, paused, untilReached }, 'left', reason, now);
+  const { control, reason } = stopped;
+  if (stopped.phase === 'left')
+    return enterTerminalPhase(
+      updateRollout(member, { control: { paused: control.paused, isUntilReached: control.isUntilReached } }),
+      'left',
+      reason,
+      now,
+    );
   if (stopped.phase === 'halted') return enterTerminalPhase(member, 'halted', buildReasonForOtherMembers(stopped), now);
   return withFailedCanaryKept(enterTerminalPhase(member, 'rolled-back', member.reason, now), now);
 };
 
 const endTogether = (proposals: readonly Proposal[], now: Ms): readonly Rollout[] => {
   const members = proposals.map(({ current, next }) => (next.phase === 'left' ? next : current));
-  const stoppedMembers = members.filter(({ reopensAs }) => reopensAs !== null);
+  const stoppedMembers = members.filter(({ control }) => control.reopensAs !== null);
   const stopped = stoppedMembers.find(({ phase }) => phase === 'halted') ?? stoppedMembers[0];
   return stopped === undefined ? members : members.map((member) => endLikeStoppedMember(member, stopped, now));
 };

@@ -6,6 +6,7 @@ import {
   prefixWithDeployment,
 } from '../../../../base/model/group.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
+import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import { isTerminalPhase } from '../stage.ts';
 import { isAwaitingApproval } from '../waiting.ts';
 
@@ -13,7 +14,7 @@ import { isAwaitingApproval } from '../waiting.ts';
 const PHASE_PRECEDENCE: readonly ((member: Rollout) => boolean)[] = [
   ({ phase }) => !isTerminalPhase(phase),
   ({ phase }) => phase === 'halted',
-  ({ reopensAs }) => reopensAs !== null,
+  ({ control }) => control.reopensAs !== null,
 ];
 
 const hasOwnReason = ({ reason }: Rollout): boolean => reason !== null && reason.deployment === undefined;
@@ -37,11 +38,15 @@ export const combineMembers = (members: readonly Rollout[]): Rollout => {
 export const withMessagesOfAllMembers = (rollout: Rollout): Rollout => {
   const { members } = rollout;
   if (members === undefined) return rollout;
-  const warnings = members.map(({ plan, warnings }) => ({ name: plan.target.deployment, messages: warnings }));
-  const findings = members.map(({ plan, findings = [] }) => ({ name: plan.target.deployment, messages: findings }));
-  return {
-    ...rollout,
-    warnings: mergeMemberMessages(warnings, prefixWithDeployment),
-    findings: mergeMemberMessages(findings, prefixFindingWithDeployment),
-  };
+  const warnings = members.map(({ plan, record }) => ({ name: plan.target.deployment, messages: record.warnings }));
+  const findings = members.map(({ plan, record: { findings = [] } }) => ({
+    name: plan.target.deployment,
+    messages: findings,
+  }));
+  return updateRollout(rollout, {
+    record: {
+      warnings: mergeMemberMessages(warnings, prefixWithDeployment),
+      findings: mergeMemberMessages(findings, prefixFindingWithDeployment),
+    },
+  });
 };

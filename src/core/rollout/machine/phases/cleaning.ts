@@ -1,6 +1,5 @@
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import { getWorkloadKind } from '../../../../base/model/workload-kind.ts';
-import { cleanUpApplicationStage, finishApplicationStage, isHandedOverToHelm } from './application.ts';
 import {
   defineStage,
   describeRouterStatusWait,
@@ -11,11 +10,12 @@ import {
   type StageDefinition,
   willCanaryBecomeStable,
 } from './stage-definition.ts';
+import { cleanUpWholeReleaseStage, finishWholeReleaseStage, isHandedOverToHelm } from './whole-release.ts';
 
 const describeRouteRestoreWait = (rollout: Rollout): string | null => {
   const writeWait = describeWaitForApiWrite(rollout);
   if (writeWait !== null) return writeWait;
-  if (findFreshObservation(rollout)?.restored !== true) return 'the route to be restored';
+  if (findFreshObservation(rollout)?.isRouteRestored !== true) return 'the route to be restored';
   // A Knative Service holds both the pod template and the traffic split. It counts as restored only once its status
   // shows that Knative has accepted the change.
   return willCanaryBecomeStable(rollout) ? describeRouterStatusWait(rollout) : null;
@@ -32,9 +32,9 @@ const describeCanaryDeletionWait = (rollout: Rollout): string | null => {
  * Builds the stage that restores the user's own canary Deployment. After a promotion, that Deployment keeps the new
  * version, because the old one would be a downgrade for its users.
  */
-const buildCanaryRestoreStage = ({ phase, undoes }: Rollout): WorkloadStage => ({
+const buildCanaryRestoreStage = ({ phase, promotion }: Rollout): WorkloadStage => ({
   kind: 'give-back',
-  images: phase === 'promoting' && !undoes ? 'released' : 'found',
+  images: phase === 'promoting' && !promotion.isUndoing ? 'released' : 'found',
 });
 
 /**
@@ -50,7 +50,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   defineStage('remove-preview', 'promote-failed', {
-    applies: ({ plan }) => plan.target.preview?.own != null,
+    applies: ({ plan }) => plan.target.preview?.pod != null,
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-preview' } }),
     onFailure: 'go-on',
   }),
@@ -58,7 +58,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     applies: (rollout) => getWorkloadKind(rollout.plan.target).canary === 'created',
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-canary' } }),
     waitingFor: describeCanaryDeletionWait,
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'go-on',
   }),
   defineStage('give-back', 'promote-failed', {
@@ -67,7 +67,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     watchedStage: buildCanaryRestoreStage,
     waitingFor: (rollout) =>
       describeWaitForApiWrite(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'go-on',
   }),
   defineStage('remove-service', 'promote-failed', {
@@ -76,7 +76,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     onFailure: 'go-on',
   }),
   defineStage('remove-companions', 'promote-failed', {
-    applies: ({ plan }) => plan.target.companions.length > 0,
+    applies: ({ plan }) => plan.target.copiedResources.length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-companions' } }),
     onFailure: 'go-on',
   }),
@@ -85,7 +85,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'go-on',
   }),
-  finishApplicationStage,
-  cleanUpApplicationStage,
+  finishWholeReleaseStage,
+  cleanUpWholeReleaseStage,
   defineStage('unclaim', 'promote-failed', { intent: () => ({ kind: 'unclaim' }), onFailure: 'go-on' }),
 ];

@@ -26,9 +26,13 @@ type VersionStatuses = Readonly<Record<'stable' | 'canary', VersionStatus | null
  * all users are served, or if no failover is possible.
  */
 export const findNeededFailover = (rollout: Rollout, versions: VersionStatuses): Failover | null => {
-  if (rollout.committedAt === null || !rollout.plan.abilities.allTraffic || willCanaryBecomeStable(rollout))
+  if (
+    rollout.promotion.committedAt === null ||
+    !rollout.plan.capabilities.supportsAllTraffic ||
+    willCanaryBecomeStable(rollout)
+  )
     return null;
-  const weight = rollout.traffic.wanted.canary;
+  const weight = rollout.traffic.desired.canary;
   const stablePods = countServingPods(versions.stable);
   const canaryPods = countServingPods(versions.canary);
   if (weight > 0 && canaryPods === 0 && stablePods > 0) return 'without-canary';
@@ -63,9 +67,9 @@ export const formatFailoverWarning = (
 const defineFailoverStage = (name: Failover, weight: number): StageDefinition =>
   defineStage(name, 'promote-failed', {
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, weight),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: describeWeightVerificationWait,
-    deadlineMs: ({ timings }) => timings.verifyMs,
+    deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
     onFailure: 'halt',
   });
 

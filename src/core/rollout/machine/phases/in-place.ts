@@ -9,15 +9,15 @@ import { getReplicasForFullLoad } from '../sizing.ts';
  * True if the job must end here because of `until: promotion`, and leave updating stable to the user. The canary then
  * has all traffic, or with `route: replicas` the share of its last step.
  */
-export const shouldPauseAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && !untilReached && hasStageFlag(stage, 'isPointOfNoReturn');
+export const shouldPauseAtPromotion = ({ plan, control, stage }: Rollout): boolean =>
+  plan.policy.until?.kind === 'promotion' && !control.isUntilReached && hasStageFlag(stage, 'isPointOfNoReturn');
 
 /**
  * True if updating stable is left to the user: a job ended at `until: promotion`, and no `promote` command has since
  * told the action to update stable.
  */
-export const isStableDeployedByUser = ({ plan, untilReached, skipsSteps }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && untilReached && !skipsSteps;
+export const isStableDeployedByUser = ({ plan, control }: Rollout): boolean =>
+  plan.policy.until?.kind === 'promotion' && control.isUntilReached && !control.skipsSteps;
 
 /** Returns the number of canary pods that are needed to serve all traffic. */
 export const getCanaryReplicasForAllTraffic = ({ plan, observation }: Rollout): number =>
@@ -35,11 +35,11 @@ export const isCanaryDownAndStableUp = (rollout: Rollout): boolean =>
 
 /** True if stable gets traffic but has no ready pods. */
 export const isStableDownWithTraffic = (rollout: Rollout): boolean =>
-  rollout.observation !== null && countReadyStablePods(rollout) === 0 && rollout.traffic.wanted.canary < ALL_TRAFFIC;
+  rollout.observation !== null && countReadyStablePods(rollout) === 0 && rollout.traffic.desired.canary < ALL_TRAFFIC;
 
 /** Returns the highest weight that the canary's ready pods can serve, rounded down to the router's granularity. */
 const computeMaxWeightCanaryCanServe = (rollout: Rollout): BasisPoints => {
-  const { granularity } = rollout.plan.abilities;
+  const { granularity } = rollout.plan.capabilities;
   const share = (countReadyCanaryPods(rollout) / getCanaryReplicasForAllTraffic(rollout)) * ALL_TRAFFIC;
   return Math.min(ALL_TRAFFIC, Math.floor(share / granularity) * granularity);
 };
@@ -54,7 +54,7 @@ export const computeCanaryWeightAfterFailedPromotion = (rollout: Rollout): Basis
   // traffic.
   const hasPods = !isStableUpdatedInPlace(rollout.plan) || rollout.stage.name === 'keep-capacity';
   if (hasPods || countReadyStablePods(rollout) === 0) return ALL_TRAFFIC;
-  const { canary } = rollout.traffic.wanted;
+  const { canary } = rollout.traffic.desired;
   return canary > 0 && !isUpdatedStableAtFault(rollout, rollout.reason)
     ? canary
     : computeMaxWeightCanaryCanServe(rollout);
@@ -73,6 +73,6 @@ export const isUpdatedStableAtFault = (rollout: Rollout, reason: Reason | null):
  */
 export const needsMoreCanaryPods = (rollout: Rollout): boolean => {
   if (!isStableUpdatedInPlace(rollout.plan)) return false;
-  if (rollout.traffic.wanted.canary < ALL_TRAFFIC) return isUpdatedStableAtFault(rollout, rollout.reason);
+  if (rollout.traffic.desired.canary < ALL_TRAFFIC) return isUpdatedStableAtFault(rollout, rollout.reason);
   return (rollout.observation?.canary?.replicas ?? 0) < getCanaryReplicasForAllTraffic(rollout);
 };

@@ -6,6 +6,7 @@ import type { Plan, PlannedStep } from '../../../../base/model/plan.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../../base/model/stages.ts';
+import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import { formatDuration } from '../../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { analyseLoadTestRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/comparison/load.ts';
@@ -30,8 +31,8 @@ const isStepWithoutUsers = (step: PlannedStep | undefined): boolean =>
  * without any traffic does the same, and replaces that stage. With `route: replicas`, the stage is impossible, because
  * the canary has no pods before the first step.
  */
-export const hasLoadStage = ({ load, abilities, steps }: Plan): boolean =>
-  load !== undefined && abilities.unit === 'requests' && !isStepWithoutUsers(steps[0]);
+export const hasLoadStage = ({ load, capabilities, steps }: Plan): boolean =>
+  load !== undefined && capabilities.splitUnit === 'requests' && !isStepWithoutUsers(steps[0]);
 
 export const getLoadStageDurationMs = (plan: Plan): Ms =>
   hasLoadStage(plan) ? (plan.load?.rounds ?? 0) * LOAD_ROUND_MS : 0;
@@ -43,8 +44,8 @@ export const getLoadStageDurationMs = (plan: Plan): Ms =>
 export const shouldStopLoadBeforeUsers = ({ load, metrics }: Plan): boolean =>
   load?.hasUrl === true && metrics.length > 0;
 
-export const shouldSendLoadTestRequests = ({ plan, phase, stage, step, checks }: Rollout): boolean => {
-  if (plan.load === undefined || checks) return false;
+export const shouldSendLoadTestRequests = ({ plan, phase, stage, step, control }: Rollout): boolean => {
+  if (plan.load === undefined || control.isSampleOnly) return false;
   if (phase !== 'progressing') return stage.name === 'load' && phase === 'preparing';
   return !shouldStopLoadBeforeUsers(plan) || isStepWithoutUsers(plan.steps[step]);
 };
@@ -54,31 +55,35 @@ export const shouldSendLoadTestRequests = ({ plan, phase, stage, step, checks }:
  * canary's weight, within 5% and 95%. Generated requests then make up the same fraction of each version's traffic, so
  * they skew neither the comparison nor the canary's observed traffic share.
  */
-export const computeCanaryShareOfLoadTest = ({ plan, phase, step, traffic: { wanted } }: Rollout): number => {
+export const computeCanaryShareOfLoadTest = ({ plan, phase, step, traffic: { desired } }: Rollout): number => {
   if (plan.metrics.length === 0 || phase === 'preparing' || isStepWithoutUsers(plan.steps[step])) return 0.5;
-  return Math.min(1 - MIN_LOAD_SHARE, Math.max(MIN_LOAD_SHARE, (wanted.canary + wanted.mirror) / ALL_TRAFFIC));
+  return Math.min(1 - MIN_LOAD_SHARE, Math.max(MIN_LOAD_SHARE, (desired.canary + desired.mirror) / ALL_TRAFFIC));
 };
 
 export const recordLoadRounds = (rollout: Rollout, rounds: readonly LoadRound[]): Rollout => {
-  const { load: plannedLoad, judgement } = rollout.plan;
+  const { load: plannedLoad, analysis } = rollout.plan;
   if (plannedLoad === undefined || !shouldSendLoadTestRequests(rollout)) return rollout;
-  const scope = { load: plannedLoad, judgement, step: rollout.step };
-  let load = rollout.load ?? INITIAL_LOAD_STATE;
+  const scope = { load: plannedLoad, analysis, step: rollout.step };
+  let load = rollout.checks.load ?? INITIAL_LOAD_STATE;
   for (const round of rounds) load = analyseLoadTestRound(load, round, scope);
   const { failure } = load;
-  if (judgement.mode !== 'dry-run' || failure === null || rollout.load?.failure != null) return { ...rollout, load };
+  if (analysis.mode !== 'dry-run' || failure === null || rollout.checks.load?.failure != null)
+    return updateRollout(rollout, { checks: { load } });
   const warning = `Dry run, would have rolled back. ${formatLoadMetricName(failure.signal)}: ${failure.explanation}`;
-  return { ...rollout, load, warnings: [...rollout.warnings, warning] };
+  return updateRollout(rollout, { checks: { load }, record: { warnings: [...rollout.record.warnings, warning] } });
 };
 
 /**
  * Describes why the first analysis of the requests that `load` generates is incomplete, or returns null once it is
  * complete. `promote` does not skip this analysis.
  */
-export const describeFirstLoadAnalysisWait = ({ plan, load = INITIAL_LOAD_STATE }: Rollout): string | null => {
-  if (plan.load === undefined || (plan.judgement.mode === 'dry-run' && load.trouble !== null)) return null;
-  if (load.rounds < plan.load.rounds) return appendErrorDetail('the analysis under `load`', load.trouble);
-  if (plan.judgement.mode === 'dry-run') return null;
+export const describeFirstLoadAnalysisWait = ({
+  plan,
+  checks: { load = INITIAL_LOAD_STATE },
+}: Rollout): string | null => {
+  if (plan.load === undefined || (plan.analysis.mode === 'dry-run' && load.problem !== null)) return null;
+  if (load.rounds < plan.load.rounds) return appendErrorDetail('the analysis under `load`', load.problem);
+  if (plan.analysis.mode === 'dry-run') return null;
   const index = load.requests.findIndex(({ errors: { subject } }) => subject.failures === subject.requests);
   const request = plan.load.requests[index];
   const error = load.requests[index]?.lastError ?? null;
@@ -86,7 +91,7 @@ export const describeFirstLoadAnalysisWait = ({ plan, load = INITIAL_LOAD_STATE 
     return appendErrorDetail(`a successful response of the canary to ${formatLoadRequest(request)}`, error);
   const { requests, failures } = sumLoadCounts(load, 'errors').canary;
   return requests - failures < MIN_SUCCESSFUL_RESPONSES
-    ? appendErrorDetail('more responses to `load`', load.trouble)
+    ? appendErrorDetail('more responses to `load`', load.problem)
     : null;
 };
 
@@ -98,19 +103,28 @@ const appendErrorDetail = (text: string, error: string | null): string =>
  * without `load`.
  */
 export const describeLoadTestWait = (rollout: Rollout, dueAt: Ms, now: Ms): string | null => {
-  const { plan, stage, load = INITIAL_LOAD_STATE } = rollout;
+  const {
+    plan,
+    stage,
+    checks: { load = INITIAL_LOAD_STATE },
+  } = rollout;
   if (!shouldSendLoadTestRequests(rollout)) return null;
   const firstAnalysisWait = describeFirstLoadAnalysisWait(rollout);
-  if (firstAnalysisWait !== null || plan.judgement.mode === 'dry-run') return firstAnalysisWait;
-  if (load.trouble !== null || (load.answeredAt ?? 0) < (stage.verifiedAt ?? stage.since))
-    return appendErrorDetail('responses to `load`', load.trouble);
-  const isSuspect = load.rounds < load.suspectUntil && now - dueAt < MAX_SUSPICION_WAIT_MS;
+  if (firstAnalysisWait !== null || plan.analysis.mode === 'dry-run') return firstAnalysisWait;
+  if (load.problem !== null || (load.answeredAt ?? 0) < (stage.verifiedAt ?? stage.since))
+    return appendErrorDetail('responses to `load`', load.problem);
+  const isSuspect = load.rounds < load.suspectUntilRound && now - dueAt < MAX_SUSPICION_WAIT_MS;
   return isSuspect ? 'more responses to `load`, because the canary looks worse than stable' : null;
 };
 
 export const checkLoadTestFailure = (rollout: Rollout, now: Ms): Reason | null => {
-  const { plan, stage, step, load = INITIAL_LOAD_STATE } = rollout;
-  if (!shouldSendLoadTestRequests(rollout) || plan.judgement.mode === 'dry-run') return null;
+  const {
+    plan,
+    stage,
+    step,
+    checks: { load = INITIAL_LOAD_STATE },
+  } = rollout;
+  if (!shouldSendLoadTestRequests(rollout) || plan.analysis.mode === 'dry-run') return null;
   if (load.failure !== null) {
     const metric = formatLoadMetricName(load.failure.signal);
     return { code: 'metric-failed', metric, text: `${metric}: ${load.failure.explanation}` };
@@ -122,15 +136,15 @@ export const checkLoadTestFailure = (rollout: Rollout, now: Ms): Reason | null =
     describeFirstLoadAnalysisWait(rollout) === null
       ? Math.max(stage.countedUntil, load.answeredAt ?? 0)
       : stage.countedUntil + getFirstLoadTestDurationMs(plan);
-  if (now - since < plan.timings.noDataMs) return null;
+  if (now - since < plan.timings.noDataTimeoutMs) return null;
   const loadWait = describeLoadTestWait(rollout, Number.NEGATIVE_INFINITY, now);
   if (loadWait === null) return null;
   const text = `Timed out after ${formatDuration(now - since)} waiting for ${loadWait}`;
   return { code: 'metric-no-data', metric: formatLoadMetricName('errors'), text };
 };
 
-const getFirstLoadTestDurationMs = ({ load, judgement }: Plan): Ms =>
-  (load?.rounds ?? 0) * LOAD_ROUND_MS + judgement.ignoreFirstMs;
+const getFirstLoadTestDurationMs = ({ load, analysis }: Plan): Ms =>
+  (load?.rounds ?? 0) * LOAD_ROUND_MS + analysis.ignoreFirstMs;
 
 /** The stage that analyses the canary under generated requests, before any user can reach it. */
 export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', {
@@ -145,7 +159,7 @@ export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', 
  * Formats the error rates of the generated requests for the log, as in `load errors so far: canary 0% (0/300), stable
  * 0% (0/300)`. Returns '' before the first round.
  */
-export const describeLoadErrorRates = ({ load }: Rollout): string =>
+export const describeLoadErrorRates = ({ checks: { load } }: Rollout): string =>
   load === undefined || load.rounds === 0
     ? ''
     : `load errors so far: ${formatFailureRates(sumLoadCounts(load, 'errors'))}`;

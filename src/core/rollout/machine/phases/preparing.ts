@@ -1,8 +1,7 @@
 import { listCopiedResources } from '../../../../base/kube/objects/managed.ts';
-import { routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../../base/model/matched-users.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../base/model/traffic.ts';
-import { prepareApplicationStage } from './application.ts';
 import { loadStage } from './load.ts';
 import { smokeStage } from './smoke.ts';
 import {
@@ -19,6 +18,7 @@ import {
   type StageDefinition,
   willCanaryBecomeStable,
 } from './stage-definition.ts';
+import { prepareWholeReleaseStage } from './whole-release.ts';
 import { workflowsStage } from './workflows.ts';
 
 const getInitialCanaryReplicas = (rollout: Rollout): number =>
@@ -35,21 +35,21 @@ const describeStableScaleUpWait = (rollout: Rollout): string | null => {
   return replicas < stableReplicas ? `stable to scale back from ${replicas} to ${stableReplicas} pods` : null;
 };
 
-const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own != null;
+const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.pod != null;
 
 /** The stages that start the new version next to stable, before it gets any user traffic. */
 export const preparingStages: readonly StageDefinition[] = [
   defineStage('claim', 'refused-by-cluster', { intent: () => ({ kind: 'claim' }) }),
   // The release's preparation, which includes its migration Job, runs before the minimum of stable's autoscaler is
   // raised. A migration can take a long time, and stable could not scale down throughout.
-  prepareApplicationStage,
+  prepareWholeReleaseStage,
   // The autoscaler's minimum is raised before the rollout relies on stable's pods. From this stage on, stable is not
   // scaled below its initial size.
   defineStage('hold-autoscaler', 'autoscaler', {
     applies: ({ plan }) => plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'hold-autoscaler' } }),
     waitingFor: (rollout) => describeWaitForApiWrite(rollout) ?? describeStableScaleUpWait(rollout),
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('canary-service', 'refused-by-cluster', {
     applies: ({ plan }) => plan.target.canaryService !== null,
@@ -86,7 +86,7 @@ export const preparingStages: readonly StageDefinition[] = [
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getInitialCanaryReplicas(rollout)),
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   // With `route: replicas`, the canary has no pod to test before the first step.
   { ...smokeStage, applies: (rollout) => isTrafficSplitByRouter(rollout) && smokeStage.applies(rollout) },
@@ -94,39 +94,39 @@ export const preparingStages: readonly StageDefinition[] = [
     applies: hasPreviewPod,
     watchedStage: () => ({ kind: 'preview' }),
     waitingFor: (rollout) => describeWorkloadWait(rollout, 'the status of the preview pod'),
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('route-entry', 'weight-not-confirmed', {
-    applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.abilities.zeroWeightEntry,
+    applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
     desiredTraffic: () => buildTrafficSplitFromWeight(0),
-    intent: () => ({ kind: 'traffic', want: buildTrafficSplitFromWeight(0) }),
+    intent: () => ({ kind: 'traffic', desired: buildTrafficSplitFromWeight(0) }),
     // This stage does not wait for the router's proxies to apply the route change, because the next stage waits at
     // least that long.
     waitingFor: describeRouterStatusWait,
-    deadlineMs: ({ timings }) => timings.verifyMs,
+    deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
   }),
   // This stage waits to see whether a controller reverts the route change, so that the rollout finds out before any
   // traffic has moved.
   defineStage('settle', 'route-changed', {
-    applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.abilities.zeroWeightEntry,
+    applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
     waitingFor: (rollout, now) => {
-      const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
+      const settledAt = rollout.stage.since + rollout.plan.timings.revertWaitMs;
       const observation = findFreshObservation(rollout);
       return now >= settledAt && observation !== null && observation.at >= settledAt
         ? null
         : 'the route change to settle';
     },
-    deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,
+    deadlineMs: ({ timings }) => timings.revertWaitMs + timings.verifyTimeoutMs,
   }),
   // The route rule for `preview` is added after the `settle` stage. The preview pod has been ready throughout that
   // wait, so the router's proxies know its endpoint.
   defineStage('open-preview', 'weight-not-confirmed', {
     applies: ({ plan }) => plan.target.preview !== undefined && !routesUsersByHeaderOrCookie(plan.target),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     // The route rule for `preview` is announced as working only once the router has confirmed it as far as it can.
     waitingFor: describeWeightVerificationWait,
-    deadlineMs: ({ timings }) => timings.verifyMs,
+    deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
   }),
   // The load test runs after the route rule for `preview` is added, because `load-url` reaches the canary through that
   // rule.
@@ -139,6 +139,6 @@ export const preparingStages: readonly StageDefinition[] = [
     applies: ({ plan }) => plan.watchdog !== null,
     intent: () => ({ kind: 'watchdog' }),
     waitingFor: describeWriteOrWorkloadWait,
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
 ];

@@ -1,4 +1,4 @@
-import { routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../../base/model/matched-users.ts';
 import type { PlannedStep } from '../../../../base/model/plan.ts';
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
 import { isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
@@ -12,9 +12,9 @@ import {
   listReasonsStepMustWait,
   wasCanaryAnalysed,
 } from '../step-gate.ts';
-import { endCohortStage } from './cohort.ts';
 import { getCanaryReplicasForAllTraffic } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
+import { endMatchStage } from './match.ts';
 import { recheckStage } from './recheck.ts';
 import { smokeStage } from './smoke.ts';
 import {
@@ -67,13 +67,13 @@ const needsMorePodsThanPreviousStep = ({ plan }: Rollout, step: number): boolean
  * metric, and not end the job because of `until`.
  */
 const isWeightAboutToRise = (rollout: Rollout): boolean => {
-  const { intervalMs, approval, asked } = getCurrentPlannedStep(rollout);
-  const { until } = rollout.plan.conduct;
-  const pausesHere = until?.kind === 'weight' && !rollout.untilReached && asked >= until.weight;
+  const { intervalMs, approval, configuredWeight } = getCurrentPlannedStep(rollout);
+  const { until } = rollout.plan.policy;
+  const pausesHere = until?.kind === 'weight' && !rollout.control.isUntilReached && configuredWeight >= until.weight;
   const isNearEnd = rollout.stage.heldMs >= intervalMs - PRESCALE_LEAD_MS;
   const isHealthy =
     !isStepClockStopped(rollout) && !hasSuspectMetric(rollout) && describePendingWorkflowCheck(rollout) === null;
-  return isNearEnd && !approval && !pausesHere && !rollout.checks && isHealthy;
+  return isNearEnd && !approval && !pausesHere && !rollout.control.isSampleOnly && isHealthy;
 };
 
 /**
@@ -110,7 +110,7 @@ const describeTrafficShiftWait = (rollout: Rollout, now: Ms): string | null => {
 
 /** Describes why the current step must hold its weight for longer, or returns null once the step may end. */
 const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
-  if (rollout.skipsSteps) {
+  if (rollout.control.skipsSteps) {
     const loadWait = describeFirstLoadAnalysisWait(rollout);
     if (loadWait !== null) return loadWait;
     return wasCanaryAnalysed(rollout) || isZeroWeightStep(rollout) ? null : 'the first canary analysis';
@@ -139,13 +139,13 @@ export const progressingStages: readonly StageDefinition[] = [
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getCurrentStepReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCurrentStepReplicas(rollout)),
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
-  endCohortStage,
+  endMatchStage,
   defineStage('shift', 'weight-not-confirmed', {
     desiredTraffic: (rollout) =>
       buildDesiredTraffic(rollout, getCurrentPlannedStep(rollout).weight, getCurrentPlannedStep(rollout).mirror),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     // With `route: replicas` the pods start here, so a missing image must fail this stage before its deadline.
     watchedStage: (rollout) =>
       isTrafficSplitByRouter(rollout)
@@ -153,7 +153,8 @@ export const progressingStages: readonly StageDefinition[] = [
         : { kind: 'canary', replicas: getCurrentPlannedStep(rollout).canaryReplicas },
     waitingFor: describeTrafficShiftWait,
     // With `route: replicas`, a new pod must become ready before the weight takes effect.
-    deadlineMs: ({ abilities, timings }) => (abilities.unit === 'pods' ? timings.readyMs : timings.verifyMs),
+    deadlineMs: ({ capabilities, timings }) =>
+      capabilities.splitUnit === 'pods' ? timings.readyTimeoutMs : timings.verifyTimeoutMs,
   }),
   smokeStage,
   defineStage('bake', 'metric-no-data', {

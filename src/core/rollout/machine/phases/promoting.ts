@@ -12,7 +12,6 @@ import { computeMinStepDuration } from '../../../analysis/thresholds/query-windo
 import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';
-import { getApplicationStageTimeoutMs, helmHandoverStages, isHandedOverToHelm } from './application.ts';
 import { cleanupStages } from './cleaning.ts';
 import { failoverStages } from './failover.ts';
 import {
@@ -34,6 +33,7 @@ import {
   willCanaryBecomeStable,
 } from './stage-definition.ts';
 import { verifyStableStage } from './verify-stable.ts';
+import { getWholeReleaseStageTimeoutMs, helmHandoverStages, isHandedOverToHelm } from './whole-release.ts';
 
 /** True if all traffic moves to the canary before stable is updated. */
 const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpdatedUnderTraffic(plan);
@@ -43,7 +43,7 @@ const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpda
  */
 const needsStableUpdate = (rollout: Rollout): boolean => !willCanaryBecomeStable(rollout);
 /** True if the updated stable is analysed before it gets all traffic back. */
-const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
+const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.capabilities.supportsAllTraffic;
 
 /** The canary's weight when traffic starts to return to the updated stable, which then gets 20%. */
 const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
@@ -53,18 +53,18 @@ const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
  * share if it already has more, as with `promote-at: last-step`.
  */
 const buildFirstTrafficSplitForUpdatedStable = (rollout: Rollout): Traffic =>
-  buildDesiredTraffic(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
+  buildDesiredTraffic(rollout, Math.min(rollout.traffic.desired.canary, FIRST_RETURN_CANARY_WEIGHT));
 
 const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
   kind: 'revert-stable',
   images: plan.fromImages,
-  template: plan.stableTemplate,
+  template: plan.stableTemplateHash,
 });
 
 // The timeout for stable's rolling update grows with its replicas, because the update may start its pods one at a time.
 // The canary serves all users meanwhile, and the Deployment's own progress deadline detects a stuck update.
 const getRollingUpdateTimeoutMs = ({ timings, stableReplicas }: Plan): Ms =>
-  timings.readyMs * Math.max(1, stableReplicas);
+  timings.readyTimeoutMs * Math.max(1, stableReplicas);
 
 const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
 
@@ -79,37 +79,39 @@ const describeStableRolloutWait = (rollout: Rollout): string | null => {
 const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null => {
   // When a promotion is undone, the reverted stable is not analysed, because its old version served all traffic before
   // the rollout.
-  if (rollout.undoes) return null;
-  const hasWaitedMinimum = now - (rollout.stage.verifiedAt ?? now) >= rollout.plan.timings.returnMs;
+  if (rollout.promotion.isUndoing) return null;
+  const hasWaitedMinimum = now - (rollout.stage.verifiedAt ?? now) >= rollout.plan.timings.finalHoldMs;
   return hasWaitedMinimum && isCanaryDownAndStableUp(rollout) ? null : describeWaitForMetricsAtWeight(rollout, now);
 };
 
 /** The updated stable is analysed with all traffic for as long as the canary drains, which costs no extra time. */
 const describeAnalysisDuringDrainWait = (rollout: Rollout, now: Ms): string | null => {
-  const isAnalysed = !rollout.undoes && rollout.plan.metrics.some(({ kind }) => kind !== 'measured');
+  const isAnalysed = !rollout.promotion.isUndoing && rollout.plan.metrics.some(({ kind }) => kind !== 'measured');
   // The canary must also have drained before it leaves the route for Helm.
   const waitsForDrain = isAnalysed || isHandedOverToHelm(rollout);
   return describeStableAnalysisWait(rollout, now) ?? (waitsForDrain ? describeDrainWait(rollout, now) : null);
 };
 
 const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
-  plan.timings.verifyMs +
+  plan.timings.verifyTimeoutMs +
   computeMinStepDuration(plan, 'return') +
   2 * getMaxMetricsBucketWaitPerStep(plan) +
-  plan.timings.noDataMs;
+  plan.timings.noDataTimeoutMs;
 
 /** True if the user's deploy step reset the route, which removed the canary's backend and its traffic. */
 const wasRouteResetByDeploy = ({ plan, observation }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && !isStableUpdatedUnderTraffic(plan) && observation?.restored === true;
+  plan.policy.until?.kind === 'promotion' &&
+  !isStableUpdatedUnderTraffic(plan) &&
+  observation?.isRouteRestored === true;
 
 /** True if Helm has failed after the route was restored for it, so that stable already has all traffic. */
-const isRouteRestoredForHelm = ({ plan, undoes, observation }: Rollout): boolean =>
-  doesHelmRunLast(plan) && undoes && observation?.restored === true;
+const isRouteRestoredForHelm = ({ plan, promotion, observation }: Rollout): boolean =>
+  doesHelmRunLast(plan) && promotion.isUndoing && observation?.isRouteRestored === true;
 
 /**
- * The stages of a promotion: the canary is analysed with all traffic, stable is updated, and the traffic returns. From `commit` on
- * there is no automatic rollback. A failure then halts the rollout, and the healthy version keeps serving. With
- * `promote-at: last-step`, the canary keeps its last weight, and stable serves the rest during its rolling update.
+ * The stages of a promotion: the canary is analysed with all traffic, stable is updated, and the traffic returns. From
+ * `commit` on there is no automatic rollback. A failure then halts the rollout, and the healthy version keeps serving.
+ * With `promote-at: last-step`, the canary keeps its last weight, and stable serves the rest during its rolling update.
  */
 export const promotingStages: readonly StageDefinition[] = [
   defineStage('capacity', 'canary-not-ready', {
@@ -125,14 +127,14 @@ export const promotingStages: readonly StageDefinition[] = [
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
     waitingFor: (rollout) =>
       describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('all-traffic', 'weight-not-confirmed', {
     applies: shouldCanaryTakeAllTraffic,
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, ALL_TRAFFIC),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: describeWeightVerificationWait,
-    deadlineMs: ({ timings }) => timings.verifyMs,
+    deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
   }),
   defineStage('full-load', 'metric-no-data', {
     applies: ({ plan }) => isCanaryAnalysedAtFullLoad(plan),
@@ -144,7 +146,7 @@ export const promotingStages: readonly StageDefinition[] = [
   defineStage('update-stable', 'promote-failed', {
     applies: needsStableUpdate,
     intent: () => ({ kind: 'workload', stage: { kind: 'update-stable' } }),
-    deadlineMs: (plan) => getApplicationStageTimeoutMs(plan),
+    deadlineMs: (plan) => getWholeReleaseStageTimeoutMs(plan),
     onFailure: 'halt',
   }),
   // After `until: promotion`, the user's deploy step updates stable. The next two stages read stable and wait for that
@@ -152,13 +154,13 @@ export const promotingStages: readonly StageDefinition[] = [
   defineStage('read-stable', 'stable-not-updated', {
     watchedStage: () => ({ kind: 'update-stable' }),
     waitingFor: () => 'the status of stable',
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
   }),
   defineStage('await-stable', 'stable-not-updated', {
     watchedStage: () => ({ kind: 'update-stable' }),
     waitingFor: describeStableRolloutWait,
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
   }),
   ...failoverStages,
@@ -177,19 +179,19 @@ export const promotingStages: readonly StageDefinition[] = [
     watchedStage: buildRevertStableStage,
     waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: (plan) =>
-      getRollingUpdateTimeoutMs(plan) + (plan.target.application?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
+      getRollingUpdateTimeoutMs(plan) + (plan.target.wholeRelease?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
     onFailure: 'halt',
   }),
   defineStage('return-some', 'promote-failed', {
     applies: (rollout) =>
       needsStableUpdate(rollout) &&
       shouldReturnTrafficInSteps(rollout) &&
-      rollout.plan.abilities.granularity < ALL_TRAFFIC &&
+      rollout.plan.capabilities.granularity < ALL_TRAFFIC &&
       !isCanaryDownAndStableUp(rollout) &&
       !wasRouteResetByDeploy(rollout) &&
       buildFirstTrafficSplitForUpdatedStable(rollout).canary > 0,
     desiredTraffic: buildFirstTrafficSplitForUpdatedStable,
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: (rollout, now) => {
       if (isCanaryDownAndStableUp(rollout)) return null;
       return describeWeightVerificationWait(rollout, now) ?? describeStableAnalysisWait(rollout, now);
@@ -201,7 +203,7 @@ export const promotingStages: readonly StageDefinition[] = [
     applies: (rollout) =>
       needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !isRouteRestoredForHelm(rollout),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: (rollout, now) =>
       describeWeightVerificationWait(rollout, now) ??
       (shouldReturnTrafficInSteps(rollout) ? describeAnalysisDuringDrainWait(rollout, now) : null),
@@ -228,9 +230,9 @@ export const promotingStages: readonly StageDefinition[] = [
 export const fallbackToCanaryStages: readonly StageDefinition[] = [
   defineStage('keep-canary', 'promote-failed', {
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, computeCanaryWeightAfterFailedPromotion(rollout)),
-    intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
+    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: describeWeightVerificationWait,
-    deadlineMs: ({ timings }) => timings.verifyMs,
+    deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
     onFailure: 'halt',
   }),
   defineStage('keep-capacity', 'canary-not-ready', {
@@ -241,7 +243,7 @@ export const fallbackToCanaryStages: readonly StageDefinition[] = [
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
     waitingFor: (rollout) =>
       describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
   }),
 ];

@@ -23,20 +23,20 @@ import {
 export const MAX_ROLLBACK_REJECTIONS = 3;
 
 export const needsRollbackByServiceSelector = (rollout: Rollout): boolean =>
-  rollout.traffic.wayBackRefusals >= MAX_ROLLBACK_REJECTIONS &&
+  rollout.traffic.rollbackRejections >= MAX_ROLLBACK_REJECTIONS &&
   isTrafficSplitByRouter(rollout) &&
   rollout.plan.target.canaryService !== null &&
   rollout.plan.target.selectors === undefined;
 
-const hasSupersededWriteInFlight = ({ open }: Rollout): boolean =>
-  open.some((effect) => effect.kind === 'write' && effect.superseded);
+const hasSupersededWriteInFlight = ({ effects }: Rollout): boolean =>
+  effects.pending.some((effect) => effect.kind === 'write' && effect.superseded);
 
 /**
  * True if the router has processed the weights but reports a problem. Such a problem, for example a deleted Service,
  * must not block the rollback.
  */
 const hasRouterProcessedWeights = ({ verification }: Observation): boolean =>
-  verification?.kind === 'refused' || (verification?.kind === 'pending' && verification.taken === true);
+  verification?.kind === 'refused' || (verification?.kind === 'pending' && verification.areWeightsApplied === true);
 
 /**
  * Returns how long a rollback waits for canary pods to terminate. A grace period may be hours, and a pod on a lost node
@@ -65,7 +65,7 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
   if (hasSupersededWriteInFlight(rollout)) return 'an in-flight write';
   if (needsRollbackByServiceSelector(rollout) && rollout.stage.write.kind === 'done') return null;
   const observation = findFreshObservation(rollout);
-  if (observation?.asWanted !== true)
+  if (observation?.hasDesiredTraffic !== true)
     return describeWeightVerificationWait(rollout, now) ?? 'the weights to be restored';
   if (countLingeringCanaryPods(rollout) > 0) {
     if (describeLingeringPodsWarning(rollout) === null) return describeWeightVerificationWait(rollout, now);
@@ -92,7 +92,7 @@ export const rollbackStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   defineStage('drain', 'weight-not-confirmed', {
-    applies: ({ traffic }) => traffic.firstAt !== null,
+    applies: ({ traffic }) => traffic.firstTrafficAt !== null,
     waitingFor: (rollout, now) => describeDrainWait(rollout, now),
     deadlineMs: () => Number.POSITIVE_INFINITY,
     onFailure: 'go-on',
@@ -104,7 +104,7 @@ export const rollbackStages: readonly StageDefinition[] = [
     intent: () => ({ kind: 'workload', stage: { kind: 'withdraw' } }),
     watchedStage: () => ({ kind: 'withdraw' }),
     waitingFor: describeWriteOrWorkloadWait,
-    deadlineMs: ({ timings }) => timings.readyMs,
+    deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
   }),
   ...cleanupStages.slice(0, 1),

@@ -5,8 +5,11 @@ import { defineStage, type StageDefinition } from './stage-definition.ts';
 const SMOKE_STAGE_TIMEOUT_MS = 180_000;
 
 /** Returns the result of the smoke tests in the current stage, or null if there is none yet. */
-export const findSmokeTestResult = ({ stage: { name, since }, smoked }: Rollout): Rollout['smoked'] | null =>
-  name === 'smoke' && smoked !== undefined && smoked.at > since ? smoked : null;
+export const findSmokeTestResult = ({
+  stage: { name, since },
+  checks: { smoke },
+}: Rollout): Rollout['checks']['smoke'] | null =>
+  name === 'smoke' && smoke !== undefined && smoke.at > since ? smoke : null;
 
 /**
  * The stage that runs the user's smoke tests: before the canary gets users, and again after each new weight takes

@@ -1,4 +1,4 @@
-import { routesUsersByHeaderOrCookie } from '../../../../base/model/cohort.ts';
+import { routesUsersByHeaderOrCookie } from '../../../../base/model/matched-users.ts';
 import type { Plan } from '../../../../base/model/plan.ts';
 import type { ReasonCode } from '../../../../base/model/reason.ts';
 import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../../../base/model/rollout.ts';
@@ -47,9 +47,9 @@ export const defineStage = (
   ...overrides,
 });
 
-export const describeWaitForApiWrite = ({ stage: { write, trouble } }: Rollout): string | null => {
+export const describeWaitForApiWrite = ({ stage: { write, problem } }: Rollout): string | null => {
   if (write.kind === 'done') return null;
-  return `the API server to accept the change${trouble === null ? '' : ` (${trouble})`}`;
+  return `the API server to accept the change${problem === null ? '' : ` (${problem})`}`;
 };
 
 /**
@@ -58,7 +58,9 @@ export const describeWaitForApiWrite = ({ stage: { write, trouble } }: Rollout):
  */
 export const findFreshObservation = (rollout: Rollout): NonNullable<Rollout['observation']> | null => {
   const { stage, traffic, observation } = rollout;
-  return stage.isSeen && observation !== null && isSameTraffic(observation.asked, traffic.wanted) ? observation : null;
+  return stage.wasPolled && observation !== null && isSameTraffic(observation.desiredTraffic, traffic.desired)
+    ? observation
+    : null;
 };
 
 /**
@@ -66,11 +68,11 @@ export const findFreshObservation = (rollout: Rollout): NonNullable<Rollout['obs
  * is needed while traffic returns to the updated stable. Both Deployments then run the same version, and cookies would
  * keep stable from getting its planned share.
  */
-const needsStickyCookie = ({ plan, committedAt, undoes }: Rollout, canaryWeight: BasisPoints): boolean =>
+const needsStickyCookie = ({ plan, promotion }: Rollout, canaryWeight: BasisPoints): boolean =>
   plan.target.sticky !== undefined &&
   canaryWeight > 0 &&
   canaryWeight < ALL_TRAFFIC &&
-  (committedAt === null || undoes || plan.promoteAt === 'last-step');
+  (promotion.committedAt === null || promotion.isUndoing || plan.promoteAt === 'last-step');
 
 const buildStickiness = (rollout: Rollout): Pick<Traffic, 'sticky' | 'stickyRound'> => {
   const stickyRound = getStickyRound(rollout);
@@ -83,14 +85,14 @@ const buildStickiness = (rollout: Rollout): Pick<Traffic, 'sticky' | 'stickyRoun
  * `match` step.
  */
 export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints, mirror: BasisPoints = 0): Traffic => {
-  const { plan, step, undoes } = rollout;
+  const { plan, step, promotion } = rollout;
   return {
     ...buildTrafficSplitFromWeight(canaryWeight),
     mirror,
-    cohort:
-      undoes || (routesUsersByHeaderOrCookie(plan.target) && plan.steps[step]?.match !== true)
+    headerRouting:
+      promotion.isUndoing || (routesUsersByHeaderOrCookie(plan.target) && plan.steps[step]?.match !== true)
         ? null
-        : (plan.target.preview?.cohort ?? null),
+        : (plan.target.preview?.headerRouting ?? null),
     ...(needsStickyCookie(rollout, canaryWeight) && buildStickiness(rollout)),
   };
 };
@@ -110,8 +112,8 @@ export const describeRouterStatusWait = (rollout: Rollout): string | null => {
 };
 
 /**
- * Counts the canary pods that a rollback or recheck with `route: replicas` still waits for. A pod that has left the Service's
- * endpoints keeps serving its open connections until it exits.
+ * Counts the canary pods that a rollback or recheck with `route: replicas` still waits for. A pod that has left the
+ * Service's endpoints keeps serving its open connections until it exits.
  */
 export const countLingeringCanaryPods = (rollout: Rollout): number =>
   (hasStageFlag(rollout.stage, 'rollsBackTraffic') || hasStageFlag(rollout.stage, 'isRecheck')) &&
@@ -130,7 +132,7 @@ export const describeWeightVerificationWait = (rollout: Rollout, now: Ms): strin
   if (countLingeringCanaryPods(rollout) > 0) return 'the canary pods to terminate';
   // Level `V0` only shows that the route was written, not that the proxies have applied it. At that level, the rollout
   // always waits as long as the router may need to apply a change (`settleMs`).
-  if (verification.rung === rollout.plan.abilities.rung && verification.rung !== 'V0') return null;
+  if (verification.level === rollout.plan.capabilities.verificationLevel && verification.level !== 'V0') return null;
   const writtenAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : now;
   return now - writtenAt >= rollout.plan.timings.settleMs ? null : 'the router to apply the change';
 };
@@ -184,6 +186,6 @@ export const describeWriteOrWorkloadWait = (rollout: Rollout): string | null =>
  * pods the canary currently has.
  */
 export const hasCanaryAutoscaler = ({ plan }: Rollout): boolean =>
-  plan.target.companions.some(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
+  plan.target.copiedResources.some(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
 
-export const isTrafficSplitByRouter = ({ plan }: Rollout): boolean => plan.abilities.unit === 'requests';
+export const isTrafficSplitByRouter = ({ plan }: Rollout): boolean => plan.capabilities.splitUnit === 'requests';

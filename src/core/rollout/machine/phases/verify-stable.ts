@@ -7,7 +7,7 @@ import { defineStage, findFreshObservation, type StageDefinition, willCanaryBeco
 
 /** Stable was checked when it was updated, but the release's later tasks or another client may have changed it since. */
 export const verifyStableStage: StageDefinition = defineStage('verify-stable', 'promote-failed', {
-  applies: ({ undoes }) => !undoes,
+  applies: ({ promotion }) => !promotion.isUndoing,
   waitingFor: (rollout) => (findFreshObservation(rollout) === null ? 'the status of stable' : null),
   onFailure: 'halt',
 });
@@ -27,7 +27,7 @@ const describeStableMismatch = (rollout: Rollout): string | null => {
 
 /** Returns why a promotion that has passed all its stages is no success, or null if it is one. */
 export const findFailureAfterPromotion = (rollout: Rollout): Reason | null => {
-  const taskFailure = rollout.application?.failure ?? null;
+  const taskFailure = rollout.wholeRelease?.failure ?? null;
   const mismatch = describeStableMismatch(rollout);
   if (mismatch === null) return taskFailure;
   const text = taskFailure === null ? mismatch : `${mismatch}. ${taskFailure.text}`;
@@ -43,10 +43,10 @@ export const wasStableChangedAfterPromotion = ({ stage, reason }: Rollout): bool
  * rollout cannot be reopened, so the next run starts from scratch.
  */
 export const hasHaltedAfterCleanup = (rollout: Rollout): boolean => {
-  const { phase, stage, reason, application } = rollout;
+  const { phase, stage, reason, wholeRelease } = rollout;
   if (phase !== 'halted') return false;
   if (wasStableChangedAfterPromotion(rollout)) return true;
   // Earlier releases of the action ended in `unclaim`.
   const isAtEnd = stage.name === 'unclaim' || (stage.name === 'verify-stable' && reason?.code === 'release-incomplete');
-  return isAtEnd && application?.failure !== undefined;
+  return isAtEnd && wholeRelease?.failure !== undefined;
 };

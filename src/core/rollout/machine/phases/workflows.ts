@@ -8,6 +8,7 @@ import {
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Effect, Rollout } from '../../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../../base/model/stages.ts';
+import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import { formatDuration } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { isZeroWeightStep } from '../step-gate.ts';
@@ -18,18 +19,20 @@ import { defineStage, isTrafficSplitByRouter, type StageDefinition } from './sta
  * the current step's weight.
  */
 const listRequiredChecks = (rollout: Rollout): readonly PlannedWorkflow[] => {
-  const { plan, phase, step, skipsSteps } = rollout;
+  const { plan, phase, step, control } = rollout;
   const plannedChecks = plan.workflows ?? [];
   if (phase === 'preparing') return isTrafficSplitByRouter(rollout) ? plannedChecks : [];
   // The checks that passed during preparation also cover a first step at weight 0.
   if (phase !== 'progressing' || isZeroWeightStep(rollout)) return [];
   // With `route: replicas`, there is no canary to test before the first step, so all checks run in that step.
   const isFirst = step === 0 && !isTrafficSplitByRouter(rollout);
-  return plannedChecks.filter(({ at }) => isFirst || (at === 'weights' && !skipsSteps));
+  return plannedChecks.filter(({ at }) => isFirst || (at === 'weights' && !control.skipsSteps));
 };
 
-const findRequestedCheck = ({ workflows = [], step }: Rollout, { file }: PlannedWorkflow): RequestedCheck | null =>
-  workflows.find((check) => check.file === file && check.step === step) ?? null;
+const findRequestedCheck = (
+  { checks: { workflows = [] }, step }: Rollout,
+  { file }: PlannedWorkflow,
+): RequestedCheck | null => workflows.find((check) => check.file === file && check.step === step) ?? null;
 
 const findRequiredCheck = (rollout: Rollout, check: RequestedCheck): PlannedWorkflow | null =>
   check.step === rollout.step ? (listRequiredChecks(rollout).find(({ file }) => file === check.file) ?? null) : null;
@@ -55,8 +58,9 @@ export const workflowsStage: StageDefinition = defineStage('workflows', 'check-f
 
 // --- requests to GitHub or the cluster ----------------------------------------
 
-const canStartChecks = ({ stage, checks, paused }: Rollout): boolean =>
-  stage.name === 'workflows' || (hasStageFlag(stage, 'holdsStep') && !(checks && paused !== null));
+const canStartChecks = ({ stage, control }: Rollout): boolean =>
+  stage.name === 'workflows' ||
+  (hasStageFlag(stage, 'holdsStep') && !(control.isSampleOnly && control.paused !== null));
 
 /** Records in the rollout's state that the workflow and Job checks which must start now have been requested. */
 export const withDueChecksMarkedAsRequested = (rollout: Rollout, now: Ms): Rollout => {
@@ -65,34 +69,42 @@ export const withDueChecksMarkedAsRequested = (rollout: Rollout, now: Ms): Rollo
     (plannedCheck) => findRequestedCheck(rollout, plannedCheck) === null,
   );
   if (dueChecks.length === 0) return rollout;
-  const { step, workflows: before = [] } = rollout;
+  const {
+    step,
+    checks: { workflows: before = [] },
+  } = rollout;
   const newChecks = dueChecks.map(
     ({ file }): RequestedCheck => ({
       file,
       step,
-      askedAt: now,
+      requestedAt: now,
       endedAt: null,
       state: 'asked',
       run: null,
       why: null,
-      nextAt: now,
+      nextPollAt: now,
     }),
   );
-  return { ...rollout, workflows: [...before, ...newChecks], revision: rollout.revision + 1 };
+  return updateRollout(rollout, {
+    checks: { workflows: [...before, ...newChecks] },
+    effects: { revision: rollout.effects.revision + 1 },
+  });
 };
 
 const isEffectForCheck = (check: RequestedCheck, effect: Effect): boolean =>
   effect.kind === 'workflow' && effect.file === check.file && effect.step === check.step;
 
-const listChecksToPoll = ({ workflows: checks = [], open }: Rollout): readonly RequestedCheck[] =>
-  checks.filter((check) => check.endedAt === null && !open.some((effect) => isEffectForCheck(check, effect)));
+const listChecksToPoll = ({ checks: { workflows: checks = [] }, effects }: Rollout): readonly RequestedCheck[] =>
+  checks.filter(
+    (check) => check.endedAt === null && !effects.pending.some((effect) => isEffectForCheck(check, effect)),
+  );
 
 export type WorkflowRequest = Omit<Extract<Effect, { kind: 'workflow' }>, 'id' | 'since'>;
 
 /** Returns the checks to start, poll or cancel now. A check whose result is not needed any more is cancelled. */
 export const listDueCheckRequests = (rollout: Rollout, now: Ms): readonly WorkflowRequest[] =>
   listChecksToPoll(rollout)
-    .filter((check) => check.nextAt <= now || findRequiredCheck(rollout, check) === null)
+    .filter((check) => check.nextPollAt <= now || findRequiredCheck(rollout, check) === null)
     .map((check) => ({
       kind: 'workflow',
       file: check.file,
@@ -101,16 +113,16 @@ export const listDueCheckRequests = (rollout: Rollout, now: Ms): readonly Workfl
     }));
 
 /** Returns the time from which a check's `within` limit counts. Time lost to GitHub's rate limit is excluded. */
-const getCheckTimeoutStart = ({ askedAt, rateLimitedMs = 0 }: RequestedCheck): Ms => askedAt + rateLimitedMs;
+const getCheckTimeoutStart = ({ requestedAt, rateLimitedMs = 0 }: RequestedCheck): Ms => requestedAt + rateLimitedMs;
 
 /** Returns the times at which a check must be polled next, or will time out. */
 export const listCheckWakeUpTimes = (rollout: Rollout): readonly Ms[] => {
-  const times = listChecksToPoll(rollout).map(({ nextAt }) => nextAt);
+  const times = listChecksToPoll(rollout).map(({ nextPollAt }) => nextPollAt);
   for (const plannedCheck of listRequiredChecks(rollout)) {
     const check = findRequestedCheck(rollout, plannedCheck);
     if (check === null || check.endedAt !== null) continue;
     const timeoutStart = getCheckTimeoutStart(check);
-    times.push(timeoutStart + plannedCheck.withinMs, timeoutStart + RUN_APPEAR_TIMEOUT_MS);
+    times.push(timeoutStart + plannedCheck.timeoutMs, timeoutStart + RUN_APPEAR_TIMEOUT_MS);
   }
   return times;
 };
@@ -152,16 +164,16 @@ const CONCLUSION_TEXT: Readonly<Record<string, string>> = {
 };
 
 const withCheckOutcome = (check: RequestedCheck, outcome: WorkflowOutcome, now: Ms): RequestedCheck => {
-  const ageMs = now - check.askedAt;
-  const nextAt = now + (isJobCheck(check) ? getJobPollIntervalMs(ageMs) : getWorkflowPollIntervalMs(ageMs));
+  const ageMs = now - check.requestedAt;
+  const nextPollAt = now + (isJobCheck(check) ? getJobPollIntervalMs(ageMs) : getWorkflowPollIntervalMs(ageMs));
   switch (outcome.kind) {
     case 'job': {
       const { state, why } = outcome;
-      return { ...check, state, why, nextAt, endedAt: state === 'asked' || state === 'started' ? null : now };
+      return { ...check, state, why, nextPollAt, endedAt: state === 'asked' || state === 'started' ? null : now };
     }
     case 'running': {
-      const pollAt = check.state === 'asked' ? now + FIRST_POLL_DELAY_MS : nextAt;
-      return { ...check, state: 'started', run: outcome.run ?? check.run, why: outcome.waitsFor, nextAt: pollAt };
+      const pollAt = check.state === 'asked' ? now + FIRST_POLL_DELAY_MS : nextPollAt;
+      return { ...check, state: 'started', run: outcome.run ?? check.run, why: outcome.waitsFor, nextPollAt: pollAt };
     }
     case 'over': {
       const { run, conclusion } = outcome;
@@ -176,13 +188,13 @@ const withCheckOutcome = (check: RequestedCheck, outcome: WorkflowOutcome, now: 
         ...check,
         state: check.state === 'asked' ? 'asked' : 'unheard',
         why,
-        nextAt,
+        nextPollAt,
       };
       if (retryAt === undefined) return unreachedCheck;
-      const until = Math.max(retryAt, nextAt);
+      const until = Math.max(retryAt, nextPollAt);
       return {
         ...unreachedCheck,
-        nextAt: until,
+        nextPollAt: until,
         rateLimitedMs: (check.rateLimitedMs ?? 0) + until - now + RATE_LIMIT_GRACE_MS,
       };
     }
@@ -197,7 +209,7 @@ export const recordCheckOutcome = (
   outcome: WorkflowOutcome,
   now: Ms,
 ): Rollout => {
-  const checks = (rollout.workflows ?? []).map((check) => {
+  const checks = (rollout.checks.workflows ?? []).map((check) => {
     if (check.file !== file || check.step !== step) return check;
     if (!cancels) return withCheckOutcome(check, outcome, now);
     // The check is dropped even if cancelling it failed, because nothing waits for its result.
@@ -205,12 +217,15 @@ export const recordCheckOutcome = (
     return { ...check, state: 'dropped' as const, why, endedAt: now };
   });
   const hasChanged = checks.some(({ state, run, rateLimitedMs }, index) => {
-    const previous = rollout.workflows?.[index];
+    const previous = rollout.checks.workflows?.[index];
     return state !== previous?.state || run?.id !== previous.run?.id || rateLimitedMs !== previous.rateLimitedMs;
   });
   // A change to a check's state, workflow run or rate-limit delay increases `revision`, which causes the state to be
   // saved. A job that takes over can then find the check's workflow run.
-  return { ...rollout, workflows: checks, revision: rollout.revision + (hasChanged ? 1 : 0) };
+  return updateRollout(rollout, {
+    checks: { workflows: checks },
+    effects: { revision: rollout.effects.revision + (hasChanged ? 1 : 0) },
+  });
 };
 
 /** A workflow run must appear within this time after it was requested from GitHub. */
@@ -226,9 +241,9 @@ const describeCheckFailure = (plannedCheck: PlannedWorkflow, check: RequestedChe
   const isRunMissing = check.state === 'started' && check.run === null && !isJobCheck(check);
   if (isRunMissing && now - getCheckTimeoutStart(check) >= RUN_APPEAR_TIMEOUT_MS)
     return `Check could not run (${name}): ${check.why}`;
-  if (now - getCheckTimeoutStart(check) < plannedCheck.withinMs) return null;
+  if (now - getCheckTimeoutStart(check) < plannedCheck.timeoutMs) return null;
   const why = check.why === null ? '' : `, ${check.why}`;
-  const within = `within ${formatDuration(plannedCheck.withinMs)}${why}`;
+  const within = `within ${formatDuration(plannedCheck.timeoutMs)}${why}`;
   if (check.state === 'asked') return `Check could not run: ${name} did not start ${within}`;
   return check.state === 'unheard'
     ? `Check has no result: ${name} did not report its status ${within}${formatRunUrlSuffix(check)}`
@@ -264,16 +279,11 @@ export const findFailedCheck = (rollout: Rollout, now: Ms): RequestedCheck | nul
  * Extends the deadlines of unfinished checks when a job takes over the rollout. They are extended by `gapMs`, the time
  * in which no job could poll them.
  */
-export const extendCheckDeadlines = (
-  { workflows: checks }: Rollout,
-  gapMs: Ms,
-  now: Ms,
-): Pick<Rollout, 'workflows'> => {
-  if (checks === undefined) return {};
-  const extendedChecks = checks.map((check) => ({
+export const extendCheckDeadlines = (rollout: Rollout, gapMs: Ms, now: Ms): Rollout => {
+  const workflows = rollout.checks.workflows?.map((check) => ({
     ...check,
-    askedAt: check.endedAt === null ? check.askedAt + gapMs : check.askedAt,
-    nextAt: now,
+    requestedAt: check.endedAt === null ? check.requestedAt + gapMs : check.requestedAt,
+    nextPollAt: now,
   }));
-  return { workflows: extendedChecks };
+  return workflows === undefined ? rollout : updateRollout(rollout, { checks: { workflows } });
 };

@@ -35,7 +35,7 @@ export const MAX_COPIED_BYTES = 128 * 1024;
  * so a failure to read one blocks nothing else.
  */
 export const listCopiedAutoscalerReads = (target: Target): readonly ReadRef[] =>
-  target.companions.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
+  target.copiedResources.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
 
 /**
  * Builds the request that creates a copied policy, monitor, Service or autoscaler for the canary. The manifest comes
@@ -90,7 +90,7 @@ export const planCreationOfCanaryResourceCopies = (
   guard: FencingGuard,
 ): PlannedRequests =>
   combinePlannedRequests(
-    target.companions.map((resource) => planCopiedResourceCreation(resource, cache, target, guard)),
+    target.copiedResources.map((resource) => planCopiedResourceCreation(resource, cache, target, guard)),
   );
 
 /**
@@ -103,7 +103,7 @@ export const planDeletionOfCanaryResourceCopies = (
   target: Target,
   guard: FencingGuard,
 ): PlannedRequests => {
-  const removals = target.companions.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));
+  const removals = target.copiedResources.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));
   const requests = removals.filter((removal) => removal.ok).flatMap(({ value }) => value);
   const failure = removals.find((removal) => !removal.ok);
   return failure === undefined || requests.length > 0 ? ok(requests) : failure;
@@ -114,7 +114,7 @@ export const getCopiedResourcesProgress = (
   target: Target,
   stage: 'companions' | 'remove-companions',
 ): StageProgress => {
-  const pendingCopy = target.companions.find(
+  const pendingCopy = target.copiedResources.find(
     ({ ref }) => (getCachedObject(cache, ref) === null) === (stage === 'companions'),
   );
   if (pendingCopy === undefined) return PROGRESS_DONE;

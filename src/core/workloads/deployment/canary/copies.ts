@@ -57,7 +57,7 @@ const collectLabelsAndServicesByVersion = ({ target, stable, canary, service }: 
   namespace: target.namespace,
   pods: {
     stable: stable.labels,
-    canary: canary?.labels ?? buildCanaryPodLabels(withReleasedTemplate(stable, target).labels, target.relabel),
+    canary: canary?.labels ?? buildCanaryPodLabels(withReleasedTemplate(stable, target).labels, target.labelOverrides),
   },
   services:
     service === null || target.canaryService === null
@@ -86,7 +86,7 @@ export const buildCopiedResource = (ref: ObjectRef, original: KubeObject, conten
 /** Returns the canary Deployment's selector, which matches the canary's pods and is known to match no others. */
 const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): UnknownRecord =>
   toLabelSelectorJson(
-    canary?.selector ?? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel),
+    canary?.selector ?? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.labelOverrides),
   );
 
 /**
@@ -94,18 +94,18 @@ const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): Unknow
  * new version, the selector matches that pod too, because it needs the same traffic allowed.
  */
 const buildNetworkPolicyPodSelector = (sources: CopySources): UnknownRecord => {
-  const previewPod = sources.target.preview?.own ?? null;
+  const previewPod = sources.target.preview?.pod ?? null;
   const selector = buildCanaryPodSelector(sources);
   if (previewPod === null) return selector;
   const listLabelValues = (key: string): readonly string[] => [
-    sources.target.relabel[key] ?? '',
-    previewPod.relabel[key] ?? '',
+    sources.target.labelOverrides[key] ?? '',
+    previewPod.labelOverrides[key] ?? '',
   ];
   return {
-    matchLabels: omitKeys(asRecord(selector['matchLabels']), new Set(Object.keys(previewPod.relabel))),
+    matchLabels: omitKeys(asRecord(selector['matchLabels']), new Set(Object.keys(previewPod.labelOverrides))),
     matchExpressions: [
       ...asArray(selector['matchExpressions']),
-      ...Object.keys(previewPod.relabel).map((key) => ({ key, operator: 'In', values: listLabelValues(key) })),
+      ...Object.keys(previewPod.labelOverrides).map((key) => ({ key, operator: 'In', values: listLabelValues(key) })),
     ],
   };
 };
@@ -121,7 +121,7 @@ const buildCopiedResourceFields = (
   if (!isAttachedPolicyKind(kind)) return { spec: buildCopiedResourceSpec(kind, object, sources, targets, selector) };
   // The copied policy selects the canary by plain labels only, because Istio's workload selectors do not support
   // `matchExpressions`.
-  const labels = { ...asStringMap(selector['matchLabels']), ...sources.target.relabel };
+  const labels = { ...asStringMap(selector['matchLabels']), ...sources.target.labelOverrides };
   return buildAttachedPolicyCopy(object, targets, labels);
 };
 
@@ -162,7 +162,7 @@ const buildCopiedResourceSpec = (
     case 'DestinationRule':
       return targets.hosts === null
         ? spec
-        : buildCanaryDestinationRuleSpec(object, targets.hosts, targets.pods, sources.target.relabel);
+        : buildCanaryDestinationRuleSpec(object, targets.hosts, targets.pods, sources.target.labelOverrides);
     default:
       return spec;
   }
@@ -176,7 +176,7 @@ const buildCanaryPolicyCopiesOfKind = (
   const { namespace } = targets;
   const objects = getCachedList(sources.cache, createListRef(COPIED_RESOURCE_KINDS[kind], namespace));
   const shouldCopy = ({ metadata }: KubeObject): boolean =>
-    !sources.request.left.includes(`${COPIED_RESOURCE_KINDS[kind].kind}/${metadata.name}`);
+    !sources.request.uncopiedObjects.includes(`${COPIED_RESOURCE_KINDS[kind].kind}/${metadata.name}`);
   const copies = listPoliciesToCopy(kind, objects, targets)
     .filter(shouldCopy)
     .map((object) =>
@@ -215,10 +215,10 @@ const buildPreviewPolicyCopies = (
   sources: CopySources,
   canaryCopies: readonly CopiedResource[],
 ): readonly CopiedResource[] => {
-  const previewPod = sources.target.preview?.own ?? null;
+  const previewPod = sources.target.preview?.pod ?? null;
   if (previewPod === null) return [];
   const previewSources = { ...sources, target: withPreviewPodNamesInPlaceOfCanary(sources.target, previewPod) };
-  return sources.request.copy
+  return sources.request.copiedKinds
     .filter((kind) => isAttachedPolicyKind(kind) || kind === 'DestinationRule')
     .flatMap((kind) =>
       buildCanaryPolicyCopiesOfKind(kind, previewSources, collectLabelsAndServicesByVersion(previewSources)),
@@ -260,7 +260,9 @@ const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
  */
 export const buildCanaryPolicyCopies = (sources: CopySources, report: ReportFinding): readonly CopiedResource[] => {
   const targets = collectLabelsAndServicesByVersion(sources);
-  const canaryCopies = sources.request.copy.flatMap((kind) => buildCanaryPolicyCopiesOfKind(kind, sources, targets));
+  const canaryCopies = sources.request.copiedKinds.flatMap((kind) =>
+    buildCanaryPolicyCopiesOfKind(kind, sources, targets),
+  );
   const copies = [...canaryCopies, ...buildPreviewPolicyCopies(sources, canaryCopies)];
   if (!canCopiedResourcesFitInSavedState(copies)) {
     reportCopiesTooLarge(copies, targets.namespace, report);

@@ -36,7 +36,7 @@ const buildRunOwnershipMetadata = (
   kind: string,
   guard: FencingGuard,
 ): { readonly labels: Labels; readonly annotations: Labels } => {
-  const tokens = { [guard.holder.key]: guard.holder.value, [guard.wayBack.key]: guard.wayBack.value };
+  const tokens = { [guard.holder.key]: guard.holder.value, [guard.rollbackPatch.key]: guard.rollbackPatch.value };
   return getFencingTokenField(kind) === 'labels'
     ? { labels: tokens, annotations: {} }
     : { labels: {}, annotations: tokens };
@@ -78,14 +78,14 @@ const buildCanaryPodTemplate = (stable: Deployment, target: Target): UnknownReco
     ...template,
     metadata: {
       ...omitKeys(metadata, new Set(['creationTimestamp', 'name', 'namespace', 'ownerReferences', 'finalizers'])),
-      labels: buildCanaryPodLabels(labels, target.relabel),
+      labels: buildCanaryPodLabels(labels, target.labelOverrides),
       ...(metadata['annotations'] === undefined
         ? {}
         : { annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])) }),
     },
     spec: withReferencesToConfigCopies(
       withContainerImages(asRecord(template['spec']), target.images),
-      target.application?.copies,
+      target.wholeRelease?.copies,
     ),
   };
 };
@@ -137,7 +137,7 @@ export const buildCreateCanaryDeploymentRequest = (
       ...omitKeys(asRecord(stable.object['spec']), new Set(['paused'])),
       replicas,
       selector: toLabelSelectorJson(
-        buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel),
+        buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.labelOverrides),
       ),
       template: buildCanaryPodTemplate(stable, target),
     }),
@@ -171,8 +171,8 @@ export const buildClusterIpServiceSpec = (spec: UnknownRecord, selector: Labels)
     ports: asArray(spec['ports']).map((port) => omitKeys(asRecord(port), new Set(['nodePort']))),
   });
 
-const getReleasedServiceSpec = ({ metadata, spec }: KubeObject, { application }: Target): UnknownRecord => {
-  const change = application?.portChanges?.find(({ service }) => service === metadata.name);
+const getReleasedServiceSpec = ({ metadata, spec }: KubeObject, { wholeRelease }: Target): UnknownRecord => {
+  const change = wholeRelease?.portChanges?.find(({ service }) => service === metadata.name);
   return { ...asRecord(spec), ...(change && { ports: listCanaryServicePorts(change) }) };
 };
 

@@ -29,8 +29,8 @@ export const findVersionsMatchingLabelPredicate = (
 export const getPodLabelsByVersion = (cache: ObjectCache, target: Target): LabelsByVersion | null => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return null;
-  const existingCanary = target.pair === null ? null : findVersionDeployment(cache, target, 'canary');
+  const existingCanary = target.existingCanary === null ? null : findVersionDeployment(cache, target, 'canary');
   const canary =
-    existingCanary?.labels ?? buildCanaryPodLabels(withReleasedTemplate(stable, target).labels, target.relabel);
+    existingCanary?.labels ?? buildCanaryPodLabels(withReleasedTemplate(stable, target).labels, target.labelOverrides);
   return { stable: stable.labels, canary };
 };

@@ -1,4 +1,5 @@
-// Adapts the copied policies of several canaries to each other. Each set was planned as if its canary were the only one.
+// Adapts the copied policies of several canaries to each other. Each set was planned as if its canary were the only
+// one.
 
 import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectCache } from '../../../../base/kube/objects/objects.ts';
@@ -22,8 +23,8 @@ const withCanaryAsPeer = (copy: CopiedResource, { target, cache }: CanaryInGroup
   const stable = findVersionDeployment(cache, target, 'stable');
   if (copy.ref.kind !== 'NetworkPolicy' || stable === null) return copy;
   const released = withReleasedTemplate(stable, target);
-  const pods = { stable: stable.labels, canary: buildCanaryPodLabels(released.labels, target.relabel) };
-  const selector = toLabelSelectorJson(buildCanaryDeploymentSelector(released, target.relabel));
+  const pods = { stable: stable.labels, canary: buildCanaryPodLabels(released.labels, target.labelOverrides) };
+  const selector = toLabelSelectorJson(buildCanaryDeploymentSelector(released, target.labelOverrides));
   const policy = asRecord(copy.body) as KubeObject;
   const spec = {
     ...buildCanaryNetworkPolicySpec(policy, pods, selector, target.namespace),
@@ -35,14 +36,14 @@ const withCanaryAsPeer = (copy: CopiedResource, { target, cache }: CanaryInGroup
 /** A policy that covers several services is copied for each canary, and the copies would have the same name. */
 const withUniqueName = (copy: CopiedResource, deployment: string, others: readonly CanaryInGroup[]): CopiedResource => {
   const { ref } = copy;
-  const otherKeys = others.flatMap(({ target }) => target.companions.map((other) => toCacheKey(other.ref)));
+  const otherKeys = others.flatMap(({ target }) => target.copiedResources.map((other) => toCacheKey(other.ref)));
   if (!otherKeys.includes(toCacheKey(ref))) return copy;
   return { ...copy, ref: { ...ref, name: truncateNameWithHash(`${ref.name}-${deployment}`, 63) } };
 };
 
 export const adaptCopiesToOtherCanaries = (target: Target, others: readonly CanaryInGroup[]): Target => ({
   ...target,
-  companions: target.companions.map((copy) =>
+  copiedResources: target.copiedResources.map((copy) =>
     withUniqueName(others.reduce(withCanaryAsPeer, copy), target.deployment, others),
   ),
 });

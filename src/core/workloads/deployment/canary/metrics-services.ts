@@ -101,7 +101,7 @@ const getCanaryLabelsAndTemplate = (
 ): { labels: Labels; template: UnknownRecord } => {
   if (existingCanary !== null) return existingCanary;
   const { labels, template } = withReleasedTemplate(stable, target);
-  return { labels: buildCanaryPodLabels(labels, target.relabel), template };
+  return { labels: buildCanaryPodLabels(labels, target.labelOverrides), template };
 };
 
 /**
@@ -228,23 +228,23 @@ export const buildMetricsServiceCopies = (
   request: WorkloadRequest,
   target: Target,
 ): readonly CopiedResource[] => {
-  const { namespace, relabel } = target;
+  const { namespace, labelOverrides } = target;
   const { stable, deployments } = readNamespaceObjectsFromCache(cache, request);
   if (stable === null) return [];
   const existingCanary =
-    target.pair === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
+    target.existingCanary === null ? null : (deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
   // The metrics Service's own selector is not reused. It may match other Deployments' pods, or require a label that the
   // new version lacks.
   const selector =
     existingCanary === null
-      ? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), relabel).matchLabels
-      : buildExistingCanarySelector(existingCanary, relabel);
+      ? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), labelOverrides).matchLabels
+      : buildExistingCanarySelector(existingCanary, labelOverrides);
   if (matchesLabelSelector({ matchLabels: selector, matchExpressions: [] }, stable.labels)) return [];
   const canCopyMonitor = ({ kind, object }: Monitor): boolean =>
-    request.copy.includes(kind) && !request.left.includes(`${object.kind}/${object.metadata.name}`);
+    request.copiedKinds.includes(kind) && !request.uncopiedObjects.includes(`${object.kind}/${object.metadata.name}`);
   const copies: CopiedResource[] = [];
   for (const metricsService of findStableOnlyMetricsServices(cache, target, stable, existingCanary)) {
-    const monitorsToCopy = listMonitorsToCopy(metricsService, namespace, [...target.companions, ...copies]);
+    const monitorsToCopy = listMonitorsToCopy(metricsService, namespace, [...target.copiedResources, ...copies]);
     if (!monitorsToCopy.every(canCopyMonitor)) return [];
     copies.push(
       buildMetricsServiceCopy(metricsService.service, namespace, selector),
@@ -252,5 +252,5 @@ export const buildMetricsServiceCopies = (
     );
   }
   if (copies.some(({ ref }) => isObjectNameTaken(cache, ref))) return [];
-  return canCopiedResourcesFitInSavedState([...target.companions, ...copies]) ? copies : [];
+  return canCopiedResourcesFitInSavedState([...target.copiedResources, ...copies]) ? copies : [];
 };

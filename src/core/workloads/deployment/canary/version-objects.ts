@@ -48,9 +48,9 @@ export const getVersionServiceName = (target: Target, version: VersionRole): str
  * canary's. If the canary's value was truncated and lacks that suffix, the selector only requires the label to exist.
  */
 const buildSelectorForBothVersions = (target: Target): string =>
-  target.pair?.arms ??
-  target.arms ??
-  Object.entries(target.relabel)
+  target.existingCanary?.allPodsSelector ??
+  target.allPodsSelector ??
+  Object.entries(target.labelOverrides)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, value]) => {
       const stableValue = value.endsWith('-canary') ? value.slice(0, -'-canary'.length) : null;
@@ -126,7 +126,7 @@ export const listVersionReplicaSets = (
   const deployment = findVersionDeployment(cache, target, version);
   if (deployment === null) return [];
   const replicaSets = listOwnedReplicaSets(deployment, getCachedList(cache, buildReplicaSetListRef(target)));
-  if (version === 'stable' || target.pair === null) return replicaSets;
+  if (version === 'stable' || target.existingCanary === null) return replicaSets;
   if (!hasReleasedVersion(deployment, target)) return [];
   return replicaSets.filter((replicaSet) =>
     arePodTemplatesEqual(readReplicaSetTemplate(replicaSet), deployment.template),

@@ -110,15 +110,16 @@ export const planExistingCanaryRestore = (
   images: 'found' | 'released',
   guard: FencingGuard,
 ): PlannedRequests => {
-  const { pair } = target;
+  const { existingCanary } = target;
   const ref = getDeploymentRef(target, 'canary');
   const canary = findVersionDeployment(cache, target, 'canary');
-  if (pair === null || canary === null || canary.object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const containersToRestore = images === 'released' ? [] : listContainersToRestore(canary, target, pair);
+  if (existingCanary === null || canary === null || canary.object.metadata.deletionTimestamp !== undefined)
+    return ok([]);
+  const containersToRestore = images === 'released' ? [] : listContainersToRestore(canary, target, existingCanary);
   const operations = [
-    ...buildSetReplicasOperations(canary, pair.replicas),
+    ...buildSetReplicasOperations(canary, existingCanary.replicas),
     ...containersToRestore.flatMap((container) =>
-      buildSetImageOperations(container, findOriginalImage(pair, container.name) ?? container.image),
+      buildSetImageOperations(container, findOriginalImage(existingCanary, container.name) ?? container.image),
     ),
   ];
   if (operations.length === 0) return ok([]);
@@ -132,16 +133,18 @@ export const getCanaryRestoreProgress = (
   target: Target,
   images: 'found' | 'released',
 ): StageProgress => {
-  const { pair } = target;
+  const { existingCanary } = target;
   const ref = getDeploymentRef(target, 'canary');
   const canary = findVersionDeployment(cache, target, 'canary');
-  if (pair === null || canary === null) return PROGRESS_DONE;
-  if (canary.replicas !== pair.replicas)
-    return createPendingStageProgress(`${formatObjectRef(ref)} to be scaled back to ${pair.replicas} replicas`);
-  if (images === 'found' && listContainersToRestore(canary, target, pair).length > 0)
+  if (existingCanary === null || canary === null) return PROGRESS_DONE;
+  if (canary.replicas !== existingCanary.replicas)
+    return createPendingStageProgress(
+      `${formatObjectRef(ref)} to be scaled back to ${existingCanary.replicas} replicas`,
+    );
+  if (images === 'found' && listContainersToRestore(canary, target, existingCanary).length > 0)
     return createPendingStageProgress(`${formatObjectRef(ref)} to be restored to its original image`);
   if (isDeploymentRolledOut(canary)) return PROGRESS_DONE;
   return createPendingStageProgress(
-    `${formatObjectRef(ref)} to be restored: ${canary.status.ready} of ${pair.replicas} pods ready`,
+    `${formatObjectRef(ref)} to be restored: ${canary.status.ready} of ${existingCanary.replicas} pods ready`,
   );
 };

@@ -1,5 +1,5 @@
 // Validates and adopts the user-owned canary Deployment that `canary-deployment` names. The saved state calls it
-// `pair`.
+// `existingCanary`.
 
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
@@ -24,9 +24,9 @@ import { buildExistingCanarySelector } from './pair-plan.ts';
 
 /** The details of the user-owned canary Deployment that are saved with the rollout. */
 export interface AdoptedCanary {
-  readonly pair: ExistingCanary;
+  readonly existingCanary: ExistingCanary;
   /** The labels that distinguish the canary's pods from stable's, with the canary's values. */
-  readonly relabel: Labels;
+  readonly labelOverrides: Labels;
   readonly canaryService: string | null;
 }
 
@@ -52,7 +52,7 @@ const reportCanaryMissing = (discovery: Discovery, name: string, report: ReportF
  * their stable.
  */
 const listLockLabelsOfOtherRollouts = (discovery: Discovery, canary: Deployment): readonly string[] => {
-  const { holder, wayBack } = createRolloutFencingTokens(
+  const { holder, rollbackPatch } = createRolloutFencingTokens(
     discovery.request.namespace,
     discovery.request.deployment,
     '',
@@ -60,7 +60,7 @@ const listLockLabelsOfOtherRollouts = (discovery: Discovery, canary: Deployment)
   );
   return Object.keys(canary.object.metadata.labels ?? {}).filter(
     (key) =>
-      /^(holder|way-back)-/.test(key.slice(ANNOTATION_PREFIX.length)) && ![holder.key, wayBack.key].includes(key),
+      /^(holder|way-back)-/.test(key.slice(ANNOTATION_PREFIX.length)) && ![holder.key, rollbackPatch.key].includes(key),
   );
 };
 
@@ -93,7 +93,7 @@ const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment, rep
     reportUnhealthy('is being deleted', 'Recreate it first, or remove `canary-deployment`.');
   } else if (canary.paused) {
     reportUnhealthy('is paused', `Run \`kubectl rollout resume deployment/${canary.name}\` first.`);
-  } else if (!status.observed || status.updated < replicas || status.replicas !== status.updated) {
+  } else if (!status.isObserved || status.updated < replicas || status.replicas !== status.updated) {
     const countsText = `${status.updated} of ${replicas} pods updated, ${status.replicas} total`;
     reportUnhealthy(`is in the middle of a rollout: ${countsText}`, 'Wait for it to finish, or undo it.');
   } else if (!isDeploymentRolledOut(canary)) {
@@ -170,7 +170,7 @@ const checkCanaryNotAlreadyReleased = (
   version: ReleasedVersion,
   report: ReportFinding,
 ): void => {
-  if (discovery.request.unit === 'requests' || canary.replicas === 0) return;
+  if (discovery.request.splitUnit === 'requests' || canary.replicas === 0) return;
   if (!containersRunImages(canary.containers, version.images)) return;
   const message = `${formatExistingCanaryName(discovery)} already runs the new version, with ${canary.replicas} pods behind the Service. Users reach it before it is analysed.`;
   const advice = `Scale it to 0 first: \`kubectl -n ${discovery.request.namespace} scale deployment/${canary.name} --replicas=0\`.`;
@@ -242,7 +242,7 @@ const checkServicesSelectingCanary = (
   service: KubeObject | null,
   report: ReportFinding,
 ): void => {
-  const { namespace, unit } = discovery.request;
+  const { namespace, splitUnit } = discovery.request;
   const matchingServices = discovery.services.filter(
     (candidate) =>
       !isCreatedByThisRollout(candidate, discovery.request) && serviceSelectsLabels(candidate, canary.labels),
@@ -255,7 +255,7 @@ const checkServicesSelectingCanary = (
     report('pair-direct-service', { where, message });
   }
 
-  if (unit === 'requests') {
+  if (splitUnit === 'requests') {
     for (const sharedService of sharedServices) {
       const { name } = sharedService.metadata;
       const where = `Service ${namespace}/${name}`;
@@ -287,7 +287,7 @@ const checkExistingCanarySelectorOverlap = (
   relabel: Labels,
   report: ReportFinding,
 ): void => {
-  if (discovery.request.unit === 'pods') return;
+  if (discovery.request.splitUnit === 'pods') return;
   const selector = { matchLabels: buildExistingCanarySelector(canary, relabel), matchExpressions: [] };
   const canaryPods = listDeploymentPods(canary, discovery.replicaSets, discovery.pods);
   const otherPods = discovery.pods.filter((pod) => !canaryPods.includes(pod) && !isPodBeingDeleted(pod, discovery));
@@ -303,7 +303,7 @@ const checkExistingCanarySelectorOverlap = (
  * another name is chosen.
  */
 const chooseCanaryServiceName = (discovery: Discovery, service: KubeObject | null): string | null => {
-  if (service === null || discovery.request.unit === 'pods') return null;
+  if (service === null || discovery.request.splitUnit === 'pods') return null;
   const defaultName = buildCanaryServiceName(service.metadata.name);
   const isTaken = discovery.services.some(
     (candidate) =>
@@ -323,14 +323,14 @@ const buildExistingCanaryDeploymentRecord = (
   version: ReleasedVersion,
   service: KubeObject | null,
 ): AdoptedCanary => ({
-  pair: {
+  existingCanary: {
     replicas: canary.replicas,
     images: canary.containers
       .filter(({ name }) => version.images.some(({ container }) => container === name))
       .map(({ name, image }) => ({ container: name, image })),
-    arms: buildSelectorForBothDeployments(stable, canary),
+    allPodsSelector: buildSelectorForBothDeployments(stable, canary),
   },
-  relabel: findCanaryOnlyLabels(stable, canary),
+  labelOverrides: findCanaryOnlyLabels(stable, canary),
   canaryService: chooseCanaryServiceName(discovery, service),
 });
 
@@ -365,5 +365,5 @@ export const adoptExistingCanaryDeployment = (
   checkServicesSelectingCanary(discovery, stable, canary, service, report);
   checkExistingCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary), report);
   const adopted = buildExistingCanaryDeploymentRecord(discovery, stable, canary, version, service);
-  return Object.keys(adopted.relabel).length === 0 ? null : adopted;
+  return Object.keys(adopted.labelOverrides).length === 0 ? null : adopted;
 };

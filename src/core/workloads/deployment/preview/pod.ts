@@ -53,7 +53,7 @@ export const buildPreviewPodNamesAndLabels = (
 ): PreviewPod => ({
   deployment: addPreviewPrefix(releasedStable.name, MAX_CANARY_DEPLOYMENT_NAME_LENGTH),
   service: addPreviewPrefix(service.metadata.name, MAX_LABEL_VALUE_LENGTH),
-  relabel: Object.fromEntries(
+  labelOverrides: Object.fromEntries(
     Object.keys(relabel).map((key) => {
       const value = releasedStable.labels[key] ?? '';
       return [key, value === '' ? 'preview' : addPreviewPrefix(value, MAX_LABEL_VALUE_LENGTH)];
@@ -72,7 +72,7 @@ export const withPreviewPodNamesInPlaceOfCanary = <TargetType extends Partial<Ta
   ...target,
   canaryDeployment: preview.deployment,
   canaryService: preview.service,
-  relabel: preview.relabel,
+  labelOverrides: preview.labelOverrides,
 });
 
 /**
@@ -86,7 +86,7 @@ export const checkPreviewPodConflicts = (
   report: ReportFinding,
 ): void => {
   const { request } = discovery;
-  const labels = buildCanaryPodLabels(releasedStable.labels, preview.relabel);
+  const labels = buildCanaryPodLabels(releasedStable.labels, preview.labelOverrides);
   const reportNameTaken = (kind: string, object: KubeObject): void => {
     if (isCreatedByThisRollout(object, request)) return;
     const { name } = object.metadata;
@@ -120,7 +120,7 @@ export const checkPreviewPodConflicts = (
 
 /** Plans the creation of the single-pod Deployment and the Service that serve the `preview` input's requests. */
 export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
-  const preview = target.preview?.own ?? null;
+  const preview = target.preview?.pod ?? null;
   if (preview === null || target.service === null) return ok([]);
   const foreignRef = listPreviewObjectRefs(target).find((ref) => {
     const object = getCachedObject(cache, ref);
@@ -132,7 +132,7 @@ export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: F
   if (stable === null) return problem(`Deployment ${target.deployment} does not exist.`);
   if (service === null) return problem(`Service ${target.service} does not exist.`);
   const previewTarget = withPreviewPodNamesInPlaceOfCanary(target, preview);
-  const selector = buildCanaryServiceSelector(service, preview.relabel);
+  const selector = buildCanaryServiceSelector(service, preview.labelOverrides);
   const requests = [
     buildCreateCanaryServiceRequest(service, { name: preview.service, selector }, previewTarget, guard),
     buildCreateCanaryDeploymentRequest(stable, previewTarget, 1, guard),
@@ -146,7 +146,7 @@ export const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: Fe
   );
 
 export const getPreviewPodReadinessProgress = (cache: ObjectCache, target: Target): StageProgress => {
-  const preview = target.preview?.own ?? null;
+  const preview = target.preview?.pod ?? null;
   if (preview === null) return PROGRESS_DONE;
   const status = readVersionStatus(cache, withPreviewPodNamesInPlaceOfCanary(target, preview), 'canary');
   const where = formatObjectRef(createObjectRef(DEPLOYMENT, target.namespace, preview.deployment));

@@ -43,7 +43,7 @@ const DISCOVERED_KINDS = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_
 export const listNamespaceReadsForPreflight = (request: WorkloadRequest): readonly ReadRef[] => [
   createObjectRef(DEPLOYMENT, request.namespace, request.deployment),
   ...DISCOVERED_KINDS.map((type) => buildNamespaceListRef(type, request)),
-  ...request.copy.map((kind) => buildNamespaceListRef(COPIED_RESOURCE_KINDS[kind], request)),
+  ...request.copiedKinds.map((kind) => buildNamespaceListRef(COPIED_RESOURCE_KINDS[kind], request)),
 ];
 
 export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
@@ -68,11 +68,11 @@ export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: Workl
  * rollout does not count.
  */
 export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
-  const { wayBack } = createRolloutFencingTokens(request.namespace, request.deployment, '', request.rolloutId);
+  const { rollbackPatch } = createRolloutFencingTokens(request.namespace, request.deployment, '', request.rolloutId);
   const { labels, annotations } = object.metadata;
   return (
     labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-    (labels[wayBack.key] ?? annotations?.[wayBack.key]) === wayBack.value
+    (labels[rollbackPatch.key] ?? annotations?.[rollbackPatch.key]) === rollbackPatch.value
   );
 };
 

@@ -42,7 +42,7 @@ export interface LabelConstraints {
 }
 
 export type RelabelResult =
-  | { readonly kind: 'found'; readonly relabel: Labels }
+  | { readonly kind: 'found'; readonly labelOverrides: Labels }
   /** No change of label values stops the selector of `owner` from matching. */
   | { readonly kind: 'impossible'; readonly owner: SelectorOwner };
 
@@ -106,7 +106,7 @@ const searchLabelChangesGreedily = (
 ): RelabelResult => {
   const remaining = listStillMatchingSelectors(constraints, changes);
   const [firstMatch] = remaining;
-  if (firstMatch === undefined) return { kind: 'found', relabel: changes };
+  if (firstMatch === undefined) return { kind: 'found', labelOverrides: changes };
   let bestChanges: Labels | null = null;
   let fewestMatches = Number.POSITIVE_INFINITY;
   for (const candidate of listLabelChangesAvoidingSelector(firstMatch.selector, constraints, keys, changes)) {
@@ -128,8 +128,8 @@ const searchLabelChangesGreedily = (
 export const findMinimalLabelChanges = (constraints: LabelConstraints): RelabelResult => {
   const keys = listChangeableLabelKeys(constraints);
   for (let depth = 1; depth <= Math.min(MAX_EXACT_SEARCH_DEPTH, keys.length); depth += 1) {
-    const relabel = searchLabelChangesExactly(constraints, keys, {}, depth);
-    if (relabel !== null) return { kind: 'found', relabel };
+    const labelOverrides = searchLabelChangesExactly(constraints, keys, {}, depth);
+    if (labelOverrides !== null) return { kind: 'found', labelOverrides };
   }
   return searchLabelChangesGreedily(constraints, keys, {});
 };

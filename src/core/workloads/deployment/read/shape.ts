@@ -66,7 +66,7 @@ export interface Deployment {
 
 export interface DeploymentStatus {
   /** True if the Deployment controller has observed the current generation, so the status counts are up to date. */
-  readonly observed: boolean;
+  readonly isObserved: boolean;
   /** The number of pods that are not terminating, across all pod templates. */
   readonly replicas: number;
   /** The number of pods that have the current pod template. */
@@ -91,7 +91,7 @@ export const listPodSpecContainers = (podSpec: UnknownRecord): readonly Containe
 const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
   const { status } = asBuiltInKind('Deployment', object);
   return {
-    observed: (asCount(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
+    isObserved: (asCount(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
     replicas: asCount(status?.replicas) ?? 0,
     updated: asCount(status?.updatedReplicas) ?? 0,
     ready: asCount(status?.readyReplicas) ?? 0,
@@ -142,7 +142,7 @@ export const findDeploymentConditionMessage = (
  * terminating.
  */
 export const isDeploymentRolledOut = ({ replicas, status }: Deployment): boolean =>
-  status.observed &&
+  status.isObserved &&
   status.updated === replicas &&
   status.replicas === replicas &&
   status.ready === replicas &&

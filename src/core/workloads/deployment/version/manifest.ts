@@ -38,7 +38,7 @@ const checkManifestNamespace = (
   report: ReportFinding,
 ): void => {
   if (manifest.namespace === null || manifest.namespace === namespace) return;
-  const where = formatManifestPosition(manifest, manifest.places.namespace);
+  const where = formatManifestPosition(manifest, manifest.positions.namespace);
   const message = `The manifest puts Deployment ${deployment} in namespace ${manifest.namespace}, but the release targets ${namespace}.`;
   const advice = `Set \`namespace: ${manifest.namespace}\`, or change the manifest.`;
   report('manifest-namespace-mismatch', { where, message, advice });
@@ -61,7 +61,7 @@ const checkManifestSelectorUnchanged = (manifest: Manifest, stable: Deployment, 
   const [liveSelector, manifestSelector] = [asRecord(liveSpec)['selector'], asRecord(manifestSpec)['selector']].map(
     formatMatchLabels,
   );
-  const where = formatManifestPosition(manifest, manifest.places.selector);
+  const where = formatManifestPosition(manifest, manifest.positions.selector);
   const message = `The selector of Deployment ${stable.name} is ${liveSelector} in the cluster and ${manifestSelector} in the manifest, but selectors are immutable.`;
   const advice = 'Use the existing selector, or release under a different name.';
   report('manifest-selector-changed', { where, message, advice });
@@ -73,8 +73,8 @@ const UNCOMPARED_SPEC_FIELDS = new Set(['selector', 'template', ...POD_FIELDS_BY
  * Reports a pod field that is placed directly under the Deployment's `spec`, where it has no effect. This is not an
  * error, because the pod template is valid without the field, and may have been released that way for a long time.
  */
-const checkMisplacedPodFields = ({ file, places, deployment }: Manifest, report: ReportFinding): void => {
-  const where = `${file}:${places.deployment.line}`;
+const checkMisplacedPodFields = ({ file, positions, deployment }: Manifest, report: ReportFinding): void => {
+  const where = `${file}:${positions.deployment.line}`;
   for (const [parentPath, keys] of POD_FIELDS_BY_PARENT) {
     for (const key of keys) {
       if (asRecord(deployment['spec'])[key] == null) continue;
@@ -107,7 +107,7 @@ const checkUnreleasedManifestFields = (manifest: Manifest, stable: Deployment, r
     ? 'Remove the Recreate strategy from the file before you apply it, or the next release will be rejected.'
     : 'Apply them in your own deploy step, after promotion. The file also contains the new pod template.';
   report('manifest-unreleased-fields', {
-    where: `${manifest.file}:${manifest.places.deployment.line}`,
+    where: `${manifest.file}:${manifest.positions.deployment.line}`,
     message,
     advice,
   });
@@ -146,7 +146,7 @@ const buildDeploymentCreateRequest = (manifest: Manifest, { namespace, deploymen
 
 const checkManifestHasReplicas = (manifest: Manifest, report: ReportFinding): void => {
   if (asRecord(manifest.deployment['spec'])['replicas'] !== 0) return;
-  const where = formatManifestPosition(manifest, manifest.places.deployment);
+  const where = formatManifestPosition(manifest, manifest.positions.deployment);
   const message = 'With `replicas: 0`, no pods would run.';
   report('manifest-zero-replicas', { where, message, advice: 'Set `replicas` to 1 or more.' });
 };

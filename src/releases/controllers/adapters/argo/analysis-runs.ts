@@ -4,7 +4,7 @@
 import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import { createListRef, getCachedList, type KubeObject, type ListRef } from '../../../../base/kube/objects/objects.ts';
-import type { ControllerCheck } from '../../../../base/model/external.ts';
+import type { ControllerCheck } from '../../../../base/model/controller.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { asCount, asString, type UnknownRecord } from '../../../../base/util/shape.ts';

@@ -217,7 +217,7 @@ export const createArgoRolloutsController = (variant: ArgoVariant): ExternalCont
   listOptionalReads: (snapshot) => [getAnalysisRunListRef(snapshot)],
   checkCanStart: (snapshot) => collectFindings((report) => checkRolloutIsReady(variant, snapshot, report)),
   listSteps: ({ object }) => buildArgoSteps(object),
-  paceMs: () => 5_000,
+  minPollIntervalMs: () => 5_000,
   readVersions: (snapshot) => ({
     stable: buildArgoVersionFromPodHash(
       snapshot,

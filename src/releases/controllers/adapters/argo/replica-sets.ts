@@ -14,7 +14,7 @@ import {
   REPLICA_SET,
 } from '../../../../base/kube/objects/objects.ts';
 import { parseKubeLabelSelector } from '../../../../base/kube/objects/selecting.ts';
-import type { FollowedRevision } from '../../../../base/model/external-note.ts';
+import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { isRecord } from '../../../../base/util/shape.ts';
 import { getControllerUid } from '../../../../core/workloads/deployment/read/discovery.ts';
@@ -85,7 +85,7 @@ export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash:
 export const chooseRevisionAnnotation = (
   snapshot: ControllerSnapshot,
   stableHash: string,
-  images: FollowedRevision['images'],
+  images: ControllerRevision['images'],
   id: string,
 ): string | null => {
   const replicaSets = listOwnedReplicaSets(snapshot);
@@ -97,11 +97,11 @@ export const chooseRevisionAnnotation = (
     .filter((replicaSet) =>
       replicaSets.some((later) => getRevisionAnnotation(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)),
     )
-    .filter((replicaSet) => podTemplateMatchesRevision(replicaSet, { images, mark: null }))
+    .filter((replicaSet) => podTemplateMatchesRevision(replicaSet, { images, annotationValue: null }))
     .filter(
       (replicaSet) =>
         !liveObjects.some((liveObject) =>
-          podTemplateMatchesRevision(liveObject, { images, mark: getRevisionAnnotation(replicaSet) }),
+          podTemplateMatchesRevision(liveObject, { images, annotationValue: getRevisionAnnotation(replicaSet) }),
         ),
     )
     .sort((a, b) => getCreationTime(b) - getCreationTime(a));

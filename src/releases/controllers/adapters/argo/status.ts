@@ -4,8 +4,8 @@
 import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import { getCachedObject, type KubeObject } from '../../../../base/kube/objects/objects.ts';
-import { type ExternalReleaseStatus, UNNOTICED_STATUS } from '../../../../base/model/external.ts';
-import type { FollowedRevision } from '../../../../base/model/external-note.ts';
+import { type ControllerStatus, UNNOTICED_STATUS } from '../../../../base/model/controller.ts';
+import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { asCount, asRecord, asString, isRecord } from '../../../../base/util/shape.ts';
@@ -131,32 +131,28 @@ const describeRolloutActivity = (rollout: KubeObject): string | null => {
  * Returns the current step of a blue-green Argo Rollout: 0 for the preview, and 1 after the traffic switch. Returns -1
  * until the preview has a ready pod.
  */
-const findBlueGreenStepIndex = ({ weight }: ExternalReleaseStatus, canary: KubeObject | null): number => {
+const findBlueGreenStepIndex = ({ weight }: ControllerStatus, canary: KubeObject | null): number => {
   if (weight !== 0) return 1;
   return countReadyReplicas(canary) > 0 ? 0 : -1;
 };
 
 const buildInProgressStatus = (
   rollout: KubeObject,
-  base: ExternalReleaseStatus,
+  base: ControllerStatus,
   canary: KubeObject | null,
-): ExternalReleaseStatus => {
+): ControllerStatus => {
   const isPastSteps =
     !usesBlueGreenStrategy(rollout) && getCurrentStepIndex(rollout) >= listArgoSpecSteps(rollout).length;
   if (isPastSteps || isTrueAtPointer(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
   const step = usesBlueGreenStrategy(rollout) ? findBlueGreenStepIndex(base, canary) : findActiveArgoStepIndex(rollout);
   const wait = isWaitingForApproval(rollout) ? 'approval' : null;
-  return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: describeRolloutActivity(rollout) };
+  return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, activity: describeRolloutActivity(rollout) };
 };
 
-const buildAbortedStatus = (
-  snapshot: ControllerSnapshot,
-  base: ExternalReleaseStatus,
-  title: string,
-): ExternalReleaseStatus => {
+const buildAbortedStatus = (snapshot: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {
   const reason = explainRolloutAbort(snapshot, title);
   if (isWeightUnverified(snapshot.object))
-    return { ...base, phase: 'returning', weight: null, doing: WEIGHT_UNVERIFIED_TEXT, reason };
+    return { ...base, phase: 'returning', weight: null, activity: WEIGHT_UNVERIFIED_TEXT, reason };
   return { ...base, phase: base.weight === 0 ? 'rolled-back' : 'returning', reason };
 };
 
@@ -179,9 +175,9 @@ const isObservedGenerationStale = (snapshot: ControllerSnapshot): boolean => {
 
 const readArgoStatusIgnoringSpecPaused = (
   snapshot: ControllerSnapshot,
-  revision: FollowedRevision,
+  revision: ControllerRevision,
   variant: ArgoVariant,
-): ExternalReleaseStatus => {
+): ControllerStatus => {
   const { object } = snapshot;
   const templateObject = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
   const canary = findReplicaSetByHash(snapshot, getCurrentPodHash(object));
@@ -190,7 +186,10 @@ const readArgoStatusIgnoringSpecPaused = (
   // ReplicaSet matches it and has changed since it began. A match alone is not enough, because a configuration-only
   // release has the same images as the old stable.
   if (!podTemplateMatchesRevision(templateObject, revision)) {
-    if (podTemplateMatchesRevision(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces'])
+    if (
+      podTemplateMatchesRevision(stable, revision) &&
+      variant.stableHash(object) !== revision.initialStatus['replaces']
+    )
       return { ...UNNOTICED_STATUS, phase: 'promoted', weight: null };
     return buildSupersededStatus(templateObject, stable, revision);
   }
@@ -205,7 +204,7 @@ const readArgoStatusIgnoringSpecPaused = (
   // Until `currentPodHash` belongs to this pod template, every status field describes the previous release.
   if (!podTemplateMatchesRevision(canary, revision)) return UNNOTICED_STATUS;
   const weight = canary === stable ? null : computeCanaryWeight(object, canary, stable);
-  const base: ExternalReleaseStatus = { ...UNNOTICED_STATUS, weight, checks: listLatestAnalysisRunResults(snapshot) };
+  const base: ControllerStatus = { ...UNNOTICED_STATUS, weight, checks: listLatestAnalysisRunResults(snapshot) };
   const isFastRollback = isWithinRollbackWindow(snapshot, variant.stableHash(object));
   if (canary !== stable && isTrueAtPointer(object, '/status/abort') && !isFastRollback)
     return buildAbortedStatus(snapshot, base, variant.title);
@@ -219,9 +218,9 @@ const readArgoStatusIgnoringSpecPaused = (
 
 export const readArgoReleaseStatus = (
   snapshot: ControllerSnapshot,
-  revision: FollowedRevision,
+  revision: ControllerRevision,
   variant: ArgoVariant,
-): ExternalReleaseStatus => {
+): ControllerStatus => {
   const status = readArgoStatusIgnoringSpecPaused(snapshot, revision, variant);
   return isTrueAtPointer(snapshot.object, '/spec/paused') ? { ...status, wait: 'paused' } : status;
 };

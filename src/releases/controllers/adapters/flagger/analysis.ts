@@ -3,7 +3,7 @@
 
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import type { ControllerStep } from '../../../../base/model/external.ts';
+import type { ControllerStep } from '../../../../base/model/controller.ts';
 import { asArray, asCount, asRecord, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../../base/util/units.ts';
 import { asRecordArray, toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';

@@ -2,7 +2,7 @@
 
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import { createListRef, getCachedList, type KubeObject, type ListRef } from '../../../../base/kube/objects/objects.ts';
-import type { ControllerCheck } from '../../../../base/model/external.ts';
+import type { ControllerCheck } from '../../../../base/model/controller.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { asRecord, asString, type UnknownRecord } from '../../../../base/util/shape.ts';

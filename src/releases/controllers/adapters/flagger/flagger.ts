@@ -140,7 +140,7 @@ export const flaggerController: ExternalController = {
   listOptionalReads: (snapshot) => [getWarningEventListRef(snapshot)],
   checkCanStart: (snapshot) => collectFindings((report) => checkCanaryReadyForRelease(snapshot, report)),
   listSteps: ({ object }) => buildFlaggerSteps(object),
-  paceMs: ({ object }) => getAnalysisIntervalMs(object),
+  minPollIntervalMs: ({ object }) => getAnalysisIntervalMs(object),
   readVersions: (snapshot) => ({
     stable: {
       owner: getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)),

@@ -5,8 +5,8 @@ import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts
 import { listFieldManagers, toManagedFieldPath } from '../../../../base/kube/objects/field-managers.ts';
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import { createObjectRef, DEPLOYMENT, getCachedObject, type ObjectRef } from '../../../../base/kube/objects/objects.ts';
-import { type ExternalReleaseStatus, UNNOTICED_STATUS } from '../../../../base/model/external.ts';
-import type { FollowedRevision } from '../../../../base/model/external-note.ts';
+import { type ControllerStatus, UNNOTICED_STATUS } from '../../../../base/model/controller.ts';
+import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC } from '../../../../base/util/units.ts';
@@ -73,7 +73,7 @@ export const readFlaggerRevisionMarkers = (
  */
 const hasFlaggerPromotedSinceReleaseStart = (
   snapshot: ControllerSnapshot,
-  { baseline: initial }: FollowedRevision,
+  { initialStatus: initial }: ControllerRevision,
 ): boolean => getPromotionId(snapshot) !== initial['promotion'];
 
 /**
@@ -82,13 +82,13 @@ const hasFlaggerPromotedSinceReleaseStart = (
  */
 const hasRevisionFailed = (
   snapshot: ControllerSnapshot,
-  { baseline: initial, wasThere }: FollowedRevision,
+  { initialStatus: initial, wasAlreadyApplied }: ControllerRevision,
 ): boolean => {
   const current = readFlaggerRevisionMarkers(snapshot);
   const isNewHash = current.hash !== initial['hash'];
   if (getCanaryPhase(snapshot) !== 'Failed') return false;
-  if (current.turn !== initial['turn']) return isNewHash || wasThere;
-  return wasThere && !isNewHash && current.tick !== initial['tick'];
+  if (current.turn !== initial['turn']) return isNewHash || wasAlreadyApplied;
+  return wasAlreadyApplied && !isNewHash && current.tick !== initial['tick'];
 };
 
 /**
@@ -100,12 +100,12 @@ const hasRevisionFailed = (
  */
 const isTemplateReverted = (
   snapshot: ControllerSnapshot,
-  { baseline: initial, wasThere }: FollowedRevision,
+  { initialStatus: initial, wasAlreadyApplied }: ControllerRevision,
 ): boolean => {
   const { hash, turn } = readFlaggerRevisionMarkers(snapshot);
   if (
     hash !== getStringAtPointer(snapshot.object, '/status/lastPromotedSpec') ||
-    (wasThere && turn !== initial['turn'])
+    (wasAlreadyApplied && turn !== initial['turn'])
   )
     return false;
   if (Object.keys(asRecord(getValueAtPointer(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
@@ -140,7 +140,7 @@ const GATE_WEBHOOK_BY_PHASE: ReadonlyMap<string, string> = new Map([
 export const hasPromotionFailed = (snapshot: ControllerSnapshot): boolean =>
   getCanaryPhase(snapshot) === 'Failed' && getCountAtPointer(snapshot.object, '/status/canaryWeight') === 100;
 
-const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatus => {
+const buildRolledBackStatus = (snapshot: ControllerSnapshot): ControllerStatus => {
   // Flagger's last failed check happened one analysis interval before the rollback. To find its warning Event, the
   // search starts 1.5 intervals before the rollback.
   const warning = findLatestWarningSince(
@@ -155,7 +155,7 @@ const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseSta
  * Builds the status of a release that Flagger is promoting or has promoted. It also checks the primary Deployment,
  * because with `skipAnalysis` Flagger reports Succeeded before the primary has rolled out.
  */
-const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ExternalReleaseStatus => {
+const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ControllerStatus => {
   const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
   const base = {
     ...UNNOTICED_STATUS,
@@ -198,7 +198,7 @@ const findActiveStepIndex = (snapshot: ControllerSnapshot): number => {
   );
 };
 
-const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatus => {
+const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => {
   const { object } = snapshot;
   const step = findActiveStepIndex(snapshot);
   const failures = getCountAtPointer(object, '/status/failedChecks');
@@ -222,7 +222,7 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatu
     step,
     weight: isPastIterations ? getWeightAfterBlueGreenIterations(object) : stepWeight,
     wait: gate === null ? null : 'approval',
-    doing: activities.join('; ') || null,
+    activity: activities.join('; ') || null,
     reason: null,
     checks: listFlaggerChecks(object, step > 0 || completedIterations > 1 ? 'pass' : 'pending', warning),
   };
@@ -230,8 +230,8 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatu
 
 export const readFlaggerReleaseStatus = (
   snapshot: ControllerSnapshot,
-  revision: FollowedRevision,
-): ExternalReleaseStatus => {
+  revision: ControllerRevision,
+): ControllerStatus => {
   const target = getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot));
   const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
   const phase = getCanaryPhase(snapshot);
@@ -247,11 +247,11 @@ export const readFlaggerReleaseStatus = (
       ...UNNOTICED_STATUS,
       phase: 'starting',
       wait: 'approval',
-      doing: describePendingApprovalWebhook(snapshot),
+      activity: describePendingApprovalWebhook(snapshot),
     };
   if (ANALYSIS_PHASES.includes(phase)) {
     const isRevisionDetected =
-      revision.wasThere || readFlaggerRevisionMarkers(snapshot).hash !== revision.baseline['hash'];
+      revision.wasAlreadyApplied || readFlaggerRevisionMarkers(snapshot).hash !== revision.initialStatus['hash'];
     return isRevisionDetected ? buildAnalysisStatus(snapshot) : UNNOTICED_STATUS;
   }
   const isRolledBack = phase === 'Failed' && !hasPromotionFailed(snapshot) && !isTemplateReverted(snapshot, revision);

@@ -65,12 +65,12 @@ describe('AWS login after aws-actions/configure-aws-credentials', () => {
 
     expect(await askFor(130)).toEqual(['data']);
     expect(requests.filter(({ headers }) => headers['x-amz-security-token'] === 'session-of-job')).toHaveLength(1);
-    expect(logins.credentialEnds()).toEqual([]);
+    expect(logins.listCredentialExpiries()).toEqual([]);
   });
 
   const NOON = '2026-03-01T12:00:00.000Z';
-  const ASSUMED_EXPIRY = [{ at: Date.parse('2026-03-01T11:00:00Z'), isKnown: false }];
-  const KNOWN_EXPIRY = [{ at: Date.parse(NOON), isKnown: true }];
+  const ASSUMED_EXPIRY = [{ expiresAt: Date.parse('2026-03-01T11:00:00Z'), isKnown: false }];
+  const KNOWN_EXPIRY = [{ expiresAt: Date.parse(NOON), isKnown: true }];
 
   test.each([
     ['of an IAM user never expire', 'aws', { ...USER_KEYS, AWS_SESSION_TOKEN: '' }, []],
@@ -100,7 +100,7 @@ describe('AWS login after aws-actions/configure-aws-credentials', () => {
 
     expect(requests.at(-1)?.headers['authorization']).toContain('Credential=ID-OF-JOB/20260301/eu-west-1/aps/');
     expect(masked).toContain('secret-of-job');
-    expect(logins.credentialEnds()).toMatchObject(expiries);
+    expect(logins.listCredentialExpiries()).toMatchObject(expiries);
   });
 });
 

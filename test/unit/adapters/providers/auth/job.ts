@@ -37,11 +37,11 @@ export const parseLoginOrMessages = (inputs: StringMap, file?: string): AuthSpec
       unknownInputs: [],
       file: file === undefined ? null : { path: 'canary.yml', text: file },
     },
-    { routeKinds: [], wordsInstead: [], presets: [] },
+    { routeKinds: [], unsupportedRoutes: [], presets: [] },
   );
   if (result.kind === 'invalid') return result.issues.map(({ message }) => message).join('\n');
   return (
-    (result.kind === 'release' ? result.spec.sources.prometheus?.login : null) ??
+    (result.kind === 'release' ? result.spec.providers.prometheus?.login : null) ??
     result.warnings.map(({ message }) => message).join('\n')
   );
 };

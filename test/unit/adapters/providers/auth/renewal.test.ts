@@ -10,7 +10,7 @@ describe.each(CLOUD_LOGIN_INPUTS)('the login `%s`', (text) => {
     expect(hosts().filter((host) => host === 'store.test')).toHaveLength(300);
     expect(hosts().filter((host) => host === 'runner.test')).toHaveLength(10);
     expect(masked).toEqual(expect.arrayContaining([...clouds.issued.keys()]));
-    expect(logins.credentialEnds()).toEqual([]);
+    expect(logins.listCredentialExpiries()).toEqual([]);
   });
 
   test('logs in only once for concurrent requests', async () => {

@@ -6,12 +6,12 @@ import { createListRef, POD } from '../../../../../src/base/kube/objects/objects
 const { signal } = new AbortController();
 const span = { from: 0, to: 10_000, signal };
 const commonQueryFields = {
-  arm: 'canary',
+  version: 'canary',
   replicaLabels: [],
   pods: createListRef(POD, 'shop', 'app=checkout'),
 } as const;
 const buildMeasuredQuery = (query: string) =>
-  ({ ...commonQueryFields, metric: 'p99', kind: 'measured', counters: true, query }) as const;
+  ({ ...commonQueryFields, metric: 'p99', kind: 'measured', isCounter: true, query }) as const;
 
 /** Creates a query runner that returns one series of `x_count`, and records its queries. */
 const createFakeQueryRunner = (shouldFail = false) => {
@@ -36,7 +36,7 @@ describe('sampleExpressionCounters', () => {
 
     expect(await sampleExpressionCounters(ask, buildMeasuredQuery(query), span)).toEqual({
       metric: 'p99',
-      arm: 'canary',
+      version: 'canary',
       kind: 'counters',
       requests: [{ id: '[["pod","a"]]', pod: 'a', points: [[1_000, 5]] }],
       failures: [],

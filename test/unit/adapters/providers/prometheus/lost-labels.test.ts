@@ -18,7 +18,7 @@ const sampleCanary = async (stable: string, canary: string, selectors = SELECTOR
   const source = createMetricsProvider({ prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: null }, fixture);
   const queries = [
     buildPodCounterQuery(selectors),
-    buildPodCounterQuery({ ...selectors, arm: 'canary', pods: buildAppPodListRef('canary') }),
+    buildPodCounterQuery({ ...selectors, version: 'canary', pods: buildAppPodListRef('canary') }),
   ];
   return (await source?.sample(queries, SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal))?.at(-1);
 };

@@ -4,7 +4,7 @@ import type { RunQuery } from '../../../../../src/adapters/providers/prometheus/
 import { createListRef, POD } from '../../../../../src/base/kube/objects/objects.ts';
 
 const QUERY = {
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: [],
   pods: createListRef(POD, 'shop', 'app=checkout'),
   metric: 'errors',

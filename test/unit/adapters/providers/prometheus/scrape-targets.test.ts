@@ -10,7 +10,7 @@ const fillPlaceholders = (text: string): string => text.replaceAll('{{pods}}', '
 const BOUND_QUERY = {
   ...POD_MEASURED_QUERY,
   query: fillPlaceholders(QUERY),
-  targets: buildScrapeTargetSelectors(QUERY).map(fillPlaceholders),
+  scrapeTargets: buildScrapeTargetSelectors(QUERY).map(fillPlaceholders),
 } as BoundQuery;
 
 describe('a query whose selector has no series', () => {

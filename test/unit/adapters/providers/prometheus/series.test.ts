@@ -9,7 +9,7 @@ const SIZE_QUERY =
 
 const { signal } = new AbortController();
 const commonQueryFields = {
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: ['replica', 'prometheus_replica'],
   pods: createListRef(POD, 'shop'),
 } as const;

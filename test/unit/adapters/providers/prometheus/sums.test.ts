@@ -183,14 +183,14 @@ describe('a large service', () => {
       { ...COUNTED_ERROR_METRIC, requests: ERRORS_QUERY.requests, failures: ERRORS_QUERY.failures },
       { ...LATENCY_HISTOGRAM_METRIC, name: 'slow', histogram: 'd_bucket', bound: null },
     ];
-    const source = createProvider(FEW_SERIES);
+    const provider = createProvider(FEW_SERIES);
     const { findings, calibrations } = await validateMetrics(
-      { spec: buildTestSpec({ metrics }), source, presets: [], workload: mockWorkload, now: NOW, signal },
+      { spec: buildTestSpec({ metrics }), provider, presets: [], workload: mockWorkload, now: NOW, signal },
       buildThreeStepPlan().target,
       { objects: new Map(), lists: new Map() },
     );
 
     expect(findings).toMatchObject(metrics.map(() => ({ rule: 'metrics-no-history', severity: 'warning' })));
-    expect(calibrations['slow']).toMatchObject({ bounds: [0.1], history: null, learns: true });
+    expect(calibrations['slow']).toMatchObject({ latencyBounds: [0.1], history: null, learnsDispersion: true });
   });
 });

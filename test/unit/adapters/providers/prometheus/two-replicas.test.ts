@@ -25,7 +25,7 @@ const PODS = ['a-1', 'a-2'];
 
 const query: BoundQuery = {
   metric: 'errors',
-  arm: 'stable',
+  version: 'stable',
   kind: 'counted',
   requests: 'requests_total',
   failures: 'failures_total',
@@ -100,12 +100,12 @@ const pollAndSumIncrements = async (source: ReturnType<typeof createTwoReplicaPr
     if (sample?.kind !== 'counters') throw new Error(`the store gave ${JSON.stringify(sample)}`);
     for (const side of ['requests', 'failures'] as const) {
       const series: readonly Series[] = sample[side];
-      const scope = { scope: side, podScope: 'stable', since: from };
+      const scope = { keyPrefix: side, podKeyPrefix: 'stable', since: from };
       totals[side].falls += findCounterDrops(totals[side].cursors, series, scope).length;
       const extracted = extractCounterIncrements(totals[side].cursors, series, {
         ...scope,
         scrapeMs: SCRAPE_MS,
-        falls: new Map(),
+        decreasesByPod: new Map(),
       });
       totals[side].cursors = extracted.cursors;
       totals[side].total += extracted.increments.reduce((total, { amount }) => total + amount, 0);

@@ -30,9 +30,9 @@ describe('pre-flight check of scraped pods', () => {
   test('reports no findings if the pods expose the metric, and allows one scrape per second', async () => {
     expect(await runScrapeCheck({ 's-1': formatRequestsTotal(1, 0) })).toEqual({
       findings: [],
-      notices: [],
+      planNotes: [],
       scrapeIntervalMs: 1_000,
-      paceMs: 1_000,
+      minPollIntervalMs: 1_000,
     });
   });
 
@@ -213,14 +213,14 @@ describe("scraping the router's pods", () => {
     const source = createRouterPodScraper({ ...fixture, spec: ROUTER });
     const queries = [
       buildPodCounterQuery({ requests: buildRequestSelector('checkout') }),
-      buildPodCounterQuery({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' }),
+      buildPodCounterQuery({ requests: buildRequestSelector('checkout-canary'), version: 'canary' }),
     ];
 
     const samples = await source.sample(queries, SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
 
     expect(samples).toMatchObject([
-      { arm: 'stable', requests: [{ pod: 'nginx-1', points: [[SCRAPE_START_TIME, 10]] }] },
-      { arm: 'canary', requests: [{ pod: 'nginx-1', points: [[SCRAPE_START_TIME, 3]] }] },
+      { version: 'stable', requests: [{ pod: 'nginx-1', points: [[SCRAPE_START_TIME, 10]] }] },
+      { version: 'canary', requests: [{ pod: 'nginx-1', points: [[SCRAPE_START_TIME, 3]] }] },
     ]);
     expect(fixture.asked.filter((request) => request.startsWith('proxy'))).toEqual([
       'proxy http:nginx-1:10254/metrics',
@@ -231,7 +231,7 @@ describe("scraping the router's pods", () => {
     const fixture = createRouterFixture({ app: 'nginx' });
     fixture.pages.set('nginx-1', formatNginxSeries('checkout', 10));
     const source = createRouterPodScraper({ ...fixture, spec: ROUTER });
-    const canary = buildPodCounterQuery({ requests: buildRequestSelector('checkout-canary'), arm: 'canary' });
+    const canary = buildPodCounterQuery({ requests: buildRequestSelector('checkout-canary'), version: 'canary' });
     const before = await source.sample([canary], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal);
     fixture.at(SCRAPE_START_TIME + 1_000);
     fixture.pages.set('nginx-1', `${formatNginxSeries('checkout', 10)}${formatNginxSeries('checkout-canary', 3)}`);

@@ -26,7 +26,7 @@ const buildSeries = (labels: object, values: Readonly<Record<number, number>> = 
 });
 const buildCounterSample = (...requests: readonly Series[]): CounterSample => ({
   metric: 'errors',
-  arm: 'stable',
+  version: 'stable',
   kind: 'counters',
   requests,
   failures: [],
@@ -141,7 +141,7 @@ describe('comparing a direct scrape with Prometheus', () => {
     const prometheus: MetricsProvider = {
       sample,
       readHistory: sample,
-      check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),
+      check: async () => ({ findings: [], scrapeIntervalMs: null, minPollIntervalMs: 0 }),
     };
 
     expect(
@@ -159,7 +159,7 @@ describe('comparing a direct scrape with Prometheus', () => {
   const createPrometheusWithSample = (sample: CounterSample): MetricsProvider => ({
     sample: async () => [sample],
     readHistory: async () => [sample],
-    check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),
+    check: async () => ({ findings: [], scrapeIntervalMs: null, minPollIntervalMs: 0 }),
   });
 
   test("tries only the separate metrics port if the annotated one counts Prometheus's scrapes", async () => {
@@ -195,7 +195,7 @@ describe('comparing a direct scrape with Prometheus', () => {
     const query = buildPodLatencyQuery({ form, histogram: `${name}{pod=~"s-.*"}` });
     const stored: CounterSample = {
       metric: query.metric,
-      arm: 'stable',
+      version: 'stable',
       kind: 'buckets',
       buckets: [{ ...buildSeries(JOB_LABEL), bound: Infinity }],
       sums: [buildSeries(JOB_LABEL, { 0: 25 })],
@@ -250,7 +250,7 @@ describe('a counter merged from Prometheus and direct scrapes', () => {
   ])('a merged counter %s, and keeps its first series id', (_, stored, merged) => {
     const merge = createSampleMerger();
     merge(
-      { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' },
+      { metric: 'errors', version: 'stable', kind: 'no-data', why: 'empty' },
       buildCounterSample(buildSeries({}, { 20: 7 })),
       0,
     );

@@ -121,7 +121,7 @@ describe('scrape rounds', () => {
     for (const { metadata } of stable) fixture.pages.set(metadata.name, exposition);
     fixture.pages.set('s-canary', formatRequestsTotal(1));
     const source = createAppPodScraper({ ...fixture, spec: SPEC });
-    const canary = buildPodCounterQuery({ arm: 'canary', pods: buildAppPodListRef('canary') });
+    const canary = buildPodCounterQuery({ version: 'canary', pods: buildAppPodListRef('canary') });
     const kinds: string[] = [];
 
     for (let second = 0; second < 5; second += 1) {
@@ -147,7 +147,7 @@ describe('scrape rounds', () => {
     world.at(SCRAPE_START_TIME + 1_000);
 
     expect(await source.sample([buildPodCounterQuery()], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal)).toEqual([
-      { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'stale' },
+      { metric: 'errors', version: 'stable', kind: 'no-data', why: 'stale' },
     ]);
   });
 

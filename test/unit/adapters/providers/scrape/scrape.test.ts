@@ -38,7 +38,7 @@ describe('scraped counters', () => {
 
     expect(sample).toEqual({
       metric: 'errors',
-      arm: 'stable',
+      version: 'stable',
       kind: 'counters',
       requests: [
         { id: formatSeriesId({ ...TARGET_LABELS, code: '200' }), pod: 's-1', points: [[SCRAPE_START_TIME, 95]] },
@@ -87,7 +87,7 @@ describe('scraped counters', () => {
     const samples = await source.sample(
       [
         buildPodCounterQuery({ requests }),
-        buildPodCounterQuery({ requests, arm: 'canary', pods: buildAppPodListRef('canary') }),
+        buildPodCounterQuery({ requests, version: 'canary', pods: buildAppPodListRef('canary') }),
       ],
       SCRAPE_START_TIME,
       SCRAPE_START_TIME,
@@ -95,8 +95,8 @@ describe('scraped counters', () => {
     );
 
     expect(samples).toMatchObject([
-      { arm: 'stable', requests: [{ pod: 's-1', points: [[SCRAPE_START_TIME, 1]] }] },
-      { arm: 'canary', requests: [{ pod: 'c-1', points: [[SCRAPE_START_TIME, 2]] }] },
+      { version: 'stable', requests: [{ pod: 's-1', points: [[SCRAPE_START_TIME, 1]] }] },
+      { version: 'canary', requests: [{ pod: 'c-1', points: [[SCRAPE_START_TIME, 2]] }] },
     ]);
   });
 
@@ -250,7 +250,7 @@ describe('scraped histograms', () => {
     const id = formatSeriesId({ ...TARGET_LABELS, code: '200' });
     expect(sample).toEqual({
       metric: 'slow',
-      arm: 'stable',
+      version: 'stable',
       kind: 'buckets',
       buckets: [
         { id, pod: 's-1', bound: 0.5, points: [[SCRAPE_START_TIME, 90]] },
@@ -289,7 +289,7 @@ describe('missing scrape data', () => {
     expect(await source.sample([buildPodCounterQuery()], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal)).toEqual([
       {
         metric: 'errors',
-        arm: 'stable',
+        version: 'stable',
         kind: 'error',
         code: 'metrics-unreachable',
         message: `no metrics from any of the 2 pods scraped: ${expectedText}`,
@@ -309,7 +309,7 @@ describe('missing scrape data', () => {
   });
 
   test('returns no data for missing pods, a missing series or history', async () => {
-    const noData = { metric: 'errors', arm: 'stable', kind: 'no-data', why: 'empty' };
+    const noData = { metric: 'errors', version: 'stable', kind: 'no-data', why: 'empty' };
     const { source } = createScraperWithResponses({ 's-1': formatRequestsTotal(1) });
 
     expect(

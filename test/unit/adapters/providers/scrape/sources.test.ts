@@ -8,7 +8,7 @@ import {
 } from '../../../../../src/adapters/providers/index.ts';
 import { createAppPodScraper } from '../../../../../src/adapters/providers/scrape/index.ts';
 import { createFinding } from '../../../../../src/base/findings/finding.ts';
-import type { SourcesSpec } from '../../../../../src/base/model/providers-spec.ts';
+import type { ProvidersSpec } from '../../../../../src/base/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../../../src/base/model/sample.ts';
 import type { MetricsProvider } from '../../../../../src/base/ports/metrics-provider.ts';
 import { stringWithFragments } from '../findings.ts';
@@ -41,11 +41,17 @@ interface ProviderCall {
 const createFakePrometheus = (metricNames: readonly string[]): MetricsProvider & { readonly asked: ProviderCall[] } => {
   const calls: ProviderCall[] = [];
   const recordCall = (verb: ProviderCall['verb'], queries: readonly BoundQuery[]): void =>
-    void calls.push({ verb, metrics: queries.map(({ metric, arm }) => `${metric}/${arm}`) });
-  const buildSample = ({ metric, arm, kind }: BoundQuery, at: number): Sample => {
-    if (kind === 'measured') return { metric, arm, kind: 'value', value: 1, at };
-    if (!metricNames.includes(metric)) return { metric, arm, kind: 'no-data', why: 'empty' };
-    return { metric, arm, kind: 'counters', requests: [{ id: 'store', pod: null, points: [[at, 1]] }], failures: [] };
+    void calls.push({ verb, metrics: queries.map(({ metric, version }) => `${metric}/${version}`) });
+  const buildSample = ({ metric, version, kind }: BoundQuery, at: number): Sample => {
+    if (kind === 'measured') return { metric, version, kind: 'value', value: 1, at };
+    if (!metricNames.includes(metric)) return { metric, version, kind: 'no-data', why: 'empty' };
+    return {
+      metric,
+      version,
+      kind: 'counters',
+      requests: [{ id: 'store', pod: null, points: [[at, 1]] }],
+      failures: [],
+    };
   };
   return {
     asked: calls,
@@ -55,7 +61,7 @@ const createFakePrometheus = (metricNames: readonly string[]): MetricsProvider &
       const findings = missing.map(({ metric }) =>
         createFinding('query-no-data', { where: `metric "${metric}"`, message: 'The store has none.' }),
       );
-      return { findings, scrapeIntervalMs: 15_000, paceMs: 5_000 };
+      return { findings, scrapeIntervalMs: 15_000, minPollIntervalMs: 5_000 };
     },
     sample: async (queries, _from, to) => {
       recordCall('sample', queries);
@@ -75,11 +81,11 @@ const createTwoPodFixture = (): PodScrapeFixture => {
 };
 
 const podQuery = buildPodCounterQuery({ metric: 'app', requests: 'http_requests_total' });
-const podCanaryQuery = buildPodCounterQuery({ ...podQuery, arm: 'canary', pods: buildAppPodListRef('canary') });
+const podCanaryQuery = buildPodCounterQuery({ ...podQuery, version: 'canary', pods: buildAppPodListRef('canary') });
 const prometheusQuery = buildPodCounterQuery({ metric: 'mesh', requests: 'istio_requests_total' });
 const prometheusCanaryQuery = buildPodCounterQuery({
   ...prometheusQuery,
-  arm: 'canary',
+  version: 'canary',
   pods: buildAppPodListRef('canary'),
 });
 const listSampleOrigins = (samples: readonly Sample[]) =>
@@ -111,7 +117,7 @@ describe('combineMetricsProviders', () => {
     );
 
     expect(listSampleOrigins(samples)).toEqual([['store'], ['pod'], 'value', ['pod'], ['store']]);
-    expect(samples.map(({ metric, arm }) => `${metric}/${arm}`)).toEqual([
+    expect(samples.map(({ metric, version }) => `${metric}/${version}`)).toEqual([
       'mesh/stable',
       'app/stable',
       'p99/stable',
@@ -122,7 +128,7 @@ describe('combineMetricsProviders', () => {
       { verb: 'check', metrics: ['mesh/stable', 'p99/stable'] },
       { verb: 'sample', metrics: ['mesh/stable', 'p99/stable', 'mesh/canary'] },
     ]);
-    expect(check).toMatchObject({ scrapeIntervalMs: 15_000, counterIntervalMs: 1_000, paceMs: 1_000 });
+    expect(check).toMatchObject({ scrapeIntervalMs: 15_000, counterIntervalMs: 1_000, minPollIntervalMs: 1_000 });
     expect(check.findings).toMatchObject([{ rule: 'scrape-fallback', severity: 'warning', where: 'metric "mesh"' }]);
   });
 
@@ -150,7 +156,7 @@ describe('combineMetricsProviders', () => {
     const check = await source.check([query], scrapeSignal);
 
     expect(check.findings).toContainEqual(expect.objectContaining({ severity: 'error', allow: 'unseen-series' }));
-    expect(check).toMatchObject({ counterIntervalMs: 1_000, paceMs: 1_000 });
+    expect(check).toMatchObject({ counterIntervalMs: 1_000, minPollIntervalMs: 1_000 });
     expect(listSampleOrigins(await source.sample([query], SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal))).toEqual(
       [['pod']],
     );
@@ -319,17 +325,17 @@ describe('combineMetricsProviders', () => {
 
     expect(check).toEqual({
       findings: [],
-      notices: [],
+      planNotes: [],
       scrapeIntervalMs: 1_000,
       counterIntervalMs: 1_000,
-      paceMs: 1_000,
+      minPollIntervalMs: 1_000,
     });
     expect(samples).toMatchObject([{ requests: [{ pod: 's-1' }, { pod: 's-1' }] }, { requests: [{ pod: 'web-1' }] }]);
   });
 });
 
 describe('metrics providers configured by inputs', () => {
-  const buildSourcesSpec = (overrides: Partial<SourcesSpec>): SourcesSpec => ({
+  const buildSourcesSpec = (overrides: Partial<ProvidersSpec>): ProvidersSpec => ({
     prometheus: null,
     scrape: null,
     scrapeRouter: null,

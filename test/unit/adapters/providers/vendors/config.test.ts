@@ -59,9 +59,9 @@ describe('inputs of a metrics vendor', () => {
     '{"index": "a-*,b:c", "delay": "2m"}',
     "- index: 'a-*,b:c'\n- delay: 2m",
   ])('parses `store-settings` written as %j', (text) => {
-    const { store } = buildVendorSpec(buildVendorInputs('opensearch', { 'store-settings': text })).sources;
+    const { provider } = buildVendorSpec(buildVendorInputs('opensearch', { 'store-settings': text })).providers;
 
-    expect(store).toMatchObject({ delayMs: 120_000, settings: { index: 'a-*,b:c', time: '@timestamp' } });
+    expect(provider).toMatchObject({ delayMs: 120_000, settings: { index: 'a-*,b:c', time: '@timestamp' } });
   });
 
   test.each([
@@ -70,16 +70,16 @@ describe('inputs of a metrics vendor', () => {
     ['azure', { cloud: 'azure', resource: expect.stringContaining('https://api.loganalytics.') }],
   ])('derives the address and cloud login of %s without `store-url`', (name, login) => {
     expect(
-      buildVendorSpec(buildVendorInputs(name, { 'store-url': '', 'store-headers': '' })).sources.store?.login,
+      buildVendorSpec(buildVendorInputs(name, { 'store-url': '', 'store-headers': '' })).providers.provider?.login,
     ).toMatchObject(login);
   });
 
   test('signs requests to Amazon OpenSearch for the `es` service', () => {
-    const { sources } = buildVendorSpec(
+    const { providers } = buildVendorSpec(
       buildVendorInputs('opensearch', { 'store-headers': '', 'store-login': 'aws region=eu-west-1' }),
     );
 
-    expect(sources.store?.login).toMatchObject({ service: 'es', region: 'eu-west-1' });
+    expect(providers.provider?.login).toMatchObject({ service: 'es', region: 'eu-west-1' });
   });
 
   test.each(['store', 'store-url', 'store-settings', 'store-ca'])('rejects %s in the config file', (key) => {
@@ -101,7 +101,7 @@ describe('inputs of a metrics vendor', () => {
       buildVendorInputs('loki', { 'store-url': 'service://logs/loki:3100', 'store-headers': '' }),
     ];
     const resources = inputSets.map((inputs) =>
-      listMetricsProviderPermissions(buildVendorSpec({ ...inputs, scrape: 'off' }).sources).map(
+      listMetricsProviderPermissions(buildVendorSpec({ ...inputs, scrape: 'off' }).providers).map(
         ({ resource }) => resource,
       ),
     );
@@ -113,7 +113,9 @@ describe('inputs of a metrics vendor', () => {
     const metrics = `- { name: a, language: promql, requests: 'a{pod=~"{{pods}}"}', failures: 'b{pod=~"{{pods}}"}' }`;
 
     expect(
-      buildVendorSpec(buildVendorInputs('datadog', { metrics, scrape: 'auto' })).metrics.map(({ store }) => store),
+      buildVendorSpec(buildVendorInputs('datadog', { metrics, scrape: 'auto' })).metrics.map(
+        ({ provider }) => provider,
+      ),
     ).toEqual([undefined]);
   });
 
@@ -125,6 +127,6 @@ describe('inputs of a metrics vendor', () => {
       ),
     );
 
-    expect(metrics[0]?.store?.requests).toBe(4);
+    expect(metrics[0]?.provider?.requests).toBe(4);
   });
 });

@@ -92,9 +92,9 @@ describe('`store-settings`', () => {
     ['cloudwatch', 'region: cn-north-1', 'https://monitoring.cn-north-1.amazonaws.com.cn'],
     ['cloudwatch', 'region: eusc-de-east-1', 'https://monitoring.eusc-de-east-1.amazonaws.eu'],
   ])('derives the %s address from the settings %j: %s', (name, settings, url) => {
-    const { store } = buildVendorSpec({ ...buildProviderInputs(name, ''), 'store-settings': settings }).sources;
+    const { provider } = buildVendorSpec({ ...buildProviderInputs(name, ''), 'store-settings': settings }).providers;
 
-    expect(store?.address).toEqual({ kind: 'url', url });
+    expect(provider?.address).toEqual({ kind: 'url', url });
   });
 
   test.each([

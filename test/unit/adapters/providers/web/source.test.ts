@@ -13,7 +13,7 @@ import { startEndpointServer, WEB_ENDPOINT_SECRET } from './served.ts';
 const { signal } = new AbortController();
 const COMMON_QUERY_FIELDS = {
   metric: 'a',
-  arm: 'stable',
+  version: 'stable',
   replicaLabels: [],
   pods: createListRef(POD, 'shop'),
 } as const;
@@ -88,7 +88,7 @@ test('binds `{{pods}}` in a URL as one encoded parameter that matches whole name
 describe('web endpoint metrics', () => {
   test('requests the endpoint once per poll, and returns its raw counters even if they decrease', async () => {
     const { sample, requests } = await startRotatingEndpoint({ all: 90, failed: 2 }, { all: 5, failed: 0 });
-    const bothVersions = [buildWebCounterQuery(), { ...buildWebCounterQuery(), arm: 'canary' } as const];
+    const bothVersions = [buildWebCounterQuery(), { ...buildWebCounterQuery(), version: 'canary' } as const];
     await sample(bothVersions, 1);
 
     expect((await sample(bothVersions, 2))[0]).toMatchObject({
@@ -130,7 +130,7 @@ describe('web endpoint metrics', () => {
     await sample([buildWebCounterQuery()], 1);
     const onlySecondPoll = { requests: [{ points: [[2, 9]] }] };
 
-    expect(await sample([buildWebCounterQuery(), { ...buildWebCounterQuery(), arm: 'canary' }], 2)).toMatchObject([
+    expect(await sample([buildWebCounterQuery(), { ...buildWebCounterQuery(), version: 'canary' }], 2)).toMatchObject([
       onlySecondPoll,
       onlySecondPoll,
     ]);

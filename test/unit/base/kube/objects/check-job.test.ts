@@ -8,7 +8,7 @@ import type { Json } from '../../../../../src/base/util/units.ts';
 const target = { namespace: 'shop', deployment: 'checkout', rolloutId: 'r1', annotations: {} } as Target;
 
 const buildCheckJobSpec = (spec: Json, values = {}): unknown => {
-  const check = { file: 'k8s/a.yaml', withinMs: 60_000, at: 'start', manifest: { spec } } as const;
+  const check = { file: 'k8s/a.yaml', timeoutMs: 60_000, at: 'start', manifest: { spec } } as const;
   return (buildCheckJobCreateRequest(check, { target, step: 0, values, stateUid: 'u' }).body as { spec: unknown }).spec;
 };
 

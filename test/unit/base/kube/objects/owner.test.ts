@@ -169,7 +169,12 @@ describe('the tool that manages a route', () => {
   });
 
   test("waits 15 s for Argo CD's self-heal, and does not wait for Flux", () => {
-    const buildManagingTool = (tool: 'argo-cd' | 'kustomization') => ({ tool, name: null, namespace: null, set: null });
+    const buildManagingTool = (tool: 'argo-cd' | 'kustomization') => ({
+      tool,
+      name: null,
+      namespace: null,
+      applicationSet: null,
+    });
 
     expect(getSelfHealWaitMs([])).toBe(0);
     expect(getSelfHealWaitMs([buildManagingTool('kustomization')])).toBe(0);

@@ -8,7 +8,7 @@ import {
 import { countNewLogErrors, MAX_LINES_PER_READ } from '../../../../../src/core/analysis/logs/count-errors.ts';
 
 const START = Date.UTC(2026, 0, 2);
-const PERIOD = { ms: 10_000, cursor: null };
+const PERIOD = { durationMs: 10_000, cursor: null };
 const stampLines = (text: string, ms = 0): string =>
   text.replace(/^/gm, `${new Date(START + ms).toISOString().replace('Z', '000000Z')} `).concat('\n');
 

@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Sample } from '../../../../../src/base/model/sample.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import type { RolloutChanges } from '../../../../../src/base/model/update-rollout.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { Ms } from '../../../../../src/base/util/units.ts';
 import {
   findBypassTraffic,
@@ -20,24 +22,27 @@ const STAGE_START = 1_000_000;
 const DRAINED_AT = STAGE_START + 30_000;
 
 /** Builds a rollout that is updating stable while the route sends it no traffic. */
-const buildRolloutUpdatingStable = (change: Partial<Rollout> = {}): Rollout => ({
-  ...createInitialRollout(buildThreeStepPlan(), 0),
-  phase: 'promoting',
-  stage: createStageState('stable-ready', STAGE_START),
-  traffic: {
-    ...createInitialRollout(buildThreeStepPlan(), 0).traffic,
-    wanted: buildTrafficSplitFromWeight(10_000),
-    verified: buildTrafficSplitFromWeight(10_000),
-  },
-  ...change,
-});
+const buildRolloutUpdatingStable = (change: RolloutChanges = {}): Rollout =>
+  updateRollout(
+    createInitialRollout(buildThreeStepPlan(), 0),
+    {
+      phase: 'promoting',
+      stage: createStageState('stable-ready', STAGE_START),
+      traffic: {
+        ...createInitialRollout(buildThreeStepPlan(), 0).traffic,
+        desired: buildTrafficSplitFromWeight(10_000),
+        verified: buildTrafficSplitFromWeight(10_000),
+      },
+    },
+    change,
+  );
 
 type Points = readonly (readonly [at: Ms, value: number])[];
 
 const buildStableSamples = (...series: readonly Points[]): readonly Sample[] => [
   {
     metric: 'errors',
-    arm: 'stable',
+    version: 'stable',
     kind: 'counters',
     requests: series.map((points, index) => ({ id: `pod-${index}`, pod: null, points })),
     failures: [],
@@ -56,7 +61,7 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
 
     const after = recordBypassTraffic(buildRolloutUpdatingStable(), samples, DRAINED_AT + 21_000);
 
-    expect(after.outside).toEqual({ requests: 80, ms: 20_000 });
+    expect(after.analysis.bypassedRequests).toEqual({ requests: 80, ms: 20_000 });
     expect(findBypassTraffic(after)).toEqual({ perSecond: 4, at: 10_000 });
   });
 
@@ -68,7 +73,9 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
       [DRAINED_AT + 15_000, 8],
     ]);
 
-    expect(recordBypassTraffic(buildRolloutUpdatingStable(), samples, DRAINED_AT + 16_000).outside).toEqual({
+    expect(
+      recordBypassTraffic(buildRolloutUpdatingStable(), samples, DRAINED_AT + 16_000).analysis.bypassedRequests,
+    ).toEqual({
       requests: 15,
       ms: 15_000,
     });
@@ -91,13 +98,15 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
         buildRolloutUpdatingStable(),
         buildStableSamples(buildRisingPoints(STAGE_START, DRAINED_AT, 3)),
         DRAINED_AT,
-      ).outside,
+      ).analysis.bypassedRequests,
     ).toBeNull();
-    expect(recordBypassTraffic(buildRolloutUpdatingStable(), [], DRAINED_AT + 9_000).outside).toBeNull();
+    expect(
+      recordBypassTraffic(buildRolloutUpdatingStable(), [], DRAINED_AT + 9_000).analysis.bypassedRequests,
+    ).toBeNull();
     expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable())).toEqual(['errors']);
     const shared = {
       ...buildRolloutUpdatingStable().traffic,
-      wanted: buildTrafficSplitFromWeight(5_000),
+      desired: buildTrafficSplitFromWeight(5_000),
       verified: buildTrafficSplitFromWeight(5_000),
     };
     expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
@@ -106,7 +115,9 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
         buildRolloutUpdatingStable({ plan: buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }) }),
       ),
     ).toEqual([]);
-    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ undoes: true }))).toEqual([]);
+    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ promotion: { isUndoing: true } }))).toEqual(
+      [],
+    );
   });
 
   test('queries bypass traffic from the end of the drain, and at most five minutes back', () => {
@@ -118,35 +129,37 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
 });
 
 describe('bypass traffic during a step', () => {
-  const buildRolloutAfterStep = (observedShare: number, canary: number, stable: number): Rollout => ({
-    ...createInitialRollout(buildThreeStepPlan({ promoteAt: 'last-step' }), 0),
-    steps: [
-      {
-        weight: 5_000,
-        intervalMs: 30_000,
-        startedAt: 0,
-        verifiedAt: 0,
-        endedAt: 30_000,
-        heldMs: 30_000,
-        verification: 'V3',
-        observedShare,
-        verdict: 'passed',
-        metrics: [
+  const buildRolloutAfterStep = (observedShare: number, canary: number, stable: number): Rollout =>
+    updateRollout(createInitialRollout(buildThreeStepPlan({ promoteAt: 'last-step' }), 0), {
+      record: {
+        steps: [
           {
-            name: 'errors',
-            verdict: 'pass',
-            canary: 0,
-            stable: 0,
-            unit: null,
-            requests: { canary, stable },
-            failures: { canary: 0, stable: 0 },
-            odds: null,
-            explanation: '',
+            weight: 5_000,
+            intervalMs: 30_000,
+            startedAt: 0,
+            verifiedAt: 0,
+            endedAt: 30_000,
+            heldMs: 30_000,
+            verification: 'V3',
+            observedShare,
+            verdict: 'passed',
+            metrics: [
+              {
+                name: 'errors',
+                verdict: 'pass',
+                canary: 0,
+                stable: 0,
+                unit: null,
+                requests: { canary, stable },
+                failures: { canary: 0, stable: 0 },
+                odds: null,
+                explanation: '',
+              },
+            ],
           },
         ],
       },
-    ],
-  });
+    });
 
   test('reports stable’s requests beyond its share of the weight as bypass traffic', () => {
     expect(findBypassTraffic(buildRolloutAfterStep(4_000, 1_200, 1_800))).toEqual({
@@ -157,15 +170,17 @@ describe('bypass traffic during a step', () => {
 
   test('computes the bypass rate over the whole step, even if the weight was confirmed late', () => {
     const rollout = buildRolloutAfterStep(4_000, 1_200, 1_800);
-    const steps = rollout.steps.map((step) => ({ ...step, verifiedAt: 20_000 }));
+    const steps = rollout.record.steps.map((step) => ({ ...step, verifiedAt: 20_000 }));
 
-    expect(findBypassTraffic({ ...rollout, steps })?.perSecond).toBeCloseTo(20, 5);
+    expect(findBypassTraffic(updateRollout(rollout, { record: { steps } }))?.perSecond).toBeCloseTo(20, 5);
   });
 
   test('reports no bypass traffic for a share within chance, or if traffic is split by pods', () => {
     expect(findBypassTraffic(buildRolloutAfterStep(4_850, 1_455, 1_545))).toBeNull();
     const rollout = buildRolloutAfterStep(4_000, 1_200, 1_800);
-    expect(findBypassTraffic({ ...rollout, plan: { ...rollout.plan, abilities: POD_SPLIT_CAPABILITIES } })).toBeNull();
+    expect(
+      findBypassTraffic({ ...rollout, plan: { ...rollout.plan, capabilities: POD_SPLIT_CAPABILITIES } }),
+    ).toBeNull();
   });
 });
 
@@ -185,20 +200,21 @@ describe('the phrase "all traffic"', () => {
   });
 
   test('says "all traffic on the route" if a bypass was found or measured', () => {
-    expect(formatPlanAllTrafficPhrase({ target, beside: ['Ingress shop/checkout'] })).toBe('all traffic on the route');
-    const measured = {
-      ...createInitialRollout(buildThreeStepPlan({ target }), 0),
-      outside: { requests: 80, ms: 20_000 },
-    };
+    expect(formatPlanAllTrafficPhrase({ target, bypassingObjects: ['Ingress shop/checkout'] })).toBe(
+      'all traffic on the route',
+    );
+    const measured = updateRollout(createInitialRollout(buildThreeStepPlan({ target }), 0), {
+      analysis: { bypassedRequests: { requests: 80, ms: 20_000 } },
+    });
     expect(formatAllTrafficPhrase(measured)).toBe('all traffic on the route');
   });
 
   test('says "on the routes" for several routes, and "on the Service" without a route', () => {
     const targetWithTwoRoutes = { ...target, routes: [...target.routes, { ...route, name: 'admin' }] };
-    expect(formatPlanAllTrafficPhrase({ target: targetWithTwoRoutes, beside: ['Service shop/other'] })).toBe(
+    expect(formatPlanAllTrafficPhrase({ target: targetWithTwoRoutes, bypassingObjects: ['Service shop/other'] })).toBe(
       'all traffic on the routes',
     );
-    expect(formatPlanAllTrafficPhrase({ target: plan.target, beside: ['Service shop/other'] })).toBe(
+    expect(formatPlanAllTrafficPhrase({ target: plan.target, bypassingObjects: ['Service shop/other'] })).toBe(
       'all traffic on the Service',
     );
   });

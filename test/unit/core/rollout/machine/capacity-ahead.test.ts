@@ -21,8 +21,8 @@ const listEarlyScaleUps = (
 ): readonly EarlyScaleUp[] => {
   const scaleUps: EarlyScaleUp[] = [];
   const onEvent: WalkOptions['each'] = ({ before, after }) => {
-    for (const effect of after.open) {
-      const isNew = effect.id >= before.nextEffect && after.stage.name === 'bake';
+    for (const effect of after.effects.pending) {
+      const isNew = effect.id >= before.effects.nextId && after.stage.name === 'bake';
       if (!isNew || effect.kind !== 'write' || effect.intent.kind !== 'workload') continue;
       const { stage } = effect.intent;
       if (stage.kind === 'canary')
@@ -72,7 +72,7 @@ describe('scaling the canary ahead of the next step', () => {
   });
 
   test.each([
-    ['if pod counts set the weight', { abilities: POD_SPLIT_CAPABILITIES }, {}],
+    ['if pod counts set the weight', { capabilities: POD_SPLIT_CAPABILITIES }, {}],
     [
       'if the step needs approval',
       { steps: buildStepsWithInterval(30_000).map((step) => ({ ...step, approval: true })) },
@@ -80,7 +80,7 @@ describe('scaling the canary ahead of the next step', () => {
     ],
     [
       'if the job ends at this weight',
-      { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 2_000 } } },
+      { policy: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 2_000 } } },
       {},
     ],
   ] as const)('does not scale the canary ahead %s', (_, change, trouble) => {

@@ -7,10 +7,10 @@ const describeHeartbeat = (wanted: number, verified: number | null): string => {
   const rollout = buildTestRollout();
   const traffic = {
     ...rollout.traffic,
-    wanted: buildTrafficSplitFromWeight(wanted),
+    desired: buildTrafficSplitFromWeight(wanted),
     verified: verified === null ? null : buildTrafficSplitFromWeight(verified),
   };
-  return buildHeartbeatEntry({ ...rollout, traffic }, rollout.startedAt).text;
+  return buildHeartbeatEntry({ ...rollout, traffic }, rollout.record.startedAt).text;
 };
 
 test.each([

@@ -20,7 +20,7 @@ const buildDrainingRollout = (change: Parameters<typeof buildThreeStepPlan>[0] =
     ...rollout,
     phase: 'promoting',
     stage: { ...rollout.stage, name: 'drain', since: TRAFFIC_REMOVED_AT + 1_000, verifiedAt: TRAFFIC_REMOVED_AT },
-    traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(0) },
+    traffic: { ...rollout.traffic, desired: buildTrafficSplitFromWeight(0) },
   };
 };
 
@@ -32,7 +32,7 @@ const buildCounterSeries = (id: string, ...values: readonly number[]): Series =>
 });
 
 const recordDrainSeries = (rollout: Rollout, requests: readonly Series[]): Rollout => {
-  const sample: Sample = { metric: 'p99', arm: 'canary', kind: 'counters', requests, failures: [] };
+  const sample: Sample = { metric: 'p99', version: 'canary', kind: 'counters', requests, failures: [] };
   return recordDrainCounters(rollout, ['p99'], [sample], TRAFFIC_REMOVED_AT + 4_000);
 };
 
@@ -73,7 +73,7 @@ describe('drain detection for a canary with only `query` metrics', () => {
     const rollout = recordDrainCounters(
       buildDrainingRollout(),
       ['p99'],
-      [{ metric: 'p99', arm: 'canary', kind: 'no-data', why: 'empty' }],
+      [{ metric: 'p99', version: 'canary', kind: 'no-data', why: 'empty' }],
       TRAFFIC_REMOVED_AT,
     );
 
@@ -104,7 +104,7 @@ describe('drain detection for a canary with only `query` metrics', () => {
 
   test('does not read drain counters if there is a counter metric, or if traffic is split by pods', () => {
     expect(
-      [{}, { metrics: [P99_THRESHOLD_METRIC, COUNTED_ERROR_METRIC] }, { abilities: POD_SPLIT_CAPABILITIES }].map(
+      [{}, { metrics: [P99_THRESHOLD_METRIC, COUNTED_ERROR_METRIC] }, { capabilities: POD_SPLIT_CAPABILITIES }].map(
         (change) => shouldReadDrainCounters(buildDrainingRollout(change)),
       ),
     ).toEqual([true, false, false]);

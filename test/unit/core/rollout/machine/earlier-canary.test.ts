@@ -17,9 +17,9 @@ const buildCumulativeSeries = (counts: readonly number[]): readonly Series[] => 
   return [{ id: '[]', pod: null, points }];
 };
 
-const buildBucketedSample = (arm: VersionRole, failures: readonly number[]): Sample => ({
+const buildBucketedSample = (version: VersionRole, failures: readonly number[]): Sample => ({
   metric: 'errors',
-  arm,
+  version,
   kind: 'counters',
   requests: buildCumulativeSeries([300, 300, 300]),
   failures: buildCumulativeSeries(failures),
@@ -32,7 +32,7 @@ describe('the metrics provider’s time bucket in which a rollout begins', () =>
     ['counts if no earlier canary failed', [0, 100, 0], 'failed'],
   ])('the rollout’s first time bucket %s', (_is, failures, verdict) => {
     const rollout = withCurrentStep(
-      buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, store: DATADOG_PROVIDER }] }),
+      buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, provider: DATADOG_PROVIDER }] }),
       0,
     );
     const samples = [buildBucketedSample('canary', failures), buildBucketedSample('stable', [0, 0, 0])];

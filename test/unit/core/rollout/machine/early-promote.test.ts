@@ -29,7 +29,8 @@ test('a `promote` takes effect immediately if the canary has been analysed', () 
   runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS, {
     ...buildPromoteCommandOptions(20_000),
     each: ({ before, after, event }) => {
-      if (before.phase === 'progressing' && after.phase === 'promoting') startedAt.push(event.now - after.startedAt);
+      if (before.phase === 'progressing' && after.phase === 'promoting')
+        startedAt.push(event.now - after.record.startedAt);
     },
   });
 

@@ -8,11 +8,17 @@ import { NO_SIMULATED_FAULTS } from '../world.ts';
 
 test('a `promote` after a failed stable was fixed discards the old evidence and updates stable again', () => {
   const { rollout } = runSimulatedRollout(buildThreeStepPlan(), { ...NO_SIMULATED_FAULTS, stableErrors: 0.4 });
-  const now = (rollout.finishedAt ?? 0) + 600_000;
-  const command = { name: 'promote', rolloutId: null, by: 'octocat', id: 'c1', raw: 'promote' } as const;
+  const now = (rollout.record.finishedAt ?? 0) + 600_000;
+  const command = {
+    name: 'promote',
+    rolloutId: null,
+    sender: 'octocat',
+    id: 'c1',
+    annotationValue: 'promote',
+  } as const;
   const after = applyRolloutEvent(reopenSavedRollout(rollout, null, now), { kind: 'commanded', now, command });
-  const listEvidence = ({ metrics }: typeof rollout) =>
-    metrics.flatMap(({ streams }) => streams.map((stream) => stream.evidence));
+  const listEvidence = ({ analysis }: typeof rollout) =>
+    analysis.metrics.flatMap(({ streams }) => streams.map((stream) => stream.evidence));
 
   expect([rollout.phase, rollout.reason?.code]).toEqual(['halted', 'promote-failed']);
   expect(listEvidence(rollout)).not.toEqual([NO_EVIDENCE]);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
 import { buildStatusWithInstances } from '../counting.ts';
 import {
@@ -89,7 +90,7 @@ describe('evidence across the stages of a rollout', () => {
     });
 
     expect(getFirstMetricState(before).verdict.kind).toBe('failed');
-    expect(getFirstMetricState(after).subject).toBe('stable');
+    expect(getFirstMetricState(after).versionUnderTest).toBe('stable');
     expect(getFirstMetricEvidence(after).subject).toEqual({ requests: 10, failures: 0 });
     expect(getFirstMetricState(after).streams[0]?.total.canary).toEqual({ requests: 60, failures: 10 });
     expect(getFirstMetricState(after).verdict.kind).not.toBe('failed');
@@ -121,7 +122,7 @@ describe('evidence across the stages of a rollout', () => {
     const silent = recordCounterTotals(withCurrentStep(before, 1), 10, {});
     const after = recordCounterTotals(silent, 15, { canary: [2, 130], stable: [4, 870] });
 
-    expect(getFirstMetricState(silent).noDataWhy).toBe('no data from the canary');
+    expect(getFirstMetricState(silent).noDataReason).toBe('no data from the canary');
     expect(getFirstMetricEvidence(silent)).toBe(getFirstMetricEvidence(before));
     expect(getFirstMetricEvidence(after).starts.map(({ step, subject }) => [step, subject.requests])).toEqual([
       [0, 130],
@@ -143,7 +144,7 @@ describe('analysis while one version has weight 0', () => {
   ];
   const withAllTrafficOnCanary = (rollout: Rollout): Rollout => ({
     ...withCurrentStep(rollout, 1),
-    traffic: { ...rollout.traffic, wanted: buildTrafficSplitFromWeight(10_000) },
+    traffic: { ...rollout.traffic, desired: buildTrafficSplitFromWeight(10_000) },
   });
 
   test('compares a canary that has all traffic with stable’s earlier counts', () => {
@@ -183,7 +184,7 @@ describe('analysis while one version has weight 0', () => {
   });
 
   test('never falls back to stable’s earlier counts if traffic is split by pods', () => {
-    const plan: Partial<Plan> = { abilities: POD_SPLIT_CAPABILITIES };
+    const plan: Partial<Plan> = { capabilities: POD_SPLIT_CAPABILITIES };
     const before = withAllTrafficOnCanary(recordPolls(buildRolloutAtFirstWeight(plan), baselinePolls));
     const late = recordCounterTotals(before, 15, { canary: [140, 5_000], stable: [40, 4_000] });
 
@@ -192,16 +193,16 @@ describe('analysis while one version has weight 0', () => {
 });
 
 describe('dry-run analysis', () => {
-  const dryRunRollout = buildRolloutAtFirstWeight({ judgement: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } });
+  const dryRunRollout = buildRolloutAtFirstWeight({ analysis: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } });
 
   test('records only the first time that a dry run would have rolled back', () => {
     const first = recordPolls(dryRunRollout, FAILING_POLLS);
     const worse = recordCounterTotals(first, 10, { canary: [40, 60], stable: [1, 900] });
 
-    expect(getFirstMetricState(first).wouldHave).toMatchObject({ at: ROLLOUT_START + 5_000, step: 0 });
-    expect(getFirstMetricState(first).wouldHave?.explanation).toContain('canary 33% (10/30)');
+    expect(getFirstMetricState(first).dryRunFailure).toMatchObject({ at: ROLLOUT_START + 5_000, step: 0 });
+    expect(getFirstMetricState(first).dryRunFailure?.explanation).toContain('canary 33% (10/30)');
     expect(getFirstMetricState(worse).verdict.explanation).toContain('canary 67% (40/60)');
-    expect(getFirstMetricState(worse).wouldHave).toBe(getFirstMetricState(first).wouldHave);
+    expect(getFirstMetricState(worse).dryRunFailure).toBe(getFirstMetricState(first).dryRunFailure);
   });
 
   test('records a would-be rollback for a single dry-run metric', () => {
@@ -210,11 +211,11 @@ describe('dry-run analysis', () => {
       FAILING_POLLS,
     );
 
-    expect(getFirstMetricState(rollout).wouldHave?.at).toBe(ROLLOUT_START + 5_000);
+    expect(getFirstMetricState(rollout).dryRunFailure?.at).toBe(ROLLOUT_START + 5_000);
   });
 
   test('records no would-be rollback for a metric that is not a dry run', () => {
-    expect(getFirstMetricState(recordPolls(buildRolloutAtFirstWeight(), FAILING_POLLS)).wouldHave).toBeNull();
+    expect(getFirstMetricState(recordPolls(buildRolloutAtFirstWeight(), FAILING_POLLS)).dryRunFailure).toBeNull();
   });
 
   test('records a would-be rollback for a dry-run threshold', () => {
@@ -222,11 +223,11 @@ describe('dry-run analysis', () => {
     const slow = recordMetricSamples(
       measured,
       ['p99'],
-      [{ metric: 'p99', arm: 'canary', kind: 'value', value: 0.8, at: ROLLOUT_START }],
+      [{ metric: 'p99', version: 'canary', kind: 'value', value: 0.8, at: ROLLOUT_START }],
       ROLLOUT_START + 5_000,
     );
 
-    expect(getFirstMetricState(slow).wouldHave?.explanation).toBe(
+    expect(getFirstMetricState(slow).dryRunFailure?.explanation).toBe(
       'canary value 800 ms exceeds the threshold of 500 ms',
     );
   });
@@ -239,7 +240,9 @@ test('continues a step that was held for `no-data-timeout`, unless the metric fa
       [2, 1_900],
     ],
   ];
-  const heldToLimit = { ...buildRolloutAtFirstWeight(), suspectedMs: buildThreeStepPlan().timings.noDataMs };
+  const heldToLimit = updateRollout(buildRolloutAtFirstWeight(), {
+    analysis: { suspectedMs: buildThreeStepPlan().timings.noDataTimeoutMs },
+  });
 
   expect(getFirstMetricState(recordPolls(buildRolloutAtFirstWeight(), suspicious)).verdict.kind).toBe('held');
   expect(getFirstMetricState(recordPolls(heldToLimit, suspicious)).verdict.kind).toBe('pass');
@@ -249,17 +252,24 @@ test('continues a step that was held for `no-data-timeout`, unless the metric fa
 describe('incomplete latency histograms', () => {
   const plan: Partial<Plan> = {
     metrics: [LATENCY_HISTOGRAM_METRIC],
-    judgement: {
+    analysis: {
       ...DEFAULT_PLANNED_ANALYSIS,
-      metrics: { latency: { phi: 1, tolerance: 1.1, bounds: [0.1, 0.5], part: 1, history: null } },
+      metrics: {
+        latency: { dispersion: 1, tolerance: 1.1, latencyBounds: [0.1, 0.5], evidenceShare: 1, history: null },
+      },
     },
   };
   const buildSamples = (bounds: readonly number[]) =>
-    (['canary', 'stable'] as const).map((arm) => ({
+    (['canary', 'stable'] as const).map((version) => ({
       metric: 'latency',
-      arm,
+      version,
       kind: 'buckets' as const,
-      buckets: bounds.map((bound) => ({ id: arm, pod: arm, bound, points: [[ROLLOUT_START + 1_000, 5]] as const })),
+      buckets: bounds.map((bound) => ({
+        id: version,
+        pod: version,
+        bound,
+        points: [[ROLLOUT_START + 1_000, 5]] as const,
+      })),
     }));
   const getNoDataReason = (bounds: readonly number[], bound: number | null = 0.5): string | null =>
     getFirstMetricState(
@@ -269,7 +279,7 @@ describe('incomplete latency histograms', () => {
         buildSamples(bounds),
         ROLLOUT_START + 1_000,
       ),
-    ).noDataWhy;
+    ).noDataReason;
 
   test('reports no data if the histogram lacks the user’s `bound` or +Inf, but not an automatic bound', () => {
     expect(getNoDataReason([0.1, 0.5, Number.POSITIVE_INFINITY])).toBeNull();
@@ -279,15 +289,15 @@ describe('incomplete latency histograms', () => {
   });
 
   test('reports no data if a latency query does not return a histogram', () => {
-    const samples = (['canary', 'stable'] as const).map((arm) => ({
-      ...buildErrorCounterSample(arm, [0, 5], ROLLOUT_START + 1_000),
+    const samples = (['canary', 'stable'] as const).map((version) => ({
+      ...buildErrorCounterSample(version, [0, 5], ROLLOUT_START + 1_000),
       metric: 'latency',
     }));
 
     expect(
       getFirstMetricState(
         recordMetricSamples(buildRolloutAtFirstWeight(plan), ['latency'], samples, ROLLOUT_START + 1_000),
-      ).noDataWhy,
+      ).noDataReason,
     ).toBe('no histogram buckets from the canary');
   });
 });
@@ -295,8 +305,13 @@ describe('incomplete latency histograms', () => {
 test('truncates pod names to 253 characters', () => {
   const longPodName = 'p'.repeat(70_000);
   const polls = [0, 5].map((seconds) =>
-    ['canary', 'stable'].map((arm) =>
-      buildErrorCounterSample(arm as 'canary', [seconds, seconds * 9], ROLLOUT_START + seconds * 1_000, longPodName),
+    ['canary', 'stable'].map((version) =>
+      buildErrorCounterSample(
+        version as 'canary',
+        [seconds, seconds * 9],
+        ROLLOUT_START + seconds * 1_000,
+        longPodName,
+      ),
     ),
   );
   const after = polls.reduce(
@@ -315,8 +330,8 @@ test.each([
   (pod, expectedText) => {
     const statuses = { canary: buildStatusWithInstances({}), stable: buildStatusWithInstances({}) };
     const buildSamples = (at: number, value: number) =>
-      (['canary', 'stable'] as const).map((arm) =>
-        buildErrorCounterSample(arm, [0, value], at, arm === 'canary' ? pod : 'stable-1'),
+      (['canary', 'stable'] as const).map((version) =>
+        buildErrorCounterSample(version, [0, value], at, version === 'canary' ? pod : 'stable-1'),
       );
     const counterValues = [10, 20, 15, 15, 12, 12].entries();
     let rollout = buildRolloutAtFirstWeight();
@@ -326,6 +341,6 @@ test.each([
       rollout = { ...rollout, observation: { ...EMPTY_OBSERVATION, ...statuses, at: at + 100 } };
     }
 
-    expect(rollout.warnings).toEqual([expect.stringContaining(expectedText)]);
+    expect(rollout.record.warnings).toEqual([expect.stringContaining(expectedText)]);
   },
 );

@@ -13,7 +13,9 @@ const listStatesWithOpenWrite = (): readonly (readonly [Rollout, WriteEffect])[]
   const states: (readonly [Rollout, WriteEffect])[] = [];
   runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS, {
     each: ({ after }) => {
-      const write = after.open.find((effect): effect is WriteEffect => effect.kind === 'write' && !effect.superseded);
+      const write = after.effects.pending.find(
+        (effect): effect is WriteEffect => effect.kind === 'write' && !effect.superseded,
+      );
       if (write !== undefined && after.observation !== null) states.push([after, write]);
     },
   });

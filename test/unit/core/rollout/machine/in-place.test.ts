@@ -17,11 +17,11 @@ const withStatusChanges = (status: VersionStatus | null | undefined, change: Par
 };
 
 const applyWakeEvent = (rollout: Rollout, now: number): Rollout => {
-  const wake = rollout.open.find(({ kind }) => kind === 'wake');
+  const wake = rollout.effects.pending.find(({ kind }) => kind === 'wake');
   return applyRolloutEvent(rollout, { kind: 'woke', effect: wake?.id ?? -1, now });
 };
 
-const getPhaseStageAndWeight = ({ phase, stage, traffic }: Rollout) => [phase, stage.name, traffic.wanted.canary];
+const getPhaseStageAndWeight = ({ phase, stage, traffic }: Rollout) => [phase, stage.name, traffic.desired.canary];
 
 describe('stable’s update with `promote-at: last-step`', () => {
   test('moves as much traffic as the canary can take off a stable that runs a different digest', () => {
@@ -89,7 +89,7 @@ describe('fallback to the canary after a failed update with `promote-at: last-st
     const cancelled = applyRolloutEvent(waiting, {
       kind: 'cancel-requested',
       now: waiting.stage.since,
-      wayBackSent: false,
+      rollbackSent: false,
     });
     expect(getPhaseStageAndWeight(cancelled)).toEqual(getPhaseStageAndWeight(waiting));
   });
@@ -97,12 +97,12 @@ describe('fallback to the canary after a failed update with `promote-at: last-st
   test('updates stable again on `promote` after halting with all traffic on the canary', () => {
     const halted = findInPlaceState(({ phase }) => phase === 'halted', { stableErrors: 0.4 });
     expect(getPhaseStageAndWeight(halted)).toEqual(['halted', 'keep-canary', 10_000]);
-    const reopened = reopenSavedRollout(halted, null, halted.finishedAt ?? 0);
+    const reopened = reopenSavedRollout(halted, null, halted.record.finishedAt ?? 0);
 
     const after = applyRolloutEvent(reopened, {
       kind: 'commanded',
-      now: (halted.finishedAt ?? 0) + 1_000,
-      command: { name: 'promote', rolloutId: null, by: 'octocat', id: null, raw: 'promote' },
+      now: (halted.record.finishedAt ?? 0) + 1_000,
+      command: { name: 'promote', rolloutId: null, sender: 'octocat', id: null, annotationValue: 'promote' },
     });
 
     expect(getPhaseStageAndWeight(after)).toEqual(['promoting', 'update-stable', 10_000]);

@@ -22,21 +22,21 @@ const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> 
   });
 
 const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
-  const { target, run, abilities, stableTemplate, fromImages, uids, original } = buildThreeStepPlan();
+  const { target, run, capabilities, stableTemplateHash, fromImages, uids, originalRoutes } = buildThreeStepPlan();
   return {
     target,
     run,
-    abilities,
-    stableTemplate,
+    capabilities,
+    stableTemplateHash,
     fromImages,
     uids,
-    original,
+    originalRoutes,
     settleMs: 2_000,
-    revertMs: 0,
+    revertWaitMs: 0,
     stableReplicas: 10,
     scrapeIntervalMs: 15_000,
     counterIntervalMs: null,
-    paceMs: 5_000,
+    minPollIntervalMs: 5_000,
     metrics: [],
     calibrations: {},
     readsPerPoll: 3,
@@ -62,14 +62,16 @@ describe('a plan that splits traffic by requests', () => {
   });
 
   test('rounds weights to the router’s granularity, never to 0 or 100, and sizes the canary for the result', () => {
-    const coarseCapabilities = { ...buildThreeStepPlan().abilities, granularity: 100 };
+    const coarseCapabilities = { ...buildThreeStepPlan().capabilities, granularity: 100 };
 
     const { steps } = buildPlanOrThrow(
       buildSpecWithWeights([10, 250, 1_000, 9_990, 10_000]),
-      buildPlanInputs({ abilities: coarseCapabilities, stableReplicas: 200 }),
+      buildPlanInputs({ capabilities: coarseCapabilities, stableReplicas: 200 }),
     );
 
-    expect(steps.map(({ asked, weight, canaryReplicas }) => [asked, weight, canaryReplicas])).toEqual([
+    expect(
+      steps.map(({ configuredWeight, weight, canaryReplicas }) => [configuredWeight, weight, canaryReplicas]),
+    ).toEqual([
       [10, 100, 2],
       [250, 300, 6],
       [1_000, 1_000, 20],
@@ -83,31 +85,33 @@ describe('a plan that splits traffic by requests', () => {
 
     expect(timings).toEqual({
       timeoutMs: 1,
-      readyMs: 2,
+      readyTimeoutMs: 2,
       drainMs: 3,
-      noDataMs: 4,
-      verifyMs: 60_000,
+      noDataTimeoutMs: 4,
+      verifyTimeoutMs: 60_000,
       settleMs: 2_000,
-      standMs: 2_000,
-      observeMs: 5_000,
-      counterMs: 15_000,
-      sampleMs: 15_000,
+      revertWaitMs: 2_000,
+      pollIntervalMs: 5_000,
+      counterIntervalMs: 15_000,
+      queryIntervalMs: 15_000,
       minWindowMs: 60_000,
-      returnMs: 5_000,
+      finalHoldMs: 5_000,
     });
   });
 
   test('waits after adding the canary backend for as long as the route’s owner may need to revert it', () => {
-    expect(buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs({ revertMs: 15_000 })).timings).toMatchObject({
+    expect(
+      buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs({ revertWaitMs: 15_000 })).timings,
+    ).toMatchObject({
       settleMs: 2_000,
-      standMs: 15_000,
+      revertWaitMs: 15_000,
     });
   });
 
   test('polls the cluster less often if a poll needs more reads', () => {
-    expect(buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs({ readsPerPoll: 9 })).timings.observeMs).toBe(
-      15_000,
-    );
+    expect(
+      buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs({ readsPerPoll: 9 })).timings.pollIntervalMs,
+    ).toBe(15_000);
   });
 
   test('does not warn about a 15s scrape interval that measures slightly longer', () => {
@@ -134,12 +138,12 @@ describe('a plan that splits traffic by requests', () => {
 
 describe('a plan that splits traffic by pods', () => {
   const buildPodSplitInputs = (stableReplicas: number): PlanInputs =>
-    buildPlanInputs({ abilities: POD_SPLIT_CAPABILITIES, stableReplicas });
+    buildPlanInputs({ capabilities: POD_SPLIT_CAPABILITIES, stableReplicas });
 
   test('ends the default steps at 50% if traffic is split by pods', () => {
     const { steps } = buildPlanOrThrow(buildSpecWithWeights(DEFAULT_WEIGHTS), buildPodSplitInputs(20));
 
-    expect(steps.map(({ asked, canaryReplicas }) => [asked, canaryReplicas])).toEqual([
+    expect(steps.map(({ configuredWeight, canaryReplicas }) => [configuredWeight, canaryReplicas])).toEqual([
       [500, 2],
       [1_000, 3],
       [2_000, 5],
@@ -150,7 +154,9 @@ describe('a plan that splits traffic by pods', () => {
   test('merges steps that need the same number of pods, and reports it', () => {
     const result = buildRolloutPlan(buildSpecWithWeights([2_000, 2_500, 5_000]), buildPodSplitInputs(3));
 
-    expect(result.ok && result.value.plan.steps.map(({ asked, weight }) => [asked, weight])).toEqual([
+    expect(
+      result.ok && result.value.plan.steps.map(({ configuredWeight, weight }) => [configuredWeight, weight]),
+    ).toEqual([
       [2_500, 2_500],
       [5_000, 5_000],
     ]);
@@ -166,7 +172,9 @@ describe('a plan that splits traffic by pods', () => {
   test('gives the first step one pod, even if that far exceeds its weight', () => {
     const { steps } = buildPlanOrThrow(buildSpecWithWeights([500, 5_000]), buildPodSplitInputs(3));
 
-    expect(steps.map(({ asked, weight, canaryReplicas }) => [asked, weight, canaryReplicas])).toEqual([
+    expect(
+      steps.map(({ configuredWeight, weight, canaryReplicas }) => [configuredWeight, weight, canaryReplicas]),
+    ).toEqual([
       [500, 2_500, 1],
       [5_000, 5_000, 3],
     ]);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { MetricState, Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../../src/base/model/sample.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
 import { computeObservedShare } from '../../../../../src/core/rollout/machine/observed-share.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
@@ -26,12 +27,12 @@ const buildRequestSample = (version: 'stable' | 'canary', totals: readonly numbe
       points: totals.map((total, second) => [START + second * 1_000 + index * 100, total]),
     }),
   );
-  return { metric: 'errors', arm: version, kind: 'counters', requests, failures: [] };
+  return { metric: 'errors', version: version, kind: 'counters', requests, failures: [] };
 };
 
 const recordTotals = (rollout: Rollout, totals: readonly number[]): MetricState => {
   const samples = [buildRequestSample('canary', totals), buildRequestSample('stable', totals)];
-  const [metric] = recordMetricSamples(rollout, ['errors'], samples, START + totals.length * 1_000).metrics;
+  const [metric] = recordMetricSamples(rollout, ['errors'], samples, START + totals.length * 1_000).analysis.metrics;
   if (metric === undefined) throw new Error('the plan has no metric');
   return metric;
 };
@@ -47,7 +48,7 @@ test('does not inflate the observed share of a version that was scraped once mor
   ];
   const rollout = recordMetricSamples(buildRolloutAtVerifiedWeight(), ['errors'], samples, START + 8_000);
 
-  expect(rollout.metrics[0]?.share).toEqual({ canary: 150, stable: 180 });
+  expect(rollout.analysis.metrics[0]?.share).toEqual({ canary: 150, stable: 180 });
   expect(computeObservedShare(rollout)).toBe(5_000);
 });
 
@@ -55,15 +56,18 @@ test('reports no observed share while only the canary has been scraped twice', (
   const samples = [buildRequestSample('canary', [0, 50]), buildRequestSample('stable', [900])];
   const rollout = recordMetricSamples(buildRolloutAtVerifiedWeight(), ['errors'], samples, START + 2_000);
 
-  expect(rollout.metrics[0]?.share).toEqual({ canary: 150, stable: 0 });
+  expect(rollout.analysis.metrics[0]?.share).toEqual({ canary: 150, stable: 0 });
   expect(computeObservedShare(rollout)).toBeNull();
 });
 
 test('counts idle scrapes, and resets the count when a request arrives', () => {
   const quiet = recordTotals(buildRolloutAtVerifiedWeight(), [5, 5, 5]);
-  const busy = recordTotals({ ...buildRolloutAtVerifiedWeight(), metrics: [quiet] }, [5, 5, 5, 6]);
+  const busy = recordTotals(
+    updateRollout(buildRolloutAtVerifiedWeight(), { analysis: { metrics: [quiet] } }),
+    [5, 5, 5, 6],
+  );
 
-  expect([quiet.quietScrapes, busy.quietScrapes]).toEqual([2, 0]);
+  expect([quiet.idleScrapes, busy.idleScrapes]).toEqual([2, 0]);
 });
 
 describe('the observed share when a counter decreases without a pod restart', () => {
@@ -80,7 +84,7 @@ describe('the observed share when a counter decreases without a pod restart', ()
     valueAtSecond: (second: number) => number,
   ): Sample => ({
     metric: 'errors',
-    arm: version,
+    version: version,
     kind: 'counters',
     requests: [{ id: version, pod: version, points: buildPoints(until, scrapes, valueAtSecond) }],
     failures: [],
@@ -104,7 +108,7 @@ describe('the observed share when a counter decreases without a pod restart', ()
     }, buildRolloutAtVerifiedWeight());
   const resettingCounter = (second: number): number => (second < 5 ? 5_000 + second * 10 : (second - 5) * 10);
   const getShareCounts = (rollout: Rollout): readonly (number | undefined)[] =>
-    [rollout.metrics[0]?.share].flatMap((share) => [share?.canary, share?.stable]);
+    [rollout.analysis.metrics[0]?.share].flatMap((share) => [share?.canary, share?.stable]);
 
   test('freezes the observed share while a counter decrease is unexplained', () => {
     expect(getShareCounts(recordPollsUntil(5, resettingCounter))).toEqual([40, 40]);

@@ -20,12 +20,12 @@ export const findFirstSimulatedState = (
   return states[0];
 };
 
-export const hasOpenPoll = ({ open }: Rollout): boolean => open.some(({ kind }) => kind === 'observe');
+export const hasOpenPoll = ({ effects }: Rollout): boolean => effects.pending.some(({ kind }) => kind === 'observe');
 
 /** Completes the open cluster poll with the previous observation, overridden by `change`. */
 export const applyObservedEvent = (rollout: Rollout, change: Partial<Observation>): Rollout => {
-  const effect = rollout.open.find((candidate) => candidate.kind === 'observe');
+  const effect = rollout.effects.pending.find((candidate) => candidate.kind === 'observe');
   if (effect === undefined || rollout.observation === null) throw new Error('no poll is open');
-  const observation = { ...rollout.observation, at: effect.since, asked: effect.want, ...change };
+  const observation = { ...rollout.observation, at: effect.since, desiredTraffic: effect.desired, ...change };
   return applyRolloutEvent(rollout, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
 };

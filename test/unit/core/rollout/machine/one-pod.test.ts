@@ -30,7 +30,7 @@ const explainVerdictWithOtherPods = (others: readonly Series[]): string => {
   };
   const canary: Sample = {
     metric: 'errors',
-    arm: 'canary',
+    version: 'canary',
     kind: 'counters',
     requests: [buildPodSeries('a', 100), ...others],
     failures: [buildPodSeries('a', 50)],

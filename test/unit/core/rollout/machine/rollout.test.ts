@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
 import type { MetricState, Rollout, StageName } from '../../../../../src/base/model/rollout.ts';
 import type { RolloutEvent } from '../../../../../src/base/model/rollout-events.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { describeDrainWait, isDrainConfirmed } from '../../../../../src/core/rollout/machine/drain.ts';
 import { reopenSavedRollout } from '../../../../../src/core/rollout/machine/reopen.ts';
@@ -22,7 +23,7 @@ const findLastStateOfStage = (
     { ...NO_SIMULATED_FAULTS, ...faults },
     {
       each: ({ after }) => {
-        if (after.stage.name === name && after.finishedAt === null) lastState = after;
+        if (after.stage.name === name && after.record.finishedAt === null) lastState = after;
       },
     },
   );
@@ -30,10 +31,10 @@ const findLastStateOfStage = (
   return lastState;
 };
 
-const withMetric = (rollout: Rollout, change: Partial<MetricState>): Rollout => ({
-  ...rollout,
-  metrics: rollout.metrics.map((metric) => ({ ...metric, ...change })),
-});
+const withMetric = (rollout: Rollout, change: Partial<MetricState>): Rollout =>
+  updateRollout(rollout, {
+    analysis: { metrics: rollout.analysis.metrics.map((metric) => ({ ...metric, ...change })) },
+  });
 
 /** Builds a rollout at the end of a step with this weight, and with these request counts observed over 10 scrapes. */
 const buildStepEndWithShare = (weight: number, canary: number, stable: number, change: Partial<Plan> = {}): Rollout => {
@@ -41,7 +42,7 @@ const buildStepEndWithShare = (weight: number, canary: number, stable: number, c
   const held: Rollout = {
     ...rollout,
     stage: { ...rollout.stage, heldMs: 30_000 },
-    traffic: { ...rollout.traffic, wanted: { ...rollout.traffic.wanted, canary: weight } },
+    traffic: { ...rollout.traffic, desired: { ...rollout.traffic.desired, canary: weight } },
   };
   return withMetric(held, { share: { canary, stable }, shareScrapes: 10 });
 };
@@ -65,7 +66,7 @@ describe('the canary’s observed share of requests', () => {
   test('does not check the observed share if traffic is split by pods', () => {
     expect(
       findMetricFailure(
-        buildStepEndWithShare(5_000, 9_000, 1_000, { abilities: POD_SPLIT_CAPABILITIES }),
+        buildStepEndWithShare(5_000, 9_000, 1_000, { capabilities: POD_SPLIT_CAPABILITIES }),
         SIMULATION_START,
       ),
     ).toBeNull();
@@ -86,7 +87,7 @@ describe('draining the canary', () => {
   });
   const idleMetric = {
     share: { canary: 0, stable: 9 },
-    quietScrapes: 2,
+    idleScrapes: 2,
     noDataSince: null,
     sampledAt: SIMULATION_START,
   };
@@ -95,7 +96,7 @@ describe('draining the canary', () => {
     ['ends after two scrapes without a request', idleMetric, 100, null],
     [
       'continues after only one scrape without a request',
-      { ...idleMetric, quietScrapes: 1 },
+      { ...idleMetric, idleScrapes: 1 },
       100,
       'the canary to drain',
     ],
@@ -118,8 +119,8 @@ describe('draining the canary', () => {
   });
 
   test('ends the drain after one idle scrape if scrapes are 15s apart', () => {
-    const rollout = buildDrainingRollout({ ...idleMetric, quietScrapes: 1 });
-    const timings = { ...rollout.plan.timings, counterMs: 15_000 };
+    const rollout = buildDrainingRollout({ ...idleMetric, idleScrapes: 1 });
+    const timings = { ...rollout.plan.timings, counterIntervalMs: 15_000 };
 
     expect(describeDrainWait({ ...rollout, plan: { ...rollout.plan, timings } }, SIMULATION_START + 100)).toBeNull();
   });
@@ -157,7 +158,7 @@ describe('analysis of the updated stable', () => {
   const everyFiveMinutes = {
     ...buildThreeStepPlan().timings,
     minWindowMs: 1_200_000,
-    noDataMs: 300_000,
+    noDataTimeoutMs: 300_000,
     timeoutMs: 36_000_000,
   };
   const metrics = [{ ...P99_THRESHOLD_METRIC, query: 'sum(rate(slow_total[{{window}}]))' }];
@@ -168,11 +169,11 @@ describe('analysis of the updated stable', () => {
       latency: 0.1,
     });
 
-    expect([rollout.phase, rollout.warnings]).toEqual(['promoted', []]);
+    expect([rollout.phase, rollout.record.warnings]).toEqual(['promoted', []]);
   });
 
   test('moves on once each metric of the updated stable has a value, after two scrapes and a second', () => {
-    const quick = { metrics, timings: { ...buildThreeStepPlan().timings, returnMs: 2_000 } };
+    const quick = { metrics, timings: { ...buildThreeStepPlan().timings, finalHoldMs: 2_000 } };
 
     const { verifiedAt } = findLastStateOfStage('return-some', quick).stage;
     const analysedMs = findLastStateOfStage('return-all', quick).stage.since - (verifiedAt ?? 0);
@@ -185,7 +186,7 @@ describe('missing metrics data', () => {
   const window = 60_000;
   const slowScrapes = {
     metrics: [P99_THRESHOLD_METRIC],
-    timings: { ...buildThreeStepPlan().timings, minWindowMs: window, noDataMs: 20_000 },
+    timings: { ...buildThreeStepPlan().timings, minWindowMs: window, noDataTimeoutMs: 20_000 },
   };
 
   test('does not count the wait for a step’s first query towards `no-data-timeout`', () => {
@@ -222,7 +223,7 @@ describe('missing metrics data', () => {
 describe('the event rate of the state machine', () => {
   test('handles about 60 events a minute while a weight is held, and never wakes twice at the same time', () => {
     const longStepPlan = buildThreeStepPlan({
-      steps: [{ asked: 500, weight: 500, intervalMs: 600_000, canaryReplicas: 1, approval: false }],
+      steps: [{ configuredWeight: 500, weight: 500, intervalMs: 600_000, canaryReplicas: 1, approval: false }],
     });
     const times: number[] = [];
     let events = 0;
@@ -275,12 +276,12 @@ describe('reopenSavedRollout', () => {
   });
 
   test('treats a run that died in the `commit` stage as past the point of no return', () => {
-    const atCommit = { ...findLastStateOfStage('commit'), committedAt: null };
+    const atCommit = updateRollout(findLastStateOfStage('commit'), { promotion: { committedAt: null } });
 
     expect(reopenSavedRollout(atCommit, cancelReason, SIMULATION_START)).toMatchObject({
       phase: 'promoting',
-      committedAt: SIMULATION_START,
-      open: [],
+      promotion: { committedAt: SIMULATION_START },
+      effects: { pending: [] },
     });
   });
 
@@ -300,13 +301,13 @@ describe('reopenSavedRollout', () => {
 });
 
 describe('cancellation of a rollout', () => {
-  const buildCancelEvent = (now: number): RolloutEvent => ({ kind: 'cancel-requested', now, wayBackSent: false });
+  const buildCancelEvent = (now: number): RolloutEvent => ({ kind: 'cancel-requested', now, rollbackSent: false });
 
   test('a cancel while traffic returns to stable sends all traffic back to the canary', () => {
     const after = applyRolloutEvent(findLastStateOfStage('return-some'), buildCancelEvent(SIMULATION_START + 100_000));
 
     expect(after).toMatchObject({ stage: { name: 'keep-canary' }, reason: { code: 'cancelled' } });
-    expect(after.traffic.wanted.canary).toBe(10_000);
+    expect(after.traffic.desired.canary).toBe(10_000);
   });
 
   test('a cancel after stable’s update sends no traffic to a canary without ready pods', () => {
@@ -317,7 +318,7 @@ describe('cancellation of a rollout', () => {
 
     const after = applyRolloutEvent(dead, buildCancelEvent(SIMULATION_START + 100_000));
 
-    expect([after.stage.name, after.traffic.wanted.canary]).toEqual(['return-all', 0]);
+    expect([after.stage.name, after.traffic.desired.canary]).toEqual(['return-all', 0]);
   });
 
   test('a cancel halts with the weights unchanged if neither version has ready pods', () => {
@@ -329,7 +330,7 @@ describe('cancellation of a rollout', () => {
 
     const after = applyRolloutEvent({ ...rollout, observation: dead }, buildCancelEvent(SIMULATION_START + 100_000));
 
-    expect([after.phase, after.traffic.wanted.canary]).toEqual(['halted', 8_000]);
+    expect([after.phase, after.traffic.desired.canary]).toEqual(['halted', 8_000]);
   });
 
   test('a second cancel does not interrupt the fallback to the canary', () => {
@@ -355,14 +356,14 @@ describe('a late response to a write of an earlier stage', () => {
     let writing: Rollout | null = null;
     runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS, {
       each: ({ after }) => {
-        const isWriting = after.open.some(({ kind }) => kind === 'write');
+        const isWriting = after.effects.pending.some(({ kind }) => kind === 'write');
         if (after.stage.name === 'return-some' && isWriting) writing = after;
       },
     });
     if (writing === null) throw new Error('nothing was written');
     const now = SIMULATION_START + 100_000;
-    const keeping = applyRolloutEvent(writing, { kind: 'cancel-requested', now, wayBackSent: false });
-    const supersededWrite = keeping.open.find((effect) => effect.kind === 'write' && effect.superseded);
+    const keeping = applyRolloutEvent(writing, { kind: 'cancel-requested', now, rollbackSent: false });
+    const supersededWrite = keeping.effects.pending.find((effect) => effect.kind === 'write' && effect.superseded);
 
     const after = applyRolloutEvent(keeping, {
       kind: 'written',
@@ -390,18 +391,25 @@ test('sends the rollback patch again if a late write undid it', () => {
   const { observation: lastObservation } = findLastStateOfStage('bake');
   if (lastObservation === null) throw new Error('nothing was seen');
   const now = SIMULATION_START + 24_000;
-  const pollEffectId = rollingBack.open.find(({ kind }) => kind === 'observe')?.id ?? 0;
-  const observation = { ...lastObservation, at: now, asked: rollingBack.traffic.wanted, asWanted: false };
+  const pollEffectId = rollingBack.effects.pending.find(({ kind }) => kind === 'observe')?.id ?? 0;
+  const observation = {
+    ...lastObservation,
+    at: now,
+    desiredTraffic: rollingBack.traffic.desired,
+    hasDesiredTraffic: false,
+  };
 
   const afterUndonePoll = applyRolloutEvent(rollingBack, { kind: 'observed', now, effect: pollEffectId, observation });
   const woken = applyRolloutEvent(afterUndonePoll, {
     kind: 'woke',
     now: afterUndonePoll.stage.retryAt,
-    effect: afterUndonePoll.open.find(({ kind }) => kind === 'wake')?.id ?? 0,
+    effect: afterUndonePoll.effects.pending.find(({ kind }) => kind === 'wake')?.id ?? 0,
   });
 
   expect(afterUndonePoll.stage.write).toEqual({ kind: 'none' });
-  expect(woken.open).toContainEqual(expect.objectContaining({ kind: 'write', intent: { kind: 'way-back' } }));
+  expect(woken.effects.pending).toContainEqual(
+    expect.objectContaining({ kind: 'write', intent: { kind: 'way-back' } }),
+  );
 });
 
 test('halts immediately, with no open effects, when the lock is lost', () => {
@@ -411,18 +419,18 @@ test('halts immediately, with no open effects, when the lock is lost', () => {
     how: 'run 9 took the lock',
   });
 
-  expect(after).toMatchObject({ phase: 'halted', open: [], reason: { code: 'lock-lost' } });
+  expect(after).toMatchObject({ phase: 'halted', effects: { pending: [] }, reason: { code: 'lock-lost' } });
 });
 
 describe('a drop in the number of ready canary pods', () => {
   const applyPodsLost = (rollout: Rollout, now: number): Rollout =>
     applyRolloutEvent(rollout, { kind: 'pods-lost', now });
-  const listOpenPollIds = ({ open }: Rollout): readonly number[] =>
-    open.flatMap(({ kind, id }) => (kind === 'observe' ? [id] : []));
+  const listOpenPollIds = ({ effects }: Rollout): readonly number[] =>
+    effects.pending.flatMap(({ kind, id }) => (kind === 'observe' ? [id] : []));
 
   test('polls the cluster immediately when a serving canary loses pods, replacing any open poll', () => {
     const held = findLastStateOfStage('bake');
-    const now = held.lookedAt + 1;
+    const now = held.effects.polledAt + 1;
     const [first, second] = [applyPodsLost(held, now), applyPodsLost(applyPodsLost(held, now), now)].map(
       listOpenPollIds,
     );
@@ -434,6 +442,6 @@ describe('a drop in the number of ready canary pods', () => {
   test('ignores lost canary pods while the canary is being removed', () => {
     const removing = findLastStateOfStage('remove-canary');
 
-    expect(applyPodsLost(removing, removing.lookedAt)).toEqual(removing);
+    expect(applyPodsLost(removing, removing.effects.polledAt)).toEqual(removing);
   });
 });

@@ -5,6 +5,7 @@ import {
   serialiseRollout,
 } from '../../../../../src/adapters/state/saved-rollout.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
 import { NO_PENDING_SHARE } from '../../../../../src/core/analysis/metric-state.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
@@ -46,9 +47,9 @@ describe('evidence in the saved state', () => {
       streams: [{ ...getFirstMetricState(before).streams[0], pending: stream?.pending }],
       recent: undefined,
       cursors: {},
-      lives: {},
-      doubts: [],
-      unshared: NO_PENDING_SHARE,
+      restartFingerprints: {},
+      suspectedResets: [],
+      pendingShare: NO_PENDING_SHARE,
     });
   });
 
@@ -65,13 +66,19 @@ describe('evidence in the saved state', () => {
 
   test('analyses the requests that were served while no run was active, even during the scale-up', () => {
     const buildSample = (
-      arm: VersionRole,
+      version: VersionRole,
       points: readonly (readonly [seconds: number, failures: number, requests: number])[],
     ) => {
       const buildPoints = (column: 1 | 2) =>
         points.map((point) => [ROLLOUT_START + point[0] * 1_000, point[column]] as const);
-      const buildSeries = (column: 1 | 2) => [{ id: arm, pod: `${arm}-1`, points: buildPoints(column) }];
-      return { metric: 'errors', arm, kind: 'counters', failures: buildSeries(1), requests: buildSeries(2) } as const;
+      const buildSeries = (column: 1 | 2) => [{ id: version, pod: `${version}-1`, points: buildPoints(column) }];
+      return {
+        metric: 'errors',
+        version,
+        kind: 'counters',
+        failures: buildSeries(1),
+        requests: buildSeries(2),
+      } as const;
     };
     const interrupted = withCurrentStep(buildRolloutWithEvidence(), 0);
     const reopened = reopenSavedRollout(roundTripRollout(interrupted), null, ROLLOUT_START + 60_000);
@@ -99,24 +106,26 @@ describe('evidence in the saved state', () => {
     const counts = Object.fromEntries(
       Array.from({ length: 6_000 }, (_, index) => [`requests /${'x'.repeat(90)}${index}`, 1]),
     );
-    const large = { ...before, metrics: [{ ...getFirstMetricState(before), counts: { canary: counts, stable: {} } }] };
+    const large = updateRollout(before, {
+      analysis: { metrics: [{ ...getFirstMetricState(before), counts: { canary: counts, stable: {} } }] },
+    });
 
     expect(getFirstMetricState(roundTripRollout(large)).counts).toBeUndefined();
     expect(getFirstMetricEvidence(roundTripRollout(large))).toEqual(getFirstMetricEvidence(before));
   });
 
   test('saves a dry run’s would-be rollback', () => {
-    const dry = buildRolloutAtFirstWeight({ judgement: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } });
+    const dry = buildRolloutAtFirstWeight({ analysis: { ...DEFAULT_PLANNED_ANALYSIS, mode: 'dry-run' } });
     const afterFirstPoll = recordCounterTotals(dry, 1, { canary: [0, 0], stable: [0, 0] });
     const bad = recordCounterTotals(afterFirstPoll, 5, { canary: [50, 100], stable: [0, 1_900] });
 
-    expect(getFirstMetricState(roundTripRollout(bad)).wouldHave).toEqual(getFirstMetricState(bad).wouldHave);
-    expect(getFirstMetricState(bad).wouldHave).not.toBeNull();
+    expect(getFirstMetricState(roundTripRollout(bad)).dryRunFailure).toEqual(getFirstMetricState(bad).dryRunFailure);
+    expect(getFirstMetricState(bad).dryRunFailure).not.toBeNull();
   });
 
   test('saves and restores the evidence of fifty steps and three metrics within the size limit', () => {
     const steps = Array.from({ length: 50 }, (_, index) => ({
-      asked: (index + 1) * 100,
+      configuredWeight: (index + 1) * 100,
       weight: (index + 1) * 100,
       intervalMs: 1_000,
       canaryReplicas: 1,
@@ -134,8 +143,8 @@ describe('evidence in the saved state', () => {
         );
 
     expect(getFirstMetricEvidence(rollout).starts).toHaveLength(49);
-    expect(roundTripRollout(rollout).metrics.map(({ streams }) => streams)).toEqual(
-      rollout.metrics.map(({ streams }) => streams),
+    expect(roundTripRollout(rollout).analysis.metrics.map(({ streams }) => streams)).toEqual(
+      rollout.analysis.metrics.map(({ streams }) => streams),
     );
     expect(Buffer.byteLength(serialiseRollout(rollout, SAVED_STATE_HOLDER))).toBeLessThan(MAX_STATE_BYTES);
   });
@@ -189,6 +198,6 @@ test('analyses a saved state with truncated evidence arrays without producing Na
   });
 
   expect(getFirstMetricState(after).verdict.explanation).not.toMatch(/NaN|undefined|Infinity/);
-  expect(Number.isFinite(getFirstMetricState(after).verdict.odds ?? 0)).toBe(true);
-  expect(roundTripRollout(after).metrics).toHaveLength(1);
+  expect(Number.isFinite(getFirstMetricState(after).verdict.evidenceScore ?? 0)).toBe(true);
+  expect(roundTripRollout(after).analysis.metrics).toHaveLength(1);
 });

@@ -32,7 +32,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 const buildRolloutWithMetric = (spec: MeasuredSpec, intervalMs = 10_000): Rollout => {
   const plan = buildThreeStepPlan({ metrics: [spec] });
   const steps = plan.steps.map((step) => ({ ...step, intervalMs, canaryReplicas: 1 }));
-  const timings = { ...plan.timings, minWindowMs: 60_000, counterMs: 15_000 };
+  const timings = { ...plan.timings, minWindowMs: 60_000, counterIntervalMs: 15_000 };
   return { ...buildRolloutAtFirstWeight({ metrics: [spec], steps, timings }), observation: EMPTY_OBSERVATION };
 };
 
@@ -52,12 +52,12 @@ const recordScrapes = (
   scrapesByVersion: Partial<Readonly<Record<VersionRole, ScrapeTimesByPod>>>,
 ): MetricState => {
   const samples = (['canary', 'stable'] as const).map(
-    (arm) =>
+    (version) =>
       ({
         metric: 'p99',
-        arm,
+        version,
         kind: 'counters',
-        requests: buildScrapeSeries(scrapesByVersion[arm] ?? {}),
+        requests: buildScrapeSeries(scrapesByVersion[version] ?? {}),
         failures: [],
       }) as const,
   );

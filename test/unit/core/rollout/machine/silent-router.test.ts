@@ -7,14 +7,14 @@ import { NO_SIMULATED_FAULTS } from '../world.ts';
 // These tests cover a router that reports no status, and a router that cannot keep a backend at weight 0.
 
 const buildCapabilities = (change: Partial<RouterCapabilities>): RouterCapabilities => ({
-  ...buildThreeStepPlan({}).abilities,
+  ...buildThreeStepPlan({}).capabilities,
   ...change,
 });
 
 /** Returns the duration of each stage with this name, in a simulated rollout without faults. */
 const measureStageDurations = (name: string, change: Partial<RouterCapabilities>): readonly number[] => {
   const durationByStart = new Map<number, number>();
-  runSimulatedRollout(buildThreeStepPlan({ abilities: buildCapabilities(change) }), NO_SIMULATED_FAULTS, {
+  runSimulatedRollout(buildThreeStepPlan({ capabilities: buildCapabilities(change) }), NO_SIMULATED_FAULTS, {
     each: ({ after, event }) => {
       if (after.stage.name === name) durationByStart.set(after.stage.since, event.now - after.stage.since);
     },
@@ -26,7 +26,7 @@ describe('a router that reports no status', () => {
   const { settleMs } = buildThreeStepPlan({}).timings;
 
   test('waits the settle time after each weight if the router reports no status', () => {
-    const shifts = measureStageDurations('shift', { rung: 'V0' });
+    const shifts = measureStageDurations('shift', { verificationLevel: 'V0' });
 
     expect(shifts.length).toBeGreaterThan(0);
     expect(Math.min(...shifts)).toBeGreaterThanOrEqual(settleMs);
@@ -34,7 +34,7 @@ describe('a router that reports no status', () => {
 
   test('polls in the first and last second of the settle time, and rarely in between', () => {
     const pollTimes: number[] = [];
-    const plan = buildThreeStepPlan({ abilities: buildCapabilities({ rung: 'V0' }) });
+    const plan = buildThreeStepPlan({ capabilities: buildCapabilities({ verificationLevel: 'V0' }) });
     runSimulatedRollout({ ...plan, timings: { ...plan.timings, settleMs: 10_000 } }, NO_SIMULATED_FAULTS, {
       each: ({ after, event }) => {
         if (after.stage.name === 'shift' && after.step === 0 && event.kind === 'observed') pollTimes.push(event.now);
@@ -45,21 +45,21 @@ describe('a router that reports no status', () => {
   });
 
   test('waits the settle time only once after adding the canary backend', () => {
-    const [entryMs = 0] = measureStageDurations('route-entry', { rung: 'V0' });
-    const [settleStageMs = 0] = measureStageDurations('settle', { rung: 'V0' });
+    const [entryMs = 0] = measureStageDurations('route-entry', { verificationLevel: 'V0' });
+    const [settleStageMs = 0] = measureStageDurations('settle', { verificationLevel: 'V0' });
 
     expect(entryMs).toBeLessThan(settleMs);
     expect(settleStageMs).toBeGreaterThanOrEqual(settleMs);
   });
 
   test('skips the settle time if the router confirms each weight', () => {
-    expect(Math.max(...measureStageDurations('shift', { rung: 'V1' }))).toBeLessThan(settleMs);
+    expect(Math.max(...measureStageDurations('shift', { verificationLevel: 'V1' }))).toBeLessThan(settleMs);
   });
 
   test('promotes without the `route-entry` stage if the router has no backends of weight 0', () => {
     const stageNames = new Set<string>();
     const { rollout, world } = runSimulatedRollout(
-      buildThreeStepPlan({ abilities: buildCapabilities({ rung: 'V0', zeroWeightEntry: false }) }),
+      buildThreeStepPlan({ capabilities: buildCapabilities({ verificationLevel: 'V0', allowsZeroWeight: false }) }),
       NO_SIMULATED_FAULTS,
       {
         each: ({ after }) => void stageNames.add(after.stage.name),

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Effect, Observation, Rollout, VersionStatus } from '../../../../../src/base/model/rollout.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { describeMissingData } from '../../../../../src/core/rollout/machine/first-scrape.ts';
 import { reopenSavedRollout } from '../../../../../src/core/rollout/machine/reopen.ts';
@@ -18,11 +19,13 @@ const getObservedStable = ({ observation }: Rollout): VersionStatus => {
 
 test('retries restoring the route if the API server rejects it, but halts if the lock is lost', () => {
   const restoring = findFirstSimulatedState(
-    ({ phase, stage, open }) =>
-      phase === 'rolling-back' && stage.name === 'restore-route' && open.some(({ kind }) => kind === 'write'),
+    ({ phase, stage, effects }) =>
+      phase === 'rolling-back' &&
+      stage.name === 'restore-route' &&
+      effects.pending.some(({ kind }) => kind === 'write'),
     { canaryErrors: 0.3 },
   );
-  const effect = restoring.open.find(({ kind }) => kind === 'write')?.id ?? -1;
+  const effect = restoring.effects.pending.find(({ kind }) => kind === 'write')?.id ?? -1;
   const applyRejectedWrite = (code: 'refused-by-cluster' | 'lock-lost') =>
     applyRolloutEvent(restoring, {
       kind: 'written',
@@ -42,8 +45,8 @@ describe('deletion of stable during a rollout', () => {
       { stable: null },
     );
 
-    expect([after.phase, after.reason?.code, after.open]).toEqual(['halted', 'stable-changed', []]);
-    expect(after.traffic.wanted.canary).toBeGreaterThan(0);
+    expect([after.phase, after.reason?.code, after.effects.pending]).toEqual(['halted', 'stable-changed', []]);
+    expect(after.traffic.desired.canary).toBeGreaterThan(0);
   });
 
   test('rolls back a canary without traffic if stable is deleted', () => {
@@ -71,7 +74,7 @@ describe('a scale-down of stable during a step', () => {
   test('halts and keeps the canary’s traffic if stable is scaled to zero, even while its pods are ready', () => {
     const after = applyObservedEvent(baking, { stable: { ...getObservedStable(baking), replicas: 0, ready: 3 } });
 
-    expect([after.phase, after.reason?.code, after.open]).toEqual(['halted', 'stable-changed', []]);
+    expect([after.phase, after.reason?.code, after.effects.pending]).toEqual(['halted', 'stable-changed', []]);
   });
 
   test('continues if stable only has fewer ready pods', () => {
@@ -82,11 +85,11 @@ describe('a scale-down of stable during a step', () => {
 });
 
 describe('a router that cannot resolve a backend Service', () => {
-  const verification = { kind: 'pending', waitingFor: 'a backend', taken: true } as const;
+  const verification = { kind: 'pending', waitingFor: 'a backend', areWeightsApplied: true } as const;
   const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
   const canary = baking.observation?.canary ?? null;
-  const listOpenPollDepths = ({ open }: Rollout) =>
-    open.flatMap((effect) => (effect.kind === 'observe' ? [effect.depth] : []));
+  const listOpenPollDepths = ({ effects }: Rollout) =>
+    effects.pending.flatMap((effect) => (effect.kind === 'observe' ? [effect.depth] : []));
 
   /** Applies a light poll that shows the unresolved backend, and then a full poll with these endpoint counts. */
   const observeEndpoints = (
@@ -97,8 +100,8 @@ describe('a router that cannot resolve a backend Service', () => {
     const afterLightPoll = applyObservedEvent(baking, { verification, canary: canaryWithoutEndpoints });
     const doubting = applyRolloutEvent(afterLightPoll, {
       kind: 'woke',
-      effect: afterLightPoll.open.find(({ kind }) => kind === 'wake')?.id ?? -1,
-      now: afterLightPoll.lookedAt + 200,
+      effect: afterLightPoll.effects.pending.find(({ kind }) => kind === 'wake')?.id ?? -1,
+      now: afterLightPoll.effects.polledAt + 200,
     });
     const canaryWithEndpoints = canary === null ? null : { ...canary, endpoints: canaryEndpoints };
     return {
@@ -138,20 +141,20 @@ describe('a router that cannot resolve a backend Service', () => {
 
 test('scales the canary up with stable during a step, and keeps the step’s elapsed time', () => {
   const baking = findFirstSimulatedState(
-    ({ stage, step, open }) => stage.heldMs > 9_000 && step === 1 && open.some(isPollEffect),
+    ({ stage, step, effects }) => stage.heldMs > 9_000 && step === 1 && effects.pending.some(isPollEffect),
   );
   const next = applyObservedEvent(baking, { stable: { ...getObservedStable(baking), replicas: 12, ready: 12 } });
 
   const saved = applyRolloutEvent(next, {
     kind: 'saved',
-    effect: next.open.find(({ kind }) => kind === 'save')?.id ?? -1,
+    effect: next.effects.pending.find(({ kind }) => kind === 'save')?.id ?? -1,
     now: next.stage.since + 10,
-    revision: next.revision,
+    revision: next.effects.revision,
   });
   expect(saved.stage.name).toBe('scale');
-  expect(saved.steps.length).toBe(2);
-  expect(saved.steps[1]?.heldMs).toBeGreaterThanOrEqual(9_000);
-  expect(saved.open.flatMap((effect) => (effect.kind === 'write' ? [effect.intent] : []))).toEqual([
+  expect(saved.record.steps.length).toBe(2);
+  expect(saved.record.steps[1]?.heldMs).toBeGreaterThanOrEqual(9_000);
+  expect(saved.effects.pending.flatMap((effect) => (effect.kind === 'write' ? [effect.intent] : []))).toEqual([
     { kind: 'workload', stage: { kind: 'canary', replicas: 3 } },
   ]);
 });
@@ -165,7 +168,7 @@ test('a resume after the point of no return checks stable before sending it traf
   });
 
   expect(resumed.stage.name).toBe('stable-ready');
-  expect(resumed.open.some(({ kind }) => kind === 'write')).toBe(false);
+  expect(resumed.effects.pending.some(({ kind }) => kind === 'write')).toBe(false);
 });
 
 test('allows stable’s rolling update one `ready-timeout` for each pod', () => {
@@ -179,12 +182,12 @@ test('allows stable’s rolling update one `ready-timeout` for each pod', () => 
 
 test('drains the canary if the run died just after its first weight, before that was saved', () => {
   const saving = findFirstSimulatedState(
-    ({ stage, open }) => stage.name === 'shift' && !open.some(({ kind }) => kind === 'write'),
+    ({ stage, effects }) => stage.name === 'shift' && !effects.pending.some(({ kind }) => kind === 'write'),
   );
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
-  expect(saving.traffic.firstAt).toBeNull();
+  expect(saving.traffic.firstTrafficAt).toBeNull();
 
-  expect(reopenSavedRollout(saving, cancelReason, saving.stage.since + 60_000).traffic.firstAt).not.toBeNull();
+  expect(reopenSavedRollout(saving, cancelReason, saving.stage.since + 60_000).traffic.firstTrafficAt).not.toBeNull();
 });
 
 describe('confirmation of the rollback patch', () => {
@@ -195,14 +198,14 @@ describe('confirmation of the rollback patch', () => {
         cancelAt: 12_000,
       },
     );
-  const atWeightZero = { traffic: { canary: 0, cohort: null, mirror: 0 }, asWanted: true };
+  const atWeightZero = { traffic: { canary: 0, headerRouting: null, mirror: 0 }, hasDesiredTraffic: true };
   const getStageTwoSecondsLater = (rollout: Rollout): string => {
     const now = rollout.stage.since + 2_000;
     return applyRolloutEvent(rollout, { kind: 'started', now }).stage.name;
   };
 
   test('starts the drain once the router has accepted the rollback, even with an unresolved backend', () => {
-    const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
+    const verification = { kind: 'pending', waitingFor: 'its backends', areWeightsApplied: true } as const;
     expect(
       getStageTwoSecondsLater(applyObservedEvent(findRollbackAwaitingPoll(), { ...atWeightZero, verification })),
     ).toBe('drain');
@@ -219,7 +222,7 @@ describe('confirmation of the rollback patch', () => {
 describe('an API server outage of several minutes', () => {
   const applyApiOutage = (rollout: Rollout, ms: number): Rollout => {
     const { since } = rollout.stage;
-    const outage = { trouble: 'no route to host', troubleCode: 'cluster-unreachable' } as const;
+    const outage = { problem: 'no route to host', problemCode: 'cluster-unreachable' } as const;
     const stage = { ...rollout.stage, ...outage, write: { kind: 'none' } as const, retryAt: since + ms - 1 };
     return applyRolloutEvent({ ...rollout, stage }, { kind: 'started', now: since + ms });
   };
@@ -228,7 +231,7 @@ describe('an API server outage of several minutes', () => {
     'the stage %s waits out a 5-minute API server outage, and halts after 10 minutes',
     (name) => {
       const inStage = findFirstSimulatedState(
-        ({ stage, committedAt }) => stage.name === name && (name !== 'commit' || committedAt !== null),
+        ({ stage, promotion }) => stage.name === name && (name !== 'commit' || promotion.committedAt !== null),
       );
 
       expect(applyApiOutage(inStage, 300_000).stage.name).toBe(name);
@@ -246,7 +249,7 @@ describe('an API server outage of several minutes', () => {
 describe('an unreachable canary that has traffic', () => {
   test('rolls back if the router cannot resolve the canary’s Service', () => {
     const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
-    const verification = { kind: 'pending', waitingFor: 'its backends', taken: true } as const;
+    const verification = { kind: 'pending', waitingFor: 'its backends', areWeightsApplied: true } as const;
     const after = applyObservedEvent(baking, { verification });
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'weight-not-confirmed']);
@@ -267,27 +270,31 @@ test.each([
   ['keeps the canary if the updated stable failed a metric', 'promote-failed', 'errors', 'keep-canary'],
 ] as const)('a reopened promotion that halted with the canary serving %s', (_what, code, metric, stage) => {
   const returning = findFirstSimulatedState(({ stage: { name } }) => name === 'return-some');
-  const kept: Rollout = {
-    ...returning,
+  const kept: Rollout = updateRollout(returning, {
     phase: 'halted',
-    reopensAs: 'promoting',
+    control: { reopensAs: 'promoting' },
     stage: { ...returning.stage, name: 'keep-canary' },
     reason: { code, text: 'why', metric },
-  };
+  });
 
-  expect(reopenSavedRollout(kept, null, returning.startedAt + 600_000).stage.name).toBe(stage);
+  expect(reopenSavedRollout(kept, null, returning.record.startedAt + 600_000).stage.name).toBe(stage);
 });
 
 describe('a promotion that halted before stable was ready', () => {
   const pending = findFirstSimulatedState(({ stage }) => stage.name === 'stable-ready');
-  const halted: Rollout = {
-    ...pending,
+  const halted: Rollout = updateRollout(pending, {
     phase: 'halted',
-    reopensAs: 'promoting',
+    control: { reopensAs: 'promoting' },
     reason: { code: 'promote-failed', text: 'it could not be pulled', metric: null },
-  };
-  const now = pending.startedAt + 600_000;
-  const promote = { name: 'promote', rolloutId: null, by: 'octocat', id: 'c1', raw: 'promote' } as const;
+  });
+  const now = pending.record.startedAt + 600_000;
+  const promote = {
+    name: 'promote',
+    rolloutId: null,
+    sender: 'octocat',
+    id: 'c1',
+    annotationValue: 'promote',
+  } as const;
 
   test('clears the halt reason when a halted promotion is reopened', () => {
     expect(reopenSavedRollout(halted, null, now)).toMatchObject({ phase: 'promoting', reason: null });
@@ -300,7 +307,10 @@ describe('a promotion that halted before stable was ready', () => {
       command: promote,
     });
 
-    expect(after).toMatchObject({ stage: { name: 'update-stable' }, asked: [{ name: 'promote', refused: null }] });
+    expect(after).toMatchObject({
+      stage: { name: 'update-stable' },
+      control: { commands: [{ name: 'promote', rejection: null }] },
+    });
   });
 
   test('rejects `promote` while the promotion is already running', () => {
@@ -309,31 +319,35 @@ describe('a promotion that halted before stable was ready', () => {
       { kind: 'commanded', now, command: promote },
     );
 
-    expect(after.asked[0]?.refused).toBe('the rollout is already being promoted');
+    expect(after.control.commands[0]?.rejection).toBe('the rollout is already being promoted');
   });
 });
 
 test('a rollback after `until: promotion` skips to the drain if the route is already restored', () => {
   const saved = findFirstSimulatedState(({ stage }) => stage.name === 'commit');
-  const plan = { ...saved.plan, conduct: { ...saved.plan.conduct, until: { kind: 'promotion' } as const } };
-  const left: Rollout = { ...saved, plan, phase: 'left', reopensAs: 'promoting', untilReached: true };
+  const plan = { ...saved.plan, policy: { ...saved.plan.policy, until: { kind: 'promotion' } as const } };
+  const left: Rollout = updateRollout(saved, {
+    plan,
+    phase: 'left',
+    control: { reopensAs: 'promoting', isUntilReached: true },
+  });
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
   const reopened = reopenSavedRollout(
-    { ...left, committedAt: saved.startedAt + 1 },
+    updateRollout(left, { promotion: { committedAt: saved.record.startedAt + 1 } }),
     cancelReason,
-    saved.startedAt + 600_000,
+    saved.record.startedAt + 600_000,
   );
-  const polling = applyRolloutEvent(reopened, { kind: 'started', now: saved.startedAt + 600_000 });
-  const effect = polling.open.find(
+  const polling = applyRolloutEvent(reopened, { kind: 'started', now: saved.record.startedAt + 600_000 });
+  const effect = polling.effects.pending.find(
     (candidate): candidate is Extract<Effect, { kind: 'observe' }> => candidate.kind === 'observe',
   );
   if (effect === undefined || saved.observation === null) throw new Error('nobody looks');
   const observation: Observation = {
     ...saved.observation,
     at: effect.since,
-    asked: effect.want,
+    desiredTraffic: effect.desired,
     progress: { kind: 'pending', waitingFor: 'the new image' },
-    restored: true,
+    isRouteRestored: true,
   };
   const reverting = applyRolloutEvent(polling, {
     kind: 'observed',
@@ -343,19 +357,21 @@ test('a rollback after `until: promotion` skips to the drain if the route is alr
   });
   const after = applyRolloutEvent(reverting, {
     kind: 'observed',
-    effect: reverting.open.find(({ kind }) => kind === 'observe')?.id ?? -1,
+    effect: reverting.effects.pending.find(({ kind }) => kind === 'observe')?.id ?? -1,
     now: effect.since + 20,
     observation: { ...observation, progress: { kind: 'done' } },
   });
 
-  expect([after.stage.name, after.undoes, after.reason?.code]).toEqual(['drain', true, 'cancelled']);
+  expect([after.stage.name, after.promotion.isUndoing, after.reason?.code]).toEqual(['drain', true, 'cancelled']);
 });
 
 test('warns with the original image and replicas if an existing canary Deployment cannot be restored', () => {
   const states: Rollout[] = [];
-  const plan = buildThreeStepPlan({ target: { ...buildThreeStepPlan().target, pair: EXISTING_CANARY_PAIR } as Target });
-  const isRestoringCanary = ({ stage, open }: Rollout): boolean =>
-    stage.name === 'give-back' && open.some(({ kind }) => kind === 'write');
+  const plan = buildThreeStepPlan({
+    target: { ...buildThreeStepPlan().target, existingCanary: EXISTING_CANARY_PAIR } as Target,
+  });
+  const isRestoringCanary = ({ stage, effects }: Rollout): boolean =>
+    stage.name === 'give-back' && effects.pending.some(({ kind }) => kind === 'write');
   runSimulatedRollout(
     plan,
     { ...NO_SIMULATED_FAULTS, canaryErrors: 0.3 },
@@ -366,21 +382,21 @@ test('warns with the original image and replicas if an existing canary Deploymen
 
   const after = applyRolloutEvent(restoringCanary, {
     kind: 'written',
-    effect: restoringCanary.open.find(({ kind }) => kind === 'write')?.id ?? -1,
+    effect: restoringCanary.effects.pending.find(({ kind }) => kind === 'write')?.id ?? -1,
     now: restoringCanary.stage.since + 200_000,
     outcome: { kind: 'refused', code: 'forbidden', reason: 'no right to patch it', final: true },
   });
 
   expect(after.stage.name).toBe('remove-service');
-  expect(after.warnings.at(-1)).toContain('no right to patch it');
-  expect(after.warnings.at(-1)).toMatch(/\b1 .*checkout=checkout:1/);
+  expect(after.record.warnings.at(-1)).toContain('no right to patch it');
+  expect(after.record.warnings.at(-1)).toMatch(/\b1 .*checkout=checkout:1/);
 });
 
 test('warns with the original minReplicas if the autoscaler cannot be restored', () => {
   const states: Rollout[] = [];
   const plan = buildThreeStepPlan({ target: { ...buildThreeStepPlan().target, ...AUTOSCALED_TARGET } });
-  const isReleasing = ({ stage, open }: Rollout): boolean =>
-    stage.name === 'release-autoscaler' && open.some(({ kind }) => kind === 'write');
+  const isReleasing = ({ stage, effects }: Rollout): boolean =>
+    stage.name === 'release-autoscaler' && effects.pending.some(({ kind }) => kind === 'write');
   runSimulatedRollout(
     plan,
     { ...NO_SIMULATED_FAULTS, canaryErrors: 0.3 },
@@ -391,28 +407,30 @@ test('warns with the original minReplicas if the autoscaler cannot be restored',
 
   const after = applyRolloutEvent(releasing, {
     kind: 'written',
-    effect: releasing.open.find(({ kind }) => kind === 'write')?.id ?? -1,
+    effect: releasing.effects.pending.find(({ kind }) => kind === 'write')?.id ?? -1,
     now: releasing.stage.since + 61_000,
     outcome: { kind: 'refused', code: 'forbidden', reason: 'no right to patch it', final: true },
   });
 
   expect(after.stage.name).toBe('unclaim');
-  expect(after.warnings.at(-1)).toContain('no right to patch it');
-  expect(after.warnings.at(-1)).toContain(
+  expect(after.record.warnings.at(-1)).toContain('no right to patch it');
+  expect(after.record.warnings.at(-1)).toContain(
     'HorizontalPodAutoscaler shop/checkout may still have minReplicas set to 3 (1 before the rollout)',
   );
 });
 
 test('does not give the updated stable more traffic until the metrics show its requests', () => {
   const returning = findFirstSimulatedState(({ stage }) => stage.name === 'return-some' && stage.verifiedAt !== null);
-  const counting = (stable: number): Rollout => ({
-    ...returning,
-    metrics: returning.metrics.map((metric) => ({
-      ...metric,
-      noDataSince: null,
-      step: { canary: { requests: 188, failures: 0 }, stable: { requests: stable, failures: 0 } },
-    })),
-  });
+  const counting = (stable: number): Rollout =>
+    updateRollout(returning, {
+      analysis: {
+        metrics: returning.analysis.metrics.map((metric) => ({
+          ...metric,
+          noDataSince: null,
+          step: { canary: { requests: 188, failures: 0 }, stable: { requests: stable, failures: 0 } },
+        })),
+      },
+    });
 
   expect(describeMissingData(counting(0))).toMatch(/^errors\b.*\bstable\b/);
   expect(describeMissingData(counting(40))).toBeNull();

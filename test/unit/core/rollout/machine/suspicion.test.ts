@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { buildRolloutAtFirstWeight, ROLLOUT_START, recordCounterTotals, withCurrentStep } from '../metric-polls.ts';
 
@@ -19,16 +20,23 @@ const applyStartedEvent = (rollout: Rollout, now: number): Rollout =>
   applyRolloutEvent(rollout, { kind: 'started', now });
 
 test('counts the time that a metric holds the weight from the end of the step’s interval', () => {
-  const waiting = { ...buildRolloutWithSuspectMetric(), suspectedUntil: ROLLOUT_START + 30_000 };
+  const waiting = updateRollout(buildRolloutWithSuspectMetric(), {
+    analysis: { suspectedUntil: ROLLOUT_START + 30_000 },
+  });
 
-  expect(applyStartedEvent(waiting, ROLLOUT_START + 42_000).suspectedMs).toBe(12_000);
+  expect(applyStartedEvent(waiting, ROLLOUT_START + 42_000).analysis.suspectedMs).toBe(12_000);
 });
 
 test('does not count time without an active run towards the limit on holding the weight', () => {
-  const interrupted = { ...buildRolloutWithSuspectMetric(), suspectedUntil: ROLLOUT_START + 30_000 };
-  const resumed = { ...interrupted, leftMs: HOUR, stage: { ...interrupted.stage, since: ROLLOUT_START + HOUR } };
+  const interrupted = updateRollout(buildRolloutWithSuspectMetric(), {
+    analysis: { suspectedUntil: ROLLOUT_START + 30_000 },
+  });
+  const resumed = updateRollout(interrupted, {
+    control: { pausedBetweenJobsMs: HOUR },
+    stage: { ...interrupted.stage, since: ROLLOUT_START + HOUR },
+  });
 
-  expect(applyStartedEvent(resumed, ROLLOUT_START + HOUR + 2_000).suspectedMs).toBe(2_000);
+  expect(applyStartedEvent(resumed, ROLLOUT_START + HOUR + 2_000).analysis.suspectedMs).toBe(2_000);
 });
 
 test.each([
@@ -40,6 +48,6 @@ test.each([
   const stage = { ...rollout.stage, name, since: ROLLOUT_START + 30_000 };
   const held = applyStartedEvent({ ...rollout, phase, stage }, ROLLOUT_START + 35_000);
 
-  expect([held.stage.name, held.suspectedMs]).toEqual([name, 5_000]);
-  expect(held.waits).toEqual([expect.objectContaining({ kind: 'evidence', metric: 'errors' })]);
+  expect([held.stage.name, held.analysis.suspectedMs]).toEqual([name, 5_000]);
+  expect(held.control.waits).toEqual([expect.objectContaining({ kind: 'evidence', metric: 'errors' })]);
 });

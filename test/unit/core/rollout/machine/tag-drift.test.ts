@@ -82,7 +82,8 @@ describe('the forms in which nodes report an image ID', () => {
 
     expect(findDriftedStableImage(observation)).toBeNull();
     expect(
-      withUncomparedDigestWarnings(buildTestRollout({ stage: readyStage, observation, warnings: [] })).warnings,
+      withUncomparedDigestWarnings(buildTestRollout({ stage: readyStage, observation, record: { warnings: [] } }))
+        .record.warnings,
     ).toEqual([
       `Image digests were not compared because the canary's nodes report a different kind of digest: ${bare} (amd64)`,
     ]);
@@ -93,14 +94,14 @@ describe('the forms in which nodes report an image ID', () => {
 describe('an image on a platform that the canary never ran on', () => {
   const stage = { ...buildTestRollout().stage, name: 'stable-ready' } as const;
   const buildStableReadyRollout = (stable: PlatformsByImageId, canary: PlatformsByImageId) =>
-    buildTestRollout({ stage, observation: buildObservation(stable, canary), warnings: [] });
+    buildTestRollout({ stage, observation: buildObservation(stable, canary), record: { warnings: [] } });
 
   test('warns once, when stable is ready, about an image on a platform that the canary never ran on', () => {
     const warned = withUncomparedDigestWarnings(
       buildStableReadyRollout({ one: 'amd64', two: 'arm64' }, { one: 'amd64' }),
     );
 
-    expect(warned.warnings).toEqual([expect.stringMatching(/\btwo \(arm64\)/)]);
+    expect(warned.record.warnings).toEqual([expect.stringMatching(/\btwo \(arm64\)/)]);
     expect(withUncomparedDigestWarnings(warned)).toBe(warned);
   });
 

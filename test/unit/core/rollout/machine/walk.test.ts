@@ -18,7 +18,7 @@ import { NO_SIMULATED_FAULTS, type SimulatedFaults } from '../world.ts';
 /** Builds a random plan with short steps, so that thousands of simulated rollouts fit in a test. */
 const buildRandomShortPlan = (random: () => number): Plan => {
   const plan = buildThreeStepPlan({
-    ...(random() < 0.3 ? { abilities: POD_SPLIT_CAPABILITIES } : {}),
+    ...(random() < 0.3 ? { capabilities: POD_SPLIT_CAPABILITIES } : {}),
     ...(random() < 0.3 ? { promoteAt: 'last-step' } : {}),
     metrics:
       [[COUNTED_ERROR_METRIC], [COUNTED_ERROR_METRIC, P99_THRESHOLD_METRIC], [P99_THRESHOLD_METRIC], []][
@@ -28,31 +28,34 @@ const buildRandomShortPlan = (random: () => number): Plan => {
   const steps = plan.steps
     .slice(0, 1 + Math.floor(random() * 3))
     .map((step) => ({ ...step, intervalMs: 6_000, approval: random() < 0.1 }));
-  const autoscaled = { ...AUTOSCALED_TARGET, ...(plan.abilities.unit === 'pods' ? { companions: [] } : {}) };
+  const autoscaled = {
+    ...AUTOSCALED_TARGET,
+    ...(plan.capabilities.splitUnit === 'pods' ? { copiedResources: [] } : {}),
+  };
   const until = [null, null, { kind: 'weight', weight: 2_000 }, { kind: 'promotion' }] as const;
-  const check = { path: '/', port: '80', scheme: 'http', status: null, body: null, withinMs: 1_000 } as const;
-  const workflow = { file: 'smoke.yml', withinMs: 30_000, at: 'weights', ref: 'main' } as const;
+  const check = { path: '/', port: '80', scheme: 'http', status: null, body: null, timeoutMs: 1_000 } as const;
+  const workflow = { file: 'smoke.yml', timeoutMs: 30_000, at: 'weights', ref: 'main' } as const;
   return {
     ...plan,
     ...(random() < 0.2 ? { smoke: [check] } : {}),
     ...(random() < 0.2 ? { workflows: [workflow] } : {}),
     target: random() < 0.3 ? { ...plan.target, ...autoscaled } : plan.target,
-    conduct: {
-      ...plan.conduct,
+    policy: {
+      ...plan.policy,
       until:
-        plan.abilities.unit === 'pods' || plan.promoteAt === 'last-step'
+        plan.capabilities.splitUnit === 'pods' || plan.promoteAt === 'last-step'
           ? null
           : (until[Math.floor(random() * 4)] ?? null),
       holdMs: random() < 0.5 ? 60_000 : 600_000,
       onCancel: random() < 0.2 ? 'keep' : 'rollback',
-      approval: { ...plan.conduct.approval, timeoutMs: 30_000 },
+      approval: { ...plan.policy.approval, timeoutMs: 30_000 },
     },
     steps,
     timings: {
       ...plan.timings,
-      noDataMs: 20_000,
-      readyMs: 30_000,
-      verifyMs: 20_000,
+      noDataTimeoutMs: 20_000,
+      readyTimeoutMs: 30_000,
+      verifyTimeoutMs: 20_000,
       drainMs: 8_000,
       timeoutMs: 300_000,
     },
@@ -101,10 +104,15 @@ const WALKS_PER_TEST = WALK_COUNT / 4;
 /** Changes a plan so that the canary becomes the next stable, and removes the options that this mode rejects. */
 const withCanaryAsNextStable = (plan: Plan): Plan => ({
   ...plan,
-  abilities: { ...buildThreeStepPlan().abilities, zeroWeightEntry: false },
+  capabilities: { ...buildThreeStepPlan().capabilities, allowsZeroWeight: false },
   promoteAt: 'all-traffic',
-  conduct: { ...plan.conduct, until: plan.conduct.until?.kind === 'promotion' ? null : plan.conduct.until },
-  target: { ...buildThreeStepPlan().target, canaryService: null, pair: null, succeeds: CANARY_AS_NEXT_STABLE },
+  policy: { ...plan.policy, until: plan.policy.until?.kind === 'promotion' ? null : plan.policy.until },
+  target: {
+    ...buildThreeStepPlan().target,
+    canaryService: null,
+    existingCanary: null,
+    revisions: CANARY_AS_NEXT_STABLE,
+  },
 });
 
 const runSeededWalk = (

@@ -37,7 +37,7 @@ export const STABLE_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout');
 export const reconcilerFencingGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r1');
 export const OWN_FENCING_ANNOTATIONS = {
   [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
-  [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value,
+  [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value,
 };
 
 export const buildSplitRoutePlan = (change: Partial<Plan> = {}): Plan => {
@@ -73,8 +73,8 @@ export const mockSplitRouter: TrafficRouter = {
   name: 'split',
   title: 'a number',
   kinds: [{ apiVersion: 'example.com/v1', kind: 'Split', plural: 'splits', aliases: ['split'], versions: ['v1'] }],
-  abilities: buildThreeStepPlan().abilities,
-  writes: [],
+  capabilities: buildThreeStepPlan().capabilities,
+  writtenFields: [],
   permissions: [],
   selectRoutes: (objects) => objects.map(({ metadata }) => ({ ...SPLIT_ROUTE_REF, name: metadata.name })),
   routesToService: () => null,
@@ -93,23 +93,23 @@ export const mockSplitRouter: TrafficRouter = {
             ]),
           ],
     ),
-  planRollback: (cache, _target, { wayBack }) =>
+  planRollback: (cache, _target, { rollbackPatch }) =>
     readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === 0
       ? []
       : [
           buildJsonPatchRequest(SPLIT_ROUTE_REF, [
-            buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
+            buildTestOperation(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
             buildAddOperation('/spec/weight', 0),
           ]),
         ],
-  planDeferredRollback: (_cache, _target, { wayBack }) => [
+  planDeferredRollback: (_cache, _target, { rollbackPatch }) => [
     buildJsonPatchRequest(SPLIT_ROUTE_REF, [
-      buildTestOperation(buildFencingTokenPath('Split', wayBack), wayBack.value),
+      buildTestOperation(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
       buildAddOperation('/spec/weight', 0),
     ]),
   ],
   restore: () => [],
-  verify: () => ({ kind: 'reached', rung: 'V1' }),
+  verify: () => ({ kind: 'reached', level: 'V1' }),
   listWrittenFields: () => ({}),
 };
 
@@ -153,7 +153,7 @@ export const createMockStateStore = (change: Partial<StateStore> = {}): StateSto
   watchCommands: async function* () {},
   acknowledge: async () => ({ kind: 'saved' }),
   takePendingCommand: async () => ({ kind: 'ok', value: null }),
-  submitCommand: async (command) => ({ kind: 'ok', value: { ...command, raw: command.name } }),
+  submitCommand: async (command) => ({ kind: 'ok', value: { ...command, annotationValue: command.name } }),
   ...change,
 });
 
@@ -166,7 +166,7 @@ export const createMockReconcileContext = (
   router: mockSplitRouter,
   workload: mockWorkload,
   watchdog: null,
-  source: null,
+  provider: null,
   clock: createFakeClock(),
   guard: reconcilerFencingGuard,
   log: () => undefined,

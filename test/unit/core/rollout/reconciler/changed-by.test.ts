@@ -147,7 +147,7 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      want: buildTrafficSplitFromWeight(500),
+      desired: buildTrafficSplitFromWeight(500),
       stage: null,
       depth: 'light',
     } as const;
@@ -166,7 +166,7 @@ describe('an observation of the route', () => {
   };
 
   test('reports the client that changed the route if its weights differ from those written', () => {
-    expect(observeRouteAtWeight(0)).toMatchObject({ asWanted: false, changedBy: 'Argo CD' });
+    expect(observeRouteAtWeight(0)).toMatchObject({ hasDesiredTraffic: false, changedBy: 'Argo CD' });
   });
 
   test('does not report an unreadable route as rolled back or restored', () => {
@@ -175,7 +175,7 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      want: buildTrafficSplitFromWeight(0),
+      desired: buildTrafficSplitFromWeight(0),
       stage: null,
       depth: 'light',
     } as const;
@@ -193,11 +193,14 @@ describe('an observation of the route', () => {
         0,
       );
 
-    expect(observeWithUnreadableRoutes([SPLIT_ROUTE_REF])).toMatchObject({ asWanted: false, restored: false });
-    expect(observeWithUnreadableRoutes([])).toMatchObject({ asWanted: true, restored: true });
+    expect(observeWithUnreadableRoutes([SPLIT_ROUTE_REF])).toMatchObject({
+      hasDesiredTraffic: false,
+      isRouteRestored: false,
+    });
+    expect(observeWithUnreadableRoutes([])).toMatchObject({ hasDesiredTraffic: true, isRouteRestored: true });
   });
 
   test('reports no client while the weights are as written, even if others wrote to the route', () => {
-    expect(observeRouteAtWeight(500)).toMatchObject({ asWanted: true, changedBy: null });
+    expect(observeRouteAtWeight(500)).toMatchObject({ hasDesiredTraffic: true, changedBy: null });
   });
 });

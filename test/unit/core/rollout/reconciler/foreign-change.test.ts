@@ -8,6 +8,7 @@ import {
 } from '../../../../../src/base/kube/objects/objects.ts';
 import type { Rollout, WriteIntent } from '../../../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
 import { asRecord } from '../../../../../src/base/util/shape.ts';
 import { ok, problem } from '../../../../../src/base/util/units.ts';
@@ -56,7 +57,7 @@ const initialRollout = createInitialRollout(buildSplitRoutePlan(), 0);
 const progressingRollout: Rollout = { ...initialRollout, phase: 'progressing' };
 const buildTrafficIntent = (canary: number): WriteIntent => ({
   kind: 'traffic',
-  want: buildTrafficSplitFromWeight(canary),
+  desired: buildTrafficSplitFromWeight(canary),
 });
 const buildWrittenSplits = (...weights: readonly number[]): WrittenSplits => weights.map(buildTrafficSplitFromWeight);
 
@@ -130,7 +131,10 @@ describe('route states that are not changes by other clients', () => {
 
   test.each([
     ['during a rollback', { ...progressingRollout, phase: 'rolling-back' }],
-    ['past the point of no return', { ...progressingRollout, phase: 'promoting', committedAt: 1 }],
+    [
+      'past the point of no return',
+      updateRollout(progressingRollout, { phase: 'promoting', promotion: { committedAt: 1 } }),
+    ],
   ] as const)('ignores changes by other clients %s', (_when, rollout) => {
     expect(detectForeignChange(buildCacheWithWeights(3_300), buildWrittenSplits(500), rollout)).toBeNull();
   });

@@ -3,6 +3,7 @@ import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects
 import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
 import type { StageName, VersionStatus, WorkloadStage, WriteIntent } from '../../../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { StateWriteResult } from '../../../../../src/base/ports/state-store.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
 import { reopenSavedRollout } from '../../../../../src/core/rollout/machine/reopen.ts';
@@ -60,15 +61,15 @@ const runWriteIntent = (
       guard: by,
       store: createMockStateStore({ renew: async () => renew }),
     }),
-    { ...createInitialRollout(buildSiblingRoutePlan(), 0), committedAt },
+    updateRollout(createInitialRollout(buildSiblingRoutePlan(), 0), { promotion: { committedAt } }),
     intent,
     EMPTY_CACHE,
-    { signal: createUnabortedSignal(), remember: () => undefined },
+    { signal: createUnabortedSignal(), updateCache: () => undefined },
   );
 
 const listSentWrites = (cluster: FakeCluster) =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: buildTrafficSplitFromWeight(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: buildTrafficSplitFromWeight(500) };
 
 describe('a route object that a lost run creates late', () => {
   test('deletes a late-created route object when the route is restored', async () => {
@@ -117,7 +118,7 @@ describe('a route object that a lost run creates late', () => {
 
   test('does not touch a late-created object of another rollout', async () => {
     const cluster = createClusterWithRoute(
-      buildSiblingSplitRoute(0, { ...PREVIOUS_RUN_ANNOTATIONS, [reconcilerFencingGuard.wayBack.key]: 'r0' }),
+      buildSiblingSplitRoute(0, { ...PREVIOUS_RUN_ANNOTATIONS, [reconcilerFencingGuard.rollbackPatch.key]: 'r0' }),
     );
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'refused', code: 'object-exists' });
@@ -189,7 +190,7 @@ test('claims a late-created canary Deployment and Service before planning worklo
 
   await executeWriteIntent(context, rollout, { kind: 'workload', stage }, EMPTY_CACHE, {
     signal: createUnabortedSignal(),
-    remember: () => undefined,
+    updateCache: () => undefined,
   });
 
   expect(holders).toEqual(['token-1', 'token-1']);
@@ -206,7 +207,7 @@ describe('a run that takes over after the previous run sent a create request', (
     images: [],
     imageIds: [],
     problem: null,
-    lives: null,
+    restartFingerprints: null,
   });
   const readyWorkload = { ...mockWorkload, observe: () => ({ stable: buildReadyStatus('template-1'), canary: null }) };
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;

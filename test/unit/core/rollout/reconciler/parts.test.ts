@@ -60,11 +60,13 @@ const readRouteWithAnnotations = async (annotations: Readonly<Record<string, str
 };
 
 describe('claiming objects with fencing tokens', () => {
-  const fencingTokens = [reconcilerFencingGuard.holder, reconcilerFencingGuard.wayBack];
+  const fencingTokens = [reconcilerFencingGuard.holder, reconcilerFencingGuard.rollbackPatch];
 
   test('adds only the missing fencing token, guarded by uid and resourceVersion', async () => {
     const request = buildTakeOwnershipPatch(
-      await readRouteWithAnnotations({ [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value }),
+      await readRouteWithAnnotations({
+        [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value,
+      }),
       SPLIT_ROUTE_REF,
       fencingTokens,
     );
@@ -78,7 +80,7 @@ describe('claiming objects with fencing tokens', () => {
 
   test.each<[string, Readonly<Record<string, string>>]>([
     ['the previous run’s token', { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }],
-    ['no token', { [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value }],
+    ['no token', { [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value }],
   ])('a late claim that was planned against %s does not overwrite a later run’s token', async (_what, before) => {
     const cluster = createFakeCluster({ objects: [buildSplitRoute(0, before)] });
     const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
@@ -124,7 +126,7 @@ describe('claiming objects with fencing tokens', () => {
   test('removes only its own fencing tokens', async () => {
     const cache = await readRouteWithAnnotations({
       ...OWN_FENCING_ANNOTATIONS,
-      [reconcilerFencingGuard.wayBack.key]: 'r2',
+      [reconcilerFencingGuard.rollbackPatch.key]: 'r2',
     });
 
     expect(buildReleaseOwnershipPatch(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)?.body).toHaveLength(2);
@@ -144,7 +146,7 @@ describe('claiming objects with fencing tokens', () => {
     ['is closed without the token', buildSplitRoute(5, {}), true],
     [
       'is closed with another rollout’s token',
-      buildSplitRoute(5, { [reconcilerFencingGuard.wayBack.key]: 'r2' }),
+      buildSplitRoute(5, { [reconcilerFencingGuard.rollbackPatch.key]: 'r2' }),
       true,
     ],
     ['is not closed if the route has not been read', null, false],
@@ -219,14 +221,14 @@ describe('bindMetricQueries', () => {
       {
         kind: 'counted',
         metric: 'errors',
-        arm: 'stable',
+        version: 'stable',
         requests: 'r{pod=~"checkout-1-.*"}',
         failures: 'f{d="checkout"}',
       },
       {
         kind: 'counted',
         metric: 'errors',
-        arm: 'canary',
+        version: 'canary',
         requests: 'r{pod=~"canary-rollout-none"}',
         failures: 'f{d="checkout-canary"}',
       },
@@ -242,10 +244,10 @@ describe('bindMetricQueries', () => {
     expect(
       bindMetricQueries([counted, latency], mockWorkload, cache, buildSplitRoutePlan().target, { windowMs: 0 }),
     ).toMatchObject([
-      { arm: 'stable', requests: 'r{service="checkout"}', failures: 'f' },
-      { arm: 'canary', requests: 'r{canary="checkout-canary"}', failures: 'f{canary="checkout-canary"}' },
-      { arm: 'stable', histogram: 'h' },
-      { arm: 'canary', histogram: 'h{canary="checkout-canary"}' },
+      { version: 'stable', requests: 'r{service="checkout"}', failures: 'f' },
+      { version: 'canary', requests: 'r{canary="checkout-canary"}', failures: 'f{canary="checkout-canary"}' },
+      { version: 'stable', histogram: 'h' },
+      { version: 'canary', histogram: 'h{canary="checkout-canary"}' },
     ]);
   });
 
@@ -258,10 +260,10 @@ describe('bindMetricQueries', () => {
 
     const [query] = bindMetricQueries([spec], mockWorkload, cache, buildSplitRoutePlan().target, {
       windowMs,
-      arms: ['stable'],
+      versions: ['stable'],
     });
 
-    expect(query).toMatchObject({ arm: 'stable', query: window });
+    expect(query).toMatchObject({ version: 'stable', query: window });
   });
 });
 
@@ -275,7 +277,7 @@ describe('chooseRoute', () => {
     const objects = names.map((name) => ({ ...buildSplitRoute(0), metadata: { name, namespace: 'shop' } }));
     return chooseRoute(
       createFakeCluster({ objects }),
-      { routers: [mockSplitRouter], refused: [] },
+      { routers: [mockSplitRouter], unsupportedRouters: [] },
       choice,
       targetService,
       createUnabortedSignal(),
@@ -357,7 +359,7 @@ describe('dryRunPlannedWrites', () => {
         workload: mockWorkload,
         watchdog: null,
         guard: reconcilerFencingGuard,
-        seen: read.cache,
+        cache: read.cache,
         plan: buildSplitRoutePlan(),
       },
       createUnabortedSignal(),

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
 import { EMPTY_CACHE, readNodesIfDigestsDiffer } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { createFakeCluster } from '../../../../fakes/cluster.ts';
-import { buildTestObservation } from '../../../../fakes/rollout.ts';
+import { buildTestObservation, buildTestRollout } from '../../../../fakes/rollout.ts';
 import { createUnabortedSignal } from './adapters.ts';
 
 const NODES: readonly KubeObject[] = [{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node-1', uid: 'u' } }];
@@ -26,7 +26,7 @@ const buildObserveEffect = (stage: 'update-stable' | 'remove-canary') =>
     kind: 'observe',
     depth: 'pods',
     stage: { kind: stage },
-    want: { canary: 0, cohort: null, mirror: 0 },
+    desired: { canary: 0, headerRouting: null, mirror: 0 },
   }) as never;
 
 const listNodeNamesRead = async (
@@ -38,7 +38,7 @@ const listNodeNamesRead = async (
   if (forbidden) cluster.interfere((verb) => (verb === 'list' ? { kind: 'forbidden', message: 'no' } : undefined));
   const cache = await readNodesIfDigestsDiffer(
     cluster,
-    { committedAt: 1 },
+    buildTestRollout({ promotion: { committedAt: 1 } }),
     observation,
     buildObserveEffect(stage),
     EMPTY_CACHE,

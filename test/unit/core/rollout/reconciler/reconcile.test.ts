@@ -36,7 +36,7 @@ const buildReadyStatus = (template: string): VersionStatus => ({
   images: [],
   imageIds: [],
   problem: null,
-  lives: null,
+  restartFingerprints: null,
 });
 
 /** A mock workload whose stable and canary are always ready. */
@@ -144,7 +144,7 @@ describe('runReconcileLoop', () => {
       stopServingRouteVersion(cluster);
     };
     const resumed = await runLoopToEnd({}, undefined, {
-      saved: reopenSavedRollout(saved, cancelReason, saved.startedAt),
+      saved: reopenSavedRollout(saved, cancelReason, saved.record.startedAt),
       prepare,
     });
 
@@ -200,7 +200,7 @@ describe('runReconcileLoop', () => {
     if (saved === undefined) throw new Error('no weight was held');
 
     const resumed = await runLoopToEnd({}, undefined, {
-      saved: reopenSavedRollout(saved, null, saved.startedAt),
+      saved: reopenSavedRollout(saved, null, saved.record.startedAt),
       prepare: (cluster) => cluster.put(SPLIT_ROUTE_REF, buildSplitRoute(0)),
     });
 

@@ -4,6 +4,7 @@ import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects
 import { getCachedObject, type KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
 import type { WriteIntent } from '../../../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
 import { asRecord } from '../../../../../src/base/util/shape.ts';
 import { ok, problem } from '../../../../../src/base/util/units.ts';
@@ -53,13 +54,13 @@ const runWriteIntent = (
 ) =>
   executeWriteIntent(
     createMockReconcileContext(cluster, { router: mockSiblingRouter, guard: fencingGuard }),
-    { ...createInitialRollout(buildSiblingRoutePlan(), 0), committedAt },
+    updateRollout(createInitialRollout(buildSiblingRoutePlan(), 0), { promotion: { committedAt } }),
     intent,
     EMPTY_CACHE,
-    { signal: createUnabortedSignal(), remember: () => undefined },
+    { signal: createUnabortedSignal(), updateCache: () => undefined },
   );
 
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: buildTrafficSplitFromWeight(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: buildTrafficSplitFromWeight(500) };
 const listSentWrites = (cluster: FakeCluster) =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
 const buildUnmanagedSibling = (): KubeObject => {
@@ -239,7 +240,7 @@ describe('pre-flight checks of a sibling route', () => {
       workload: mockWorkload,
       watchdog: null,
       guard: reconcilerFencingGuard,
-      seen,
+      cache: seen,
       plan: buildSiblingRoutePlan(),
     };
 
@@ -262,7 +263,7 @@ describe('pre-flight checks of a sibling route', () => {
       workload: mockWorkload,
       watchdog: null,
       guard: reconcilerFencingGuard,
-      seen,
+      cache: seen,
     };
 
     const findings = await dryRunPlannedWrites({ ...input, plan: buildSiblingRoutePlan() }, createUnabortedSignal());
@@ -280,7 +281,7 @@ describe('pre-flight checks of a sibling route', () => {
       plan: buildSiblingRoutePlan(),
       findings: [],
       router: mockSiblingRouter,
-      seen,
+      cache: seen,
       permissions: [],
     };
 
@@ -288,17 +289,21 @@ describe('pre-flight checks of a sibling route', () => {
       cluster,
       workload: mockWorkload,
       watchdog: null,
-      source: null,
+      provider: null,
       now: 0,
       signal: createUnabortedSignal(),
     });
 
-    expect(details.touches).toContainEqual({
+    expect(details.writtenObjects).toContainEqual({
       object: 'Split shop/checkout-canary',
       action: 'create',
       fields: ['spec.weight'],
     });
-    expect(details.touches).toContainEqual({ object: 'Split shop/checkout-canary', action: 'delete', fields: [] });
+    expect(details.writtenObjects).toContainEqual({
+      object: 'Split shop/checkout-canary',
+      action: 'delete',
+      fields: [],
+    });
   });
 });
 

@@ -66,12 +66,12 @@ export const mockSiblingRouter: TrafficRouter = {
     );
     return ok(desiredTraffic.canary === 0 ? [creation] : [creation, weightPatch]);
   },
-  planRollback: (cache, _target, { wayBack }) =>
+  planRollback: (cache, _target, { rollbackPatch }) =>
     readSiblingWeight(cache) === 0
       ? []
       : [
           buildJsonPatchRequest(SIBLING_ROUTE_REF, [
-            buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, wayBack), wayBack.value),
+            buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, rollbackPatch), rollbackPatch.value),
             buildAddOperation('/spec/weight', 0),
           ]),
         ],
@@ -83,5 +83,5 @@ export const mockSiblingRouter: TrafficRouter = {
 
 export const buildSiblingRoutePlan = (): Plan => {
   const plan = buildSplitRoutePlan();
-  return { ...plan, target: { ...plan.target, made: [SIBLING_ROUTE_REF] } };
+  return { ...plan, target: { ...plan.target, routerObjects: [SIBLING_ROUTE_REF] } };
 };

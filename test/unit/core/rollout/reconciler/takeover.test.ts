@@ -49,7 +49,7 @@ const runTakeover = async (rollout: Rollout | null, failedPatches = 0) => {
   const input = { store, holder: { id: 'h', runUrl: null }, clock: createFakeClock(), routers: [mockSplitRouter] };
   const taken = await takeOverRollout(
     input,
-    () => ({ why: cancelReason }),
+    () => ({ stopReason: cancelReason }),
     () => createMockReconcileContext(cluster, { store }),
   );
   return { taken, cluster, released };

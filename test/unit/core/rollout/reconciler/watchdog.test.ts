@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { createJobWatchdog } from '../../../../../src/adapters/watchdog/index.ts';
 import { CONFIG_MAP, createObjectRef, type KubeObject, SERVICE } from '../../../../../src/base/kube/objects/objects.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
+import type { RolloutChanges } from '../../../../../src/base/model/update-rollout.ts';
+import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { Clock } from '../../../../../src/base/ports/clock.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
 import type { ReconcileContext } from '../../../../../src/core/rollout/reconciler/context.ts';
@@ -46,11 +48,8 @@ const createClusterWithState = (): FakeCluster =>
     ],
   });
 
-const buildRolloutInPhase = (phase: Rollout['phase'], change: Partial<Rollout> = {}): Rollout => ({
-  ...createInitialRollout(PLAN, 0),
-  phase,
-  ...change,
-});
+const buildRolloutInPhase = (phase: Rollout['phase'], change: RolloutChanges = {}): Rollout =>
+  updateRollout(createInitialRollout(PLAN, 0), { phase }, change);
 
 const startWatchdog = (cluster: FakeCluster) =>
   executeWriteIntent(
@@ -60,7 +59,7 @@ const startWatchdog = (cluster: FakeCluster) =>
     EMPTY_CACHE,
     {
       signal: createUnabortedSignal(),
-      remember: () => undefined,
+      updateCache: () => undefined,
     },
   );
 
@@ -260,7 +259,7 @@ describe('superviseWatchdog', () => {
 
   test.each([
     ['before the first weight', buildRolloutInPhase('preparing')],
-    ['past the point of no return', buildRolloutInPhase('promoting', { committedAt: 1 })],
+    ['past the point of no return', buildRolloutInPhase('promoting', { promotion: { committedAt: 1 } })],
     ['during a rollback', buildRolloutInPhase('rolling-back')],
   ])('does not restart the watchdog %s', async (_when, rollout) => {
     const cluster = createClusterWithState();

@@ -30,7 +30,7 @@ const createClusterAtWeight = (weight: number, annotations = OWN_FENCING_ANNOTAT
     ],
   });
 
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', want: buildTrafficSplitFromWeight(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: buildTrafficSplitFromWeight(500) };
 const ROLLBACK_INTENT: WriteIntent = { kind: 'way-back' };
 
 const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: ObjectCache = EMPTY_CACHE) =>
@@ -41,7 +41,7 @@ const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: Object
     cache,
     {
       signal: createUnabortedSignal(),
-      remember: () => undefined,
+      updateCache: () => undefined,
     },
   );
 
@@ -63,7 +63,7 @@ test('reports the rollback as rejected while a route is unreadable, so that the 
   const context = createMockReconcileContext(cluster, {
     router: { ...mockSplitRouter, listUnreadableRoutes: () => [SPLIT_ROUTE_REF] },
   });
-  const options = { signal: createUnabortedSignal(), remember: () => undefined };
+  const options = { signal: createUnabortedSignal(), updateCache: () => undefined };
 
   const outcome = await executeWriteIntent(
     context,
@@ -98,7 +98,7 @@ describe('a forward write', () => {
       cluster.interfere(null);
       return { kind: 'conflict', message: 'somebody was faster' };
     });
-    const isWanted = (): boolean => {
+    const shouldContinue = (): boolean => {
       checks += 1;
       return checks === 1;
     };
@@ -110,8 +110,8 @@ describe('a forward write', () => {
       EMPTY_CACHE,
       {
         signal: createUnabortedSignal(),
-        remember: () => undefined,
-        isWanted,
+        updateCache: () => undefined,
+        shouldContinue,
       },
     );
 
@@ -287,7 +287,7 @@ describe('fencing tokens', () => {
   });
 
   test('does not remove another rollout’s rollback token', async () => {
-    const otherRolloutAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.wayBack.key]: 'r2' };
+    const otherRolloutAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.rollbackPatch.key]: 'r2' };
     const cluster = createClusterAtWeight(0, otherRolloutAnnotations);
 
     await runWriteIntent(cluster, { kind: 'commit' });

@@ -119,20 +119,20 @@ const getServiceSelector = (object: KubeObject): LabelMap => (object['spec'] as 
 
 describe.each(['requests', 'pods'] as const)(
   'label separation of canary and stable when the router splits %s',
-  (unit) => {
-    const isSharedService = (name: string): boolean => unit === 'pods' && name === 's0';
+  (splitUnit) => {
+    const isSharedService = (name: string): boolean => splitUnit === 'pods' && name === 's0';
 
     const createCanaryObjects = ({ stable, objects }: GeneratedNamespace) => {
-      const { target, findings } = resolveWorkloadFromObjects(objects, { unit, service: 's0' });
+      const { target, findings } = resolveWorkloadFromObjects(objects, { splitUnit, service: 's0' });
       fc.pre(target !== null && findings.length === 0);
-      const fullTarget = resolveTargetOrThrow(objects, { unit, service: 's0' });
+      const fullTarget = resolveTargetOrThrow(objects, { splitUnit, service: 's0' });
       const cache = buildCacheForTarget(fullTarget, objects);
       return {
         target: fullTarget,
         cache,
         stableLabels: getPodTemplateLabels(stable),
         canary: createPlannedCanaryObject(cache, fullTarget, 'canary'),
-        canaryService: unit === 'requests' ? createPlannedCanaryObject(cache, fullTarget, 'canary-service') : null,
+        canaryService: splitUnit === 'requests' ? createPlannedCanaryObject(cache, fullTarget, 'canary-service') : null,
       };
     };
 
@@ -145,7 +145,7 @@ describe.each(['requests', 'pods'] as const)(
           for (const candidate of generated.services) {
             if (!serviceSelectsLabels(candidate, stableLabels))
               expect(serviceSelectsLabels(candidate, canaryLabels)).toBe(false);
-            else if (unit === 'requests' || isSharedService(candidate.metadata.name))
+            else if (splitUnit === 'requests' || isSharedService(candidate.metadata.name))
               expect(serviceSelectsLabels(candidate, canaryLabels)).toBe(isSharedService(candidate.metadata.name));
           }
           const { labelSelector = '' } = deploymentWorkload.getPodsRef(cache, target, 'stable');
@@ -177,7 +177,7 @@ describe.each(['requests', 'pods'] as const)(
         fc.property(namespaceArbitrary, (generated) => {
           const { canary, canaryService } = createCanaryObjects(generated);
           const [first] = generated.services;
-          const requiredLabels = unit === 'pods' && first !== undefined ? getServiceSelector(first) : {};
+          const requiredLabels = splitUnit === 'pods' && first !== undefined ? getServiceSelector(first) : {};
 
           for (const [key, labelValue] of Object.entries(getPodTemplateLabels(canary))) {
             expect(labelValue).toMatch(LABEL_VALUE_PATTERN);
@@ -208,8 +208,8 @@ describe.each(['requests', 'pods'] as const)(
     test('resolves the same target for the same objects every time', () => {
       fc.assert(
         fc.property(namespaceArbitrary, ({ objects }) => {
-          expect(resolveWorkloadFromObjects(objects, { unit, service: 's0' })).toEqual(
-            resolveWorkloadFromObjects(objects, { unit, service: 's0' }),
+          expect(resolveWorkloadFromObjects(objects, { splitUnit, service: 's0' })).toEqual(
+            resolveWorkloadFromObjects(objects, { splitUnit, service: 's0' }),
           );
         }),
         { seed: 20261124, numRuns: 100 },

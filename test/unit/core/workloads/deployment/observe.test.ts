@@ -58,7 +58,10 @@ describe('observing a version', () => {
       images: [{ container: 'app', image: 'app:1' }],
       imageIds: ['app@sha256:1'],
       problem: null,
-      lives: { [firstPod.metadata.name]: expect.any(String), [secondPod.metadata.name]: expect.any(String) },
+      restartFingerprints: {
+        [firstPod.metadata.name]: expect.any(String),
+        [secondPod.metadata.name]: expect.any(String),
+      },
     });
   });
 

@@ -25,7 +25,7 @@ const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const FENCED_METADATA = {
   labels: {
     [workloadGuard.holder.key]: workloadGuard.holder.value,
-    [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+    [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
   },
 };
 

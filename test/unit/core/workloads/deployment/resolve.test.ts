@@ -38,12 +38,12 @@ describe('a healthy Deployment with one Service', () => {
       canaryDeployment: 'checkout-canary',
       service: 'checkout',
       canaryService: 'checkout-canary',
-      relabel: { app: 'checkout-canary' },
+      labelOverrides: { app: 'checkout-canary' },
       images: [{ container: 'app', image: 'app:2' }],
       template: null,
-      companions: [],
+      copiedResources: [],
       autoscaler: null,
-      pair: null,
+      existingCanary: null,
       annotations: { 'example.com/run': 'https://example.invalid/1' },
     });
   });
@@ -51,17 +51,21 @@ describe('a healthy Deployment with one Service', () => {
   test("shares stable's Service with the canary for a replica split", () => {
     const labels = { app: 'checkout', component: 'server' };
 
-    const target = resolveTargetOrThrow([buildHealthyDeployment({ labels }), SERVICE], { unit: 'pods' });
+    const target = resolveTargetOrThrow([buildHealthyDeployment({ labels }), SERVICE], { splitUnit: 'pods' });
 
-    expect(target).toMatchObject({ service: 'checkout', canaryService: null, relabel: { component: 'server-canary' } });
+    expect(target).toMatchObject({
+      service: 'checkout',
+      canaryService: null,
+      labelOverrides: { component: 'server-canary' },
+    });
   });
 
   test("adds a track label to the canary if a shared Service selects by all of stable's labels", () => {
-    const target = resolveTargetOrThrow(HEALTHY_OBJECTS, { unit: 'pods' });
+    const target = resolveTargetOrThrow(HEALTHY_OBJECTS, { splitUnit: 'pods' });
 
     expect(target).toMatchObject({
-      relabel: { 'canary-rollout.github.io/track': 'canary' },
-      arms: 'app=checkout',
+      labelOverrides: { 'canary-rollout.github.io/track': 'canary' },
+      allPodsSelector: 'app=checkout',
     });
   });
 });
@@ -354,7 +358,7 @@ describe('existing objects that conflict with the canary', () => {
     const target = resolveTargetOrThrow(HEALTHY_OBJECTS, { rolloutId });
     const labels = {
       'app.kubernetes.io/managed-by': 'canary-rollout',
-      [workloadGuard.wayBack.key]: rolloutId,
+      [workloadGuard.rollbackPatch.key]: rolloutId,
     };
     return buildHealthyDeployment({ name: target.canaryDeployment, metadata: { labels } });
   };

@@ -41,10 +41,10 @@ describe("finding stable's Service", () => {
   });
 
   test('accepts a queue worker without a Service for a replica split', () => {
-    expect(resolveTargetOrThrow([buildHealthyDeployment()], { unit: 'pods' })).toMatchObject({
+    expect(resolveTargetOrThrow([buildHealthyDeployment()], { splitUnit: 'pods' })).toMatchObject({
       service: null,
       canaryService: null,
-      relabel: { app: 'checkout-canary' },
+      labelOverrides: { app: 'checkout-canary' },
     });
   });
 
@@ -108,7 +108,7 @@ describe('a Service that selects more than stable', () => {
   test('suggests `canary-deployment` for a shared Service only with a replica split', () => {
     const canary = buildHealthyDeployment({ name: 'next', labels: { app: 'checkout', track: 'canary' } });
 
-    expect(listFindings([stable, canary, CHECKOUT_SERVICE], { unit: 'pods' })[0]?.advice).toContain(
+    expect(listFindings([stable, canary, CHECKOUT_SERVICE], { splitUnit: 'pods' })[0]?.advice).toContain(
       '`canary-deployment: next`',
     );
     expect(listFindings([stable, canary, CHECKOUT_SERVICE])[0]?.advice).not.toContain('canary-deployment');
@@ -139,7 +139,9 @@ describe("keeping the canary out of the namespace's other Services", () => {
     });
     const webTierService = buildClusterIpService('all-web', { tier: 'web' });
 
-    expect(resolveTargetOrThrow([stable, CHECKOUT_SERVICE, webTierService], { service: 'checkout' }).relabel).toEqual({
+    expect(
+      resolveTargetOrThrow([stable, CHECKOUT_SERVICE, webTierService], { service: 'checkout' }).labelOverrides,
+    ).toEqual({
       app: 'checkout-canary',
       tier: 'web-canary',
     });
@@ -150,15 +152,15 @@ describe("keeping the canary out of the namespace's other Services", () => {
     const twoLabelService = buildClusterIpService('checkout', { app: 'checkout', tier: 'web' });
     const preview = buildClusterIpService('preview', { app: 'checkout-canary' });
 
-    expect(resolveTargetOrThrow([stable, twoLabelService, preview]).relabel).toEqual({ tier: 'web-canary' });
+    expect(resolveTargetOrThrow([stable, twoLabelService, preview]).labelOverrides).toEqual({ tier: 'web-canary' });
   });
 
   test('keeps a Helm label that the Service selects by only if the canary shares that Service', () => {
     const labels = { app: 'checkout', 'helm.sh/chart': 'checkout-1.0.0' };
     const objects = [buildHealthyDeployment({ labels }), buildClusterIpService('checkout', labels)];
 
-    expect(resolveTargetOrThrow(objects).relabel).toEqual({ 'canary-rollout.github.io/track': 'canary' });
-    expect(resolveTargetOrThrow(objects, { unit: 'pods' }).relabel).toEqual({
+    expect(resolveTargetOrThrow(objects).labelOverrides).toEqual({ 'canary-rollout.github.io/track': 'canary' });
+    expect(resolveTargetOrThrow(objects, { splitUnit: 'pods' }).labelOverrides).toEqual({
       'canary-rollout.github.io/track': 'canary',
       'helm.sh/chart': 'checkout-1.0.0',
     });

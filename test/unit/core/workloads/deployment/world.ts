@@ -41,9 +41,9 @@ export const buildCheckoutWorkloadRequest = ({
   service: null,
   version: { kind: 'images', images },
   canaryDeployment: null,
-  copy: [],
-  left: [],
-  unit: 'requests',
+  copiedKinds: [],
+  uncopiedObjects: [],
+  splitUnit: 'requests',
   annotations: { 'example.com/run': 'https://example.invalid/1' },
   ...changes,
 });

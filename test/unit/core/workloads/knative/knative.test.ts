@@ -28,18 +28,18 @@ import {
 import { buildRuleMatcher, stringWithWordsInOrder } from '../deployment/world.ts';
 
 const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
-const FENCED_METADATA = { annotations: { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' } };
+const FENCED_METADATA = { annotations: { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' } };
 
 const request: WorkloadRequest = {
   rolloutId: 'r-1',
   namespace: 'shop',
   deployment: 'checkout',
   canaryDeployment: null,
-  copy: [],
-  left: [],
+  copiedKinds: [],
+  uncopiedObjects: [],
   service: null,
   version: { kind: 'images', images: [{ container: null, image: 'app:2' }] },
-  unit: 'requests',
+  splitUnit: 'requests',
   annotations: {},
 };
 
@@ -62,10 +62,10 @@ describe('resolving a Knative Service', () => {
     expect(resolvedTarget).toMatchObject({
       canaryDeployment: CANARY_REVISION,
       images: [{ container: 'user-container', image: 'app:2' }],
-      succeeds: {
+      revisions: {
         workload: 'knative',
         stable: STABLE_REVISION,
-        before: OLD_KNATIVE_TEMPLATE,
+        previous: OLD_KNATIVE_TEMPLATE,
         released: NEW_KNATIVE_TEMPLATE,
       },
     });
@@ -79,7 +79,7 @@ describe('resolving a Knative Service', () => {
 
     expect(
       resolveKnativeService(buildKnativeService([LATEST_REVISION_TARGET], { template: annotatedTemplate })).target
-        ?.succeeds?.released,
+        ?.revisions?.released,
     ).toMatchObject({
       metadata: { annotations: { 'client.knative.dev/user-image': 'app:2' } },
     });
@@ -90,7 +90,7 @@ describe('resolving a Knative Service', () => {
       buildKnativeService([buildPinnedTarget('checkout-00005', 100)]),
     );
 
-    expect(resolvedTarget?.succeeds?.stable).toBe('checkout-00005');
+    expect(resolvedTarget?.revisions?.stable).toBe('checkout-00005');
     expect(findings).toMatchObject([buildRuleMatcher('knative-older-revision', 'checkout-00005')]);
   });
 

@@ -129,7 +129,7 @@ describe('credentials in the flags of `init`', () => {
         ).toMatchObject({
           value: {
             words: ['upgrade', 'web', './chart', '--set', 'image.tag=abc', ...buildArguments(secret), '--wait'],
-            unset: [],
+            unsetVariables: [],
           },
         });
       }),

@@ -62,12 +62,12 @@ test.each([
   [true, 'error'],
   [false, 'warning'],
 ])('reports metrics provider credentials that expire mid-rollout (expiry known: %s) as %s', (isKnown, severity) => {
-  const expiry = { where: 'prometheus-login', at: NOW + MINUTE, isKnown, from: 'login', advice: '' } as const;
-  const source = { credentialEnds: () => [expiry] };
+  const expiry = { where: 'prometheus-login', expiresAt: NOW + MINUTE, isKnown, origin: 'login', advice: '' } as const;
+  const provider = { listCredentialExpiries: () => [expiry] };
 
   expect(
     collectFindings((report) =>
-      checkMetricsCredentialsExpiry({ source, now: NOW }, buildSplitRoutePlan(), false, report),
+      checkMetricsCredentialsExpiry({ provider, now: NOW }, buildSplitRoutePlan(), false, report),
     ),
   ).toMatchObject([{ rule: 'provider-credentials-expiry', code: 'credentials-expire', severity }]);
 });

@@ -37,11 +37,11 @@ const buildWarningPrefix = (kind: string): string => `warning selector-unknown-$
 const UNKNOWN_VALUE_NOTICE = 'notice selector-unknown-value:';
 
 const runQueryCheck = async (source: MetricsProvider, query: BoundQuery) => {
-  const { findings, notices = [] } = await source.check([query], scrapeSignal);
+  const { findings, planNotes = [] } = await source.check([query], scrapeSignal);
   const lines = findings.map(
     (finding) => `${finding.severity} ${finding.rule} ${finding.allow ?? '-'}: ${finding.message} → ${finding.advice}`,
   );
-  return [...lines, ...notices.map(({ rule, message }) => `notice ${rule}: ${message}`)];
+  return [...lines, ...planNotes.map(({ rule, message }) => `notice ${rule}: ${message}`)];
 };
 
 describe.each([

@@ -51,7 +51,10 @@ const runCheck = (
     objects: new Map([[toCacheKey(ref), route]]),
     lists: new Map([[toCacheKey(POLICY_LIST_REF), policies]]),
   };
-  return gatewayPoliciesCheck.find({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] }, cache);
+  return gatewayPoliciesCheck.find(
+    { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] },
+    cache,
+  );
 };
 
 describe('ConsistentHash in Envoy Gateway, which ignores backend weights', () => {

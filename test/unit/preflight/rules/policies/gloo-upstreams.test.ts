@@ -33,7 +33,7 @@ const listUpstreamReads = (
 ): readonly ListRef[] => {
   const cache = buildCache(destination, plainService, []);
   return gatewayPoliciesCheck
-    .listReads({ spec: buildTestSpec(), target: rolloutTarget, plan: null, fields: {}, paths: [] }, cache)
+    .listReads({ spec: buildTestSpec(), target: rolloutTarget, plan: null, writtenFields: {}, routeKinds: [] }, cache)
     .filter(({ kind }) => kind === 'Upstream');
 };
 const buildCache = (
@@ -52,7 +52,7 @@ const checkUpstream = (spec: object, service = plainService) => {
   const lists = new Map(
     listUpstreamReads(buildUpstreamDestination('checkout')).map((ref) => [toCacheKey(ref), [object]]),
   );
-  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
   return gatewayPoliciesCheck.find(context, buildCache(buildUpstreamDestination('checkout'), service, lists));
 };
 

@@ -39,7 +39,7 @@ const listSeverities = (
   ]);
   const spec = { ...buildTestSpec(), metrics: [{ ...METRIC, query, ...metricOverrides }] };
   return monitorsCheck
-    .find({ spec, target, plan: null, fields: {}, paths: [] }, { objects: workloadCache.objects, lists })
+    .find({ spec, target, plan: null, writtenFields: {}, routeKinds: [] }, { objects: workloadCache.objects, lists })
     .map(({ severity }) => severity);
 };
 

@@ -22,13 +22,13 @@ const buildPdb = (labels: Record<string, string>) =>
 const resolvePairTarget = (changes: WorkloadRequestOverrides, ...policies: readonly KubeObject[]) =>
   resolveTargetOrThrow([...DEPLOYMENT_PAIR, ...policies], {
     canaryDeployment: 'shop-canary',
-    unit: 'pods',
+    splitUnit: 'pods',
     ...changes,
   });
 
 const listAllowValues = (pdb: KubeObject): readonly string[] => {
   const target = resolvePairTarget({});
-  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
   const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), DEPLOYMENT_PAIR);
   const [list] = disruptionBudgetsCheck.listReads(context, workloadCache);
   const lists = new Map([...workloadCache.lists, [list === undefined ? '' : toCacheKey(list), [pdb]]]);
@@ -46,7 +46,10 @@ describe('PodDisruptionBudgets for a user-owned pair of stable and canary Deploy
   });
 
   test("copies a PodDisruptionBudget with the selector of the user's canary Deployment", () => {
-    const [copy] = resolvePairTarget({ copy: ['PodDisruptionBudget'] }, buildPdb({ track: 'stable' })).companions;
+    const [copy] = resolvePairTarget(
+      { copiedKinds: ['PodDisruptionBudget'] },
+      buildPdb({ track: 'stable' }),
+    ).copiedResources;
 
     expect(copy?.body).toMatchObject({
       spec: { selector: buildMatchLabelsSelector({ app: 'shop', track: 'canary' }) },

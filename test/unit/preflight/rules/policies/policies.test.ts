@@ -53,7 +53,7 @@ const TARGET: Target = resolveTargetOrThrow(CLUSTER_OBJECTS);
 
 /** Builds a cache with every list that the policy checks read, filled from the given policies. */
 const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCache => {
-  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
   const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), CLUSTER_OBJECTS);
   const readRefs: readonly ReadRef[] = POLICY_CHECKS.flatMap(({ listReads }) => listReads(context, workloadCache));
   const getGroup = (apiVersion: string) => apiVersion.split('/')[0];
@@ -65,7 +65,7 @@ const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCach
   return { objects: workloadCache.objects, lists: new Map([...workloadCache.lists, ...lists]) };
 };
 const runPolicyChecks = (policies: readonly KubeObject[], target = TARGET): readonly Finding[] => {
-  const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
   return POLICY_CHECKS.flatMap((check) => check.find(context, buildCache(target, policies)));
 };
 const listFindingLines = (...policies: readonly KubeObject[]) => runPolicyChecks(policies).map(formatRouteFindingLine);
@@ -112,7 +112,7 @@ describe("a policy that selects only stable's pods", () => {
     ['ServiceMonitor', { selector: buildMatchLabelsSelector({ 'helm.sh/chart': 'c-1' }) }],
   ])('accepts a stable-only %s once it is copied for the canary', (name, spec) => {
     const stablePolicy = buildTrackedPolicy(name, 'guard', spec as Record<string, unknown>);
-    const target = resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
+    const target = resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copiedKinds: COPIED_KINDS });
 
     expect(runPolicyChecks([stablePolicy])).toHaveLength(1);
     expect(runPolicyChecks([stablePolicy], target)).toEqual([]);
@@ -123,7 +123,10 @@ describe("a policy that selects only stable's pods", () => {
 
     expect(runPolicyChecks([stablePolicy])).toMatchObject([{ severity: 'warning', where: 'PodMonitoring shop/guard' }]);
     expect(
-      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks(
+        [stablePolicy],
+        resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copiedKinds: COPIED_KINDS }),
+      ),
     ).toEqual([]);
   });
 
@@ -135,7 +138,10 @@ describe("a policy that selects only stable's pods", () => {
 
     expect(runPolicyChecks([stablePolicy])).toMatchObject([{ severity: 'warning', where: `${kind} shop/guard` }]);
     expect(
-      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks(
+        [stablePolicy],
+        resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copiedKinds: COPIED_KINDS }),
+      ),
     ).toEqual([]);
   });
 
@@ -245,7 +251,10 @@ describe('a NetworkPolicy of other pods that lists stable as a peer', () => {
 
   test('accepts a NetworkPolicy with stable as a peer once it is copied for the canary', () => {
     expect(
-      runPolicyChecks([database], resolveTargetOrThrow([...CLUSTER_OBJECTS, database], { copy: ['NetworkPolicy'] })),
+      runPolicyChecks(
+        [database],
+        resolveTargetOrThrow([...CLUSTER_OBJECTS, database], { copiedKinds: ['NetworkPolicy'] }),
+      ),
     ).toEqual([]);
   });
 });
@@ -302,7 +311,10 @@ describe("a policy attached to stable's Service", () => {
     });
 
     expect(
-      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks(
+        [stablePolicy],
+        resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copiedKinds: COPIED_KINDS }),
+      ),
     ).toEqual([]);
   });
 
@@ -311,12 +323,12 @@ describe("a policy attached to stable's Service", () => {
     const stablePolicy = buildCustomPolicy(type, 'HealthCheckPolicy', {
       targetRef: { group: '', kind: 'Service', name: 'checkout' },
     });
-    const target = resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS });
+    const target = resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copiedKinds: COPIED_KINDS });
 
     expect(runPolicyChecks([stablePolicy])).toMatchObject([
       { advice: expect.stringContaining('delete on AzureHealthCheckPolicy') },
     ]);
-    expect(target.companions).toMatchObject([{ ref: { apiVersion: type, name: 'one-canary' } }]);
+    expect(target.copiedResources).toMatchObject([{ ref: { apiVersion: type, name: 'one-canary' } }]);
     expect(runPolicyChecks([stablePolicy], target)).toEqual([]);
   });
 
@@ -357,7 +369,10 @@ describe('a service mesh policy', () => {
     );
 
     expect(
-      runPolicyChecks([stablePolicy], resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copy: COPIED_KINDS })),
+      runPolicyChecks(
+        [stablePolicy],
+        resolveTargetOrThrow([...CLUSTER_OBJECTS, stablePolicy], { copiedKinds: COPIED_KINDS }),
+      ),
     ).toEqual([]);
     expect(runPolicyChecks([stablePolicy, canaryPolicy])).toEqual([]);
     expect(runPolicyChecks([canaryPolicy])).toHaveLength(1);
@@ -434,7 +449,7 @@ describe('a Cilium or Calico network policy', () => {
 });
 
 test('reports no policy findings if the stable Deployment does not exist', () => {
-  const context = { spec: buildTestSpec(), target: TARGET, plan: null, fields: {}, paths: [] };
+  const context = { spec: buildTestSpec(), target: TARGET, plan: null, writtenFields: {}, routeKinds: [] };
   const stablePolicy = buildTrackedPolicy('NetworkPolicy', 'guard', { podSelector: CHECKOUT_POD_SELECTOR });
   const cache = { objects: new Map(), lists: buildCache(TARGET, [stablePolicy]).lists };
 

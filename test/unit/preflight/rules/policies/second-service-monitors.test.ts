@@ -22,11 +22,11 @@ const METRIC = { ...P99_THRESHOLD_METRIC, name: 'queue', max: 1, unit: null };
 const runMonitorsCheck = (
   selector: string,
   objects: readonly KubeObject[],
-  companions = [METRICS_SERVICE_COPY],
+  copiedResources = [METRICS_SERVICE_COPY],
 ): readonly Finding[] => {
-  const target = { ...resolveTargetOrThrow(CLUSTER_OBJECTS), companions };
+  const target = { ...resolveTargetOrThrow(CLUSTER_OBJECTS), copiedResources };
   const spec = { ...buildTestSpec(), metrics: [{ ...METRIC, query: `max(queue{${selector}})` }] };
-  const context = { spec, target, plan: null, fields: {}, paths: [] };
+  const context = { spec, target, plan: null, writtenFields: {}, routeKinds: [] };
   const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), CLUSTER_OBJECTS);
   const refs = [...deploymentWorkload.listReads(target, true), ...monitorsCheck.listReads(context, workloadCache)];
   return monitorsCheck.find(context, buildCacheFromObjects(refs, [...CLUSTER_OBJECTS, ...objects]));

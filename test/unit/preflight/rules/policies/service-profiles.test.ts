@@ -7,7 +7,7 @@ import { buildGatewayRoute, buildHttpRouteRef, buildRouterTarget } from '../../.
 
 const ref = buildHttpRouteRef();
 const target = buildRouterTarget([ref]);
-const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
 const parent = { group: 'core', kind: 'Service', name: 'checkout', port: 80 };
 const buildRouteServedBy = (controllerName: string, parentRefs: readonly unknown[] = [parent]): KubeObject => ({
   ...buildGatewayRoute(ref, [], { parentRefs }),

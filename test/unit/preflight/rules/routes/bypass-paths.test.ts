@@ -43,7 +43,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
     expect(formatRouteFindingLine(findings[0])).toMatch(
       /bypass-service .*Service checkout-headless.*Service checkout-internal.*Service checkout/,
     );
-    expect(findings[0]?.beside).toEqual(['Service shop/checkout-headless', 'Service shop/checkout-internal']);
+    expect(findings[0]?.bypassingObjects).toEqual(['Service shop/checkout-headless', 'Service shop/checkout-internal']);
   });
 
   test('warns about VirtualServices that send traffic to stable, by any form of its host', () => {
@@ -68,7 +68,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
     );
 
     expect(summarizeFindings(findings)).toEqual(['warning ambiguous-route']);
-    expect(findings[0]?.beside).toEqual(['VirtualService shop/mesh', 'VirtualService shop/tcp']);
+    expect(findings[0]?.bypassingObjects).toEqual(['VirtualService shop/mesh', 'VirtualService shop/tcp']);
     expect(findings[0]?.advice).toMatch(/router/);
   });
 
@@ -92,7 +92,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
     );
 
     expect(findings.map(({ where }) => where)).toEqual(['Service checkout-internal', 'Ingress by-path']);
-    expect(findings[1]?.beside).toEqual(['Ingress shop/by-path', 'Ingress shop/by-default']);
+    expect(findings[1]?.bypassingObjects).toEqual(['Ingress shop/by-path', 'Ingress shop/by-default']);
   });
 
   test("does not report the split Ingress or the canary's Ingress as a bypass", () => {
@@ -127,7 +127,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
       buildRoute('db', [{ name: 'checkout' }], TCP_ROUTE),
     );
 
-    expect(findings[0]?.beside).toEqual(['TLSRoute shop/tls', 'TCPRoute shop/db']);
+    expect(findings[0]?.bypassingObjects).toEqual(['TLSRoute shop/tls', 'TCPRoute shop/db']);
   });
 
   test('warns about unlisted routes to the Service, and suggests a `route` block with all of them', () => {
@@ -161,7 +161,7 @@ describe("paths to stable's pods that bypass the traffic split", () => {
     const [finding] = runBypassCheck(...names.map((name) => buildClusterIpService(name, { app: 'checkout' })));
 
     expect(formatRouteFindingLine(finding)).toMatch(/bypass-service .*2/);
-    expect(finding?.beside).toHaveLength(7);
+    expect(finding?.bypassingObjects).toHaveLength(7);
   });
 
   test('reports no bypassing routes with `route: replicas`, which splits behind the Service', () => {

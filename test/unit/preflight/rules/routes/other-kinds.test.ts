@@ -192,9 +192,9 @@ describe.each(nonIngressKinds.map((path) => [formatGroupKind(path.type), path] a
         changes: { service: 'checkout' },
       });
 
-      const block = `route: |\n  ${path.word}/checkout\n  ${path.word}/admin`;
+      const block = `route: |\n  ${path.routePrefix}/checkout\n  ${path.routePrefix}/admin`;
       expect(finding?.advice).toBe(
-        path.word === null
+        path.routePrefix === null
           ? 'Routes can only be split together if they point to the released Service and use the same router.'
           : `List all routes to split all traffic:\n${block}`,
       );

@@ -10,7 +10,7 @@ const checkFirstWeight = (weight: number, plan = {}) =>
   roundingCheck.find(
     buildGitopsContext({
       spec: { steps: [buildStep(weight), buildStep(5_000)] },
-      plan: { abilities: POD_SPLIT_CAPABILITIES, ...plan },
+      plan: { capabilities: POD_SPLIT_CAPABILITIES, ...plan },
     }),
     {
       objects: new Map(),
@@ -36,6 +36,6 @@ describe('a first weight that is too small for the number of pods', () => {
   });
 
   test('does not check pod rounding if the router splits requests', () => {
-    expect(checkFirstWeight(500, { abilities: buildGitopsContext().plan?.abilities })).toEqual([]);
+    expect(checkFirstWeight(500, { capabilities: buildGitopsContext().plan?.capabilities })).toEqual([]);
   });
 });

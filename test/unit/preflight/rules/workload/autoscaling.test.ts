@@ -28,12 +28,12 @@ const buildHpa = (metrics: readonly object[] = []) =>
   });
 
 const checkAutoscaler = (scaler: KubeObject, changes: WorkloadRequestOverrides = {}) => {
-  const labels = { app: 'checkout', ...(changes.unit === 'pods' ? { component: 'server' } : {}) };
+  const labels = { app: 'checkout', ...(changes.splitUnit === 'pods' ? { component: 'server' } : {}) };
   const target = resolveTargetOrThrow(
     [buildHealthyDeployment({ labels }), buildClusterIpService('checkout', { app: 'checkout' }), scaler],
     changes,
   );
-  const context: RuleContext = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
+  const context: RuleContext = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
   return autoscalingCheck.find(context, buildCacheFromObjects([], []));
 };
 
@@ -43,7 +43,12 @@ describe('an autoscaler on stable', () => {
   });
 
   test.each([
-    ['an HPA with `route: replicas`', buildHpa(), { unit: 'pods' } as const, 'HorizontalPodAutoscaler shop/scaler'],
+    [
+      'an HPA with `route: replicas`',
+      buildHpa(),
+      { splitUnit: 'pods' } as const,
+      'HorizontalPodAutoscaler shop/scaler',
+    ],
     [
       'a ScaledObject',
       buildShopObject(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } }),

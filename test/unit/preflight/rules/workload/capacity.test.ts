@@ -72,7 +72,7 @@ describe('ResourceQuotas', () => {
 
     expect(runCapacityCheck([tight])).toHaveLength(1);
     expect(runCapacityCheck([tight], { plan: { promoteAt: 'last-step' } })).toEqual([]);
-    expect(runCapacityCheck([tight], { plan: { abilities: POD_SPLIT_CAPABILITIES } })).toEqual([]);
+    expect(runCapacityCheck([tight], { plan: { capabilities: POD_SPLIT_CAPABILITIES } })).toEqual([]);
   });
 
   test.each([

@@ -20,7 +20,7 @@ const buildCanaryDeployment = (replicas: number): KubeObject =>
   buildHealthyDeployment({ name: 'checkout-b', labels: buildTrackLabels('canary'), replicas });
 
 const runExistingCanaryCheck = (
-  unit: 'pods' | 'requests',
+  splitUnit: 'pods' | 'requests',
   replicas: number,
   backends: readonly object[] = [],
   plan: Partial<Plan> = {},
@@ -29,12 +29,14 @@ const runExistingCanaryCheck = (
   const objects = [
     STABLE,
     buildCanaryDeployment(replicas),
-    buildClusterIpService('checkout', unit === 'pods' ? { app: 'checkout' } : buildTrackLabels('primary')),
+    buildClusterIpService('checkout', splitUnit === 'pods' ? { app: 'checkout' } : buildTrackLabels('primary')),
     canaryService,
   ];
-  const resolvedTarget = resolveTargetOrThrow(objects, { canaryDeployment: 'checkout-b', unit });
+  const resolvedTarget = resolveTargetOrThrow(objects, { canaryDeployment: 'checkout-b', splitUnit });
   const target =
-    unit === 'pods' ? resolvedTarget : { ...resolvedTarget, routes: [createObjectRef(HTTP_ROUTE, 'shop', 'checkout')] };
+    splitUnit === 'pods'
+      ? resolvedTarget
+      : { ...resolvedTarget, routes: [createObjectRef(HTTP_ROUTE, 'shop', 'checkout')] };
   const route = buildShopObject(HTTP_ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
   const cache = buildCacheForTarget(target, objects);
   const fullCache = {
@@ -42,7 +44,7 @@ const runExistingCanaryCheck = (
     lists: new Map([
       ...cache.lists,
       ...existingCanaryCheck
-        .listReads({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] }, cache)
+        .listReads({ spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] }, cache)
         .map((ref) => [toCacheKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
     ]),
   };
@@ -51,15 +53,15 @@ const runExistingCanaryCheck = (
       spec: buildTestSpec(),
       target,
       plan: buildThreeStepPlan({ target, stableReplicas: 3, ...plan }),
-      fields: {},
-      paths: [],
+      writtenFields: {},
+      routeKinds: [],
     },
     fullCache,
   );
 };
 
 const buildPlanSteps = (canaryReplicas: number): Partial<Plan> => ({
-  steps: [{ asked: 2_500, weight: 2_500, intervalMs: 1_000, canaryReplicas, approval: false }],
+  steps: [{ configuredWeight: 2_500, weight: 2_500, intervalMs: 1_000, canaryReplicas, approval: false }],
 });
 
 describe('running pods of a user-owned canary Deployment behind the shared Service', () => {
@@ -112,7 +114,13 @@ describe("a route backend for the user's own canary Service", () => {
 
 test('skips the existing-canary check if the rollout creates the canary Deployment', () => {
   const target = resolveTargetOrThrow([STABLE, buildClusterIpService('checkout', buildTrackLabels('primary'))]);
-  const context = { spec: buildTestSpec(), target, plan: buildThreeStepPlan({ target }), fields: {}, paths: [] };
+  const context = {
+    spec: buildTestSpec(),
+    target,
+    plan: buildThreeStepPlan({ target }),
+    writtenFields: {},
+    routeKinds: [],
+  };
 
   expect(existingCanaryCheck.listReads(context, buildCacheForTarget(target, []))).toEqual([]);
   expect(existingCanaryCheck.find(context, buildCacheForTarget(target, [STABLE]))).toEqual([]);

@@ -34,7 +34,7 @@ describe("stable's update strategy", () => {
   });
 
   test.each([
-    ['the router cannot give the canary all traffic', { abilities: POD_SPLIT_CAPABILITIES }],
+    ['the router cannot give the canary all traffic', { capabilities: POD_SPLIT_CAPABILITIES }],
     ['stable is updated at the last weight', { promoteAt: 'last-step' }],
   ] as const)('offers no `allow` for a strategy that stops all pods if %s', (_, plan) => {
     for (const stable of [RECREATE_DEPLOYMENT, buildRollingDeployment('100%', 0, 3)]) {
@@ -52,7 +52,7 @@ describe("stable's update strategy", () => {
     const steps = [{ weight }] as never;
 
     expect(
-      runStrategyCheck(buildRollingDeployment(1, 1, 1), { plan: { abilities: POD_SPLIT_CAPABILITIES, steps } }),
+      runStrategyCheck(buildRollingDeployment(1, 1, 1), { plan: { capabilities: POD_SPLIT_CAPABILITIES, steps } }),
     ).toMatchObject([{ severity }]);
   });
 
@@ -91,7 +91,7 @@ describe('the time that pods have to become available', () => {
   test('accepts the default progress deadline with a long `ready-timeout` and `until: promotion`', () => {
     const buildSpecWithUntil = (until: Until | null) => ({
       readyTimeoutMs: 900_000,
-      conduct: { until } as RolloutPolicy,
+      policy: { until } as RolloutPolicy,
     });
     const spec = buildSpecWithUntil({ kind: 'promotion' });
 
@@ -112,9 +112,9 @@ test('warns about `revisionHistoryLimit: 0`, because a rollback needs an earlier
 
 describe('`allow: Recreate` on each router', () => {
   const buildPlanForRouter = (name: string) => ({
-    abilities: routers.find((router) => router.name === name)?.abilities ?? POD_SPLIT_CAPABILITIES,
+    capabilities: routers.find((router) => router.name === name)?.capabilities ?? POD_SPLIT_CAPABILITIES,
   });
-  const SPEC_ALLOWING_RECREATE = { surroundings: { ...buildTestSpec().surroundings, allow: ['Recreate'] } };
+  const SPEC_ALLOWING_RECREATE = { clusterOptions: { ...buildTestSpec().clusterOptions, allow: ['Recreate'] } };
 
   test('offers `allow: Recreate` on every router except nginx, replicas and Traefik', () => {
     const offersAllow = (name: string): boolean =>
@@ -147,12 +147,14 @@ describe('`allow: Recreate` on each router', () => {
     const managedFields = [{ manager, operation: 'Update', fieldsV1: { 'f:status': { 'f:loadBalancer': {} } } }];
     const ingress = { apiVersion: ref.apiVersion, kind: ref.kind, metadata: { name: 'web', managedFields } };
     const cache = { objects: new Map([[toCacheKey(ref), ingress]]), lists: new Map() };
-    const abilities =
-      nginxRouter.narrowAbilities?.(nginxRouter.abilities, cache, { ...buildThreeStepPlan().target, routes: [ref] }) ??
-      POD_SPLIT_CAPABILITIES;
+    const capabilities =
+      nginxRouter.narrowCapabilities?.(nginxRouter.capabilities, cache, {
+        ...buildThreeStepPlan().target,
+        routes: [ref],
+      }) ?? POD_SPLIT_CAPABILITIES;
 
-    expect(runStrategyCheck(RECREATE_DEPLOYMENT, { plan: { abilities }, spec: SPEC_ALLOWING_RECREATE })[0]?.allow).toBe(
-      allow,
-    );
+    expect(
+      runStrategyCheck(RECREATE_DEPLOYMENT, { plan: { capabilities }, spec: SPEC_ALLOWING_RECREATE })[0]?.allow,
+    ).toBe(allow);
   });
 });

@@ -29,7 +29,7 @@ test('workload findings are worded as in the golden file', async () => {
   const stable = buildHealthyDeployment({ spec: { strategy: { type: 'Recreate' } } });
   const quota = buildShopObject(RESOURCE_QUOTA, 'team', { spec: { hard: { pods: '1' }, scopes: ['BestEffort'] } });
   const configSync = buildOwnedDeployment({ annotations: { 'configmanagement.gke.io/managed': 'enabled' } });
-  const plan = { abilities: { ...buildThreeStepPlan().abilities, zeroWeightEntry: false } };
+  const plan = { capabilities: { ...buildThreeStepPlan().capabilities, allowsZeroWeight: false } };
   const buildShapeWithInitImage = (image: string) =>
     parseDeployment(buildHealthyDeployment({ podSpec: { initContainers: [{ name: 'migrate', image }] } }));
   const findings = [

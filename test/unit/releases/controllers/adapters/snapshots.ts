@@ -4,7 +4,7 @@ import {
   type KubeObject,
   toCacheKey,
 } from '../../../../../src/base/kube/objects/objects.ts';
-import { type FollowedRevision, REVISION_ANNOTATION } from '../../../../../src/base/model/external-note.ts';
+import { type ControllerRevision, REVISION_ANNOTATION } from '../../../../../src/base/model/controller-note.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../../../src/base/ports/external-controller.ts';
 
 export const buildRevisionTemplate = (tag: string, revision = tag): object => ({
@@ -12,11 +12,11 @@ export const buildRevisionTemplate = (tag: string, revision = tag): object => ({
   spec: { containers: [{ name: 'web', image: `web:${tag}` }] },
 });
 
-export const NEW_REVISION: FollowedRevision = {
+export const NEW_REVISION: ControllerRevision = {
   images: [{ container: 'web', image: 'web:new' }],
-  mark: 'new',
-  baseline: { hash: 'before', turn: '2026-01-01T10:00:00Z', tick: '2026-01-01T10:00:00Z' },
-  wasThere: false,
+  annotationValue: 'new',
+  initialStatus: { hash: 'before', turn: '2026-01-01T10:00:00Z', tick: '2026-01-01T10:00:00Z' },
+  wasAlreadyApplied: false,
 };
 
 export const buildRolloutOwnedObject = (kind: string, name: string, rest: object, labels = {}): KubeObject => ({

@@ -150,7 +150,7 @@ const namespaceArbitrary: fc.Arbitrary<GeneratedNamespace> = generateLabels(1).c
     }),
 );
 
-const COPY_ALL_KINDS = { copy: COPIED_KINDS, service: 'checkout' } as const;
+const COPY_ALL_KINDS = { copiedKinds: COPIED_KINDS, service: 'checkout' } as const;
 
 /** Plans the canary and its copied resources. Skips a generated namespace in which the rollout would be rejected. */
 const planCopiedResources = ({ objects }: GeneratedNamespace) => {
@@ -200,7 +200,7 @@ describe('resources copied for the canary', () => {
           expect(metadata.labels?.['app.kubernetes.io/managed-by']).toBe('canary-rollout');
           expect(keys).not.toMatch(/argocd|fluxcd|helm\.sh|last-applied|0123456789/);
           expect(keys).toContain(workloadGuard.holder.key);
-          expect(keys).toContain(workloadGuard.wayBack.key);
+          expect(keys).toContain(workloadGuard.rollbackPatch.key);
         }
       }),
       buildPropertyTestOptions(20261125),

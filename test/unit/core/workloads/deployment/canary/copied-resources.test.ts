@@ -26,7 +26,7 @@ const buildCopiedResource = (name: string, namespace = WORKLOAD_NAMESPACE): Copi
 });
 const TARGET: Target = {
   ...resolveTargetOrThrow(STABLE_OBJECTS),
-  companions: [buildCopiedResource('one-canary'), buildCopiedResource('two-canary')],
+  copiedResources: [buildCopiedResource('one-canary'), buildCopiedResource('two-canary')],
 };
 const CREATE_STAGE: WorkloadStage = { kind: 'companions' };
 const REMOVE_STAGE: WorkloadStage = { kind: 'remove-companions' };
@@ -34,7 +34,7 @@ const REMOVE_STAGE: WorkloadStage = { kind: 'remove-companions' };
 /** Builds a cache that also holds the copied resources, which are read only for the writes that concern them. */
 const buildCacheWithCopies = (target: Target, objects: readonly KubeObject[]) =>
   buildCacheFromObjects(
-    [...deploymentWorkload.listReads(target, true), ...target.companions.map(({ ref }) => ref)],
+    [...deploymentWorkload.listReads(target, true), ...target.copiedResources.map(({ ref }) => ref)],
     [...STABLE_OBJECTS, ...objects],
   );
 
@@ -61,7 +61,7 @@ describe('creating and removing copied resources', () => {
   test("creates a copy with both fencing tokens, the managed-by label and the run's annotation", () => {
     expect(unwrapRequests(planStage(CREATE_STAGE, []))[0]).toEqual({
       verb: 'create',
-      ref: TARGET.companions[0]?.ref,
+      ref: TARGET.copiedResources[0]?.ref,
       contentType: 'application/json',
       body: {
         apiVersion: 'networking.k8s.io/v1',
@@ -74,7 +74,7 @@ describe('creating and removing copied resources', () => {
             why: 'audit',
             'example.com/run': 'https://example.invalid/1',
             [workloadGuard.holder.key]: workloadGuard.holder.value,
-            [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+            [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
           },
         },
         spec: { podSelector: {} },
@@ -97,7 +97,7 @@ describe('creating and removing copied resources', () => {
   test("ignores a kind, name, owner, finalizer or status injected into a copy's saved body", () => {
     const metadata = { name: 'other', namespace: 'kube-system', ownerReferences: [{ uid: 'x' }], finalizers: ['a/b'] };
     const body = { ...COPY_BODY, kind: 'Secret', metadata, status: { ready: true } };
-    const hostile = { ...TARGET, companions: [{ ...buildCopiedResource('one-canary'), body }] };
+    const hostile = { ...TARGET, copiedResources: [{ ...buildCopiedResource('one-canary'), body }] };
     const [stored] = unwrapRequests(planStage(CREATE_STAGE, [], hostile)).map((request) => toCreatedObject(request));
 
     expect(stored).toMatchObject({
@@ -110,7 +110,7 @@ describe('creating and removing copied resources', () => {
   });
 
   test("refuses to create a copy outside the rollout's namespace", () => {
-    const elsewhere = { ...TARGET, companions: [buildCopiedResource('one-canary', 'kube-system')] };
+    const elsewhere = { ...TARGET, copiedResources: [buildCopiedResource('one-canary', 'kube-system')] };
 
     expect(planStage(CREATE_STAGE, [], elsewhere)).toEqual({
       ok: false,
@@ -169,7 +169,7 @@ describe('deletion policy of the canary Deployment', () => {
 
   test.each([
     ['are awaited if copied resources must outlive them', TARGET, 'Foreground'],
-    ['are not awaited if there are no copied resources', { ...TARGET, companions: [] }, 'Background'],
+    ['are not awaited if there are no copied resources', { ...TARGET, copiedResources: [] }, 'Background'],
   ])("the canary's terminating pods %s", (_, target, propagationPolicy) => {
     expect(unwrapRequests(planStage({ kind: 'remove-canary' }, [canary], target))).toMatchObject([
       { body: { propagationPolicy } },

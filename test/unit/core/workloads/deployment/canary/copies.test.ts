@@ -26,10 +26,12 @@ const STABLE_OBJECTS = [
 ];
 
 const planCopies = (...policies: readonly KubeObject[]) =>
-  resolveTargetOrThrow([...STABLE_OBJECTS, ...policies], { copy: COPIED_KINDS }).companions.map(({ ref, body }) => ({
-    name: `${ref.kind}/${ref.name}`,
-    ...(body as { spec: Record<string, unknown>; metadata: Record<string, unknown> }),
-  }));
+  resolveTargetOrThrow([...STABLE_OBJECTS, ...policies], { copiedKinds: COPIED_KINDS }).copiedResources.map(
+    ({ ref, body }) => ({
+      name: `${ref.kind}/${ref.name}`,
+      ...(body as { spec: Record<string, unknown>; metadata: Record<string, unknown> }),
+    }),
+  );
 const planCopySpecs = (...policies: readonly KubeObject[]) =>
   planCopies(...policies).map(({ name, spec }) => ({ name, spec }));
 
@@ -39,10 +41,10 @@ describe('choosing resources to copy for the canary', () => {
       ...STABLE_OBJECTS,
       buildTrackedPolicy('PodDisruptionBudget', 'checkout', { selector: CHECKOUT_POD_SELECTOR }),
     ];
-    const listDiscoveryReads = (copy: typeof COPIED_KINDS | []) =>
-      deploymentWorkload.discoveryReads(buildCheckoutWorkloadRequest({ copy }));
+    const listDiscoveryReads = (copiedKinds: typeof COPIED_KINDS | []) =>
+      deploymentWorkload.discoveryReads(buildCheckoutWorkloadRequest({ copiedKinds }));
 
-    expect(resolveTargetOrThrow(objects).companions).toEqual([]);
+    expect(resolveTargetOrThrow(objects).copiedResources).toEqual([]);
     expect(listDiscoveryReads([...COPIED_KINDS] as unknown as typeof COPIED_KINDS)).toEqual(
       expect.arrayContaining([createListRef(COPIED_RESOURCE_KINDS.PodMonitor, WORKLOAD_NAMESPACE)]),
     );
@@ -70,17 +72,17 @@ describe('choosing resources to copy for the canary', () => {
   });
 
   test('makes a copied NetworkPolicy select the preview pod too', () => {
-    const cohort = { kind: 'header', name: 'x-canary', value: 'always' } as const;
+    const headerRouting = { kind: 'header', name: 'x-canary', value: 'always' } as const;
     const rule = { podSelector: CHECKOUT_POD_SELECTOR, ingress: [{ from: [{ podSelector: {} }] }] };
-    const { companions } = resolveTargetOrThrow(
+    const { copiedResources } = resolveTargetOrThrow(
       [...STABLE_OBJECTS, buildTrackedPolicy('NetworkPolicy', 'checkout', rule)],
       {
-        copy: COPIED_KINDS,
-        preview: cohort,
+        copiedKinds: COPIED_KINDS,
+        preview: headerRouting,
       },
     );
 
-    expect(companions.map(({ body }) => body)).toMatchObject([
+    expect(copiedResources.map(({ body }) => body)).toMatchObject([
       {
         spec: {
           podSelector: {
@@ -247,7 +249,7 @@ describe('copying a PodDisruptionBudget', () => {
       },
     ]);
     expect(
-      resolveWorkloadFromObjects([...STABLE_OBJECTS, budget], { copy: ['PodDisruptionBudget'] }).findings,
+      resolveWorkloadFromObjects([...STABLE_OBJECTS, budget], { copiedKinds: ['PodDisruptionBudget'] }).findings,
     ).toMatchObject([buildRuleMatcher('pdb-blocks-eviction')]);
   });
 
@@ -396,7 +398,7 @@ describe('copies that cannot be created', () => {
       nameHolder,
     ];
 
-    expect(resolveWorkloadFromObjects(objects, { copy: ['PodMonitor'] }).findings).toMatchObject([
+    expect(resolveWorkloadFromObjects(objects, { copiedKinds: ['PodMonitor'] }).findings).toMatchObject([
       { severity: 'error', code: 'object-exists', where: 'PodMonitor shop/checkout-canary' },
     ]);
   });
@@ -410,11 +412,11 @@ describe('copies that cannot be created', () => {
       note: 'x'.repeat(200_000),
     });
     const resolveWithMonitors = (...policies: readonly KubeObject[]) =>
-      resolveWorkloadFromObjects([...STABLE_OBJECTS, ...policies], { copy: ['PodMonitor'] });
+      resolveWorkloadFromObjects([...STABLE_OBJECTS, ...policies], { copiedKinds: ['PodMonitor'] });
 
     expect(resolveWithMonitors(...many).findings).toMatchObject([buildRuleMatcher('copies-too-large', 51)]);
     expect(resolveWithMonitors(large).findings).toMatchObject([buildRuleMatcher('copies-too-large', 1, 'KiB')]);
-    expect(resolveWithMonitors(large).target?.companions).toEqual([]);
+    expect(resolveWithMonitors(large).target?.copiedResources).toEqual([]);
   });
 });
 
@@ -430,7 +432,7 @@ test("advises waiting if another rollout's copy has the same name", () => {
   const { findings } = resolveWorkloadFromObjects(
     [...STABLE_OBJECTS, buildTrackedPolicy('NetworkPolicy', 'checkout', spec), managedCopy],
     {
-      copy: ['NetworkPolicy'],
+      copiedKinds: ['NetworkPolicy'],
     },
   );
 

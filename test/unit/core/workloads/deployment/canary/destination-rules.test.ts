@@ -15,9 +15,9 @@ const planDestinationRuleCopies = (...rules: readonly Record<string, unknown>[])
   resolveTargetOrThrow(
     [...STABLE_OBJECTS, ...rules.map((spec, index) => buildTrackedPolicy('DestinationRule', `rule-${index}`, spec))],
     {
-      copy: ['DestinationRule'],
+      copiedKinds: ['DestinationRule'],
     },
-  ).companions.map(({ ref, body }) => ({ name: ref.name, spec: (body as { spec: unknown }).spec }));
+  ).copiedResources.map(({ ref, body }) => ({ name: ref.name, spec: (body as { spec: unknown }).spec }));
 
 const trafficPolicy = {
   loadBalancer: { consistentHash: { httpHeaderName: 'x-user' } },

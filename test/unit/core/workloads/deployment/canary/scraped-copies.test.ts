@@ -196,10 +196,10 @@ describe("metrics Services with `route: replicas` or the user's own canary Deplo
 
   test("does not copy a metrics Service that already selects both versions' pods", () => {
     expect(
-      listScrapedCopyNames([...STABLE_OBJECTS, buildMetricsService(), buildServiceMonitor()], { unit: 'pods' }),
+      listScrapedCopyNames([...STABLE_OBJECTS, buildMetricsService(), buildServiceMonitor()], { splitUnit: 'pods' }),
     ).toEqual([]);
     expect(
-      listScrapedCopyNames([...PAIR, buildRoutedService(), buildMetricsService()], { ...USE_PAIR, unit: 'pods' }),
+      listScrapedCopyNames([...PAIR, buildRoutedService(), buildMetricsService()], { ...USE_PAIR, splitUnit: 'pods' }),
     ).toEqual([]);
   });
 
@@ -216,7 +216,7 @@ describe("metrics Services with `route: replicas` or the user's own canary Deplo
     const stableMetricsService = buildMetricsService({}, { selector: PRIMARY });
     const replicaSplitCopies = planScrapedCopies(
       [buildHealthyDeployment({ labels: PRIMARY }), buildRoutedService(), stableMetricsService, buildServiceMonitor()],
-      { unit: 'pods' },
+      { splitUnit: 'pods' },
     );
     const pairCopies = planScrapedCopies([...PAIR, buildRoutedService({}, PRIMARY), stableMetricsService], USE_PAIR);
 
@@ -230,7 +230,7 @@ describe("metrics Services with `route: replicas` or the user's own canary Deplo
 describe('a ServiceMonitor that selects by a label which copies do not inherit', () => {
   const HELM_LABELS = { ...METRICS_LABELS, 'app.kubernetes.io/managed-by': 'Helm' };
   const OBJECTS = [...STABLE_OBJECTS, buildMetricsService({ labels: HELM_LABELS }), buildServiceMonitor(HELM_LABELS)];
-  const COPY_MONITORS = { copy: ['ServiceMonitor'] } as const;
+  const COPY_MONITORS = { copiedKinds: ['ServiceMonitor'] } as const;
 
   test('copies the ServiceMonitor too, and points it at the copied metrics Service', () => {
     const selector = { matchLabels: { ...METRICS_LABELS, 'app.kubernetes.io/managed-by': 'canary-rollout' } };
@@ -253,13 +253,15 @@ describe('a ServiceMonitor that selects by a label which copies do not inherit',
       buildServiceMonitor(labels),
     ];
 
-    expect(resolveTargetOrThrow(objects, { ...COPY_MONITORS, service: 'checkout' }).companions).toHaveLength(1);
+    expect(resolveTargetOrThrow(objects, { ...COPY_MONITORS, service: 'checkout' }).copiedResources).toHaveLength(1);
     expect(listScrapedCopyNames(objects, COPY_MONITORS)).toEqual([METRICS_SERVICE_COPY]);
   });
 
   test('does not copy a metrics Service whose ServiceMonitor may not be copied', () => {
     expect(listScrapedCopyNames(OBJECTS)).toEqual([]);
-    expect(listScrapedCopyNames(OBJECTS, { ...COPY_MONITORS, left: ['ServiceMonitor/checkout'] })).toEqual([]);
+    expect(listScrapedCopyNames(OBJECTS, { ...COPY_MONITORS, uncopiedObjects: ['ServiceMonitor/checkout'] })).toEqual(
+      [],
+    );
   });
 });
 
@@ -331,7 +333,7 @@ describe('the copy of a metrics Service', () => {
       metadata: { annotations: ANNOTATIONS },
       spec: { ...EXPOSED_SPEC, selector: INTERNAL_SPEC.selector },
     };
-    const target = { ...resolveTargetOrThrow(STABLE_OBJECTS), companions: [{ ref, body }] };
+    const target = { ...resolveTargetOrThrow(STABLE_OBJECTS), copiedResources: [{ ref, body }] };
     const planned = deploymentWorkload.planStage(
       buildCacheForTarget(target, STABLE_OBJECTS),
       target,

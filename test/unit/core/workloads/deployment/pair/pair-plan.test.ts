@@ -23,7 +23,7 @@ const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
 const FENCED_METADATA = {
   labels: {
     [workloadGuard.holder.key]: workloadGuard.holder.value,
-    [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+    [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
   },
 };
 const STABLE = buildHealthyDeployment({ labels: buildTrackLabels('primary'), metadata: FENCED_METADATA });
@@ -44,7 +44,7 @@ const CANARY_SERVICE = buildClusterIpService('checkout-canary', buildTrackLabels
 const ENDPOINTS = buildServiceEndpointSlice('checkout-canary', [{ pod: 'a' }, { pod: 'b' }]);
 const REPLICA_SPLIT_TARGET = resolveTargetOrThrow([STABLE, OLD_PAIR, SHARED_SERVICE], {
   canaryDeployment: 'checkout-b',
-  unit: 'pods',
+  splitUnit: 'pods',
 });
 const ROUTE_SPLIT_TARGET = resolveTargetOrThrow([STABLE, OLD_PAIR, STABLE_SERVICE], { canaryDeployment: 'checkout-b' });
 
@@ -398,7 +398,7 @@ describe("a replica split with the user's own canary Deployment", () => {
   test('counts all canary pods if the Deployment had the new image and no pods at the start', () => {
     const idle = resolveTargetOrThrow([STABLE, buildPairDeployment('app:2', { replicas: 0 }), SHARED_SERVICE], {
       canaryDeployment: 'checkout-b',
-      unit: 'pods',
+      splitUnit: 'pods',
     });
 
     expect(

@@ -22,7 +22,7 @@ const STABLE_SERVICE = buildClusterIpService('checkout', buildTrackLabels('prima
 
 const listPairFindings = (objects: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
   resolveWorkloadFromObjects(objects, { canaryDeployment: 'checkout-b', ...changes }).findings;
-const replicaSplit = { unit: 'pods' } as const;
+const replicaSplit = { splitUnit: 'pods' } as const;
 
 /**
  * Returns the findings for a canary Deployment with these options, next to a stable whose Service selects only stable.
@@ -48,11 +48,11 @@ describe("the user's own canary Deployment", () => {
     expect(target).toMatchObject({
       canaryDeployment: 'checkout-b',
       canaryService: 'checkout-canary',
-      relabel: { track: 'canary' },
-      pair: {
+      labelOverrides: { track: 'canary' },
+      existingCanary: {
         replicas: 1,
         images: [{ container: 'app', image: 'app:1' }],
-        arms: 'app=checkout,track in (primary,canary)',
+        allPodsSelector: 'app=checkout,track in (primary,canary)',
       },
     });
   });
@@ -64,7 +64,7 @@ describe("the user's own canary Deployment", () => {
     });
 
     expect(findings).toEqual([]);
-    expect(target).toMatchObject({ service: 'checkout', canaryService: null, pair: { replicas: 1 } });
+    expect(target).toMatchObject({ service: 'checkout', canaryService: null, existingCanary: { replicas: 1 } });
   });
 
   test("picks another name and warns if the user already has a Service with the canary Service's name", () => {
@@ -82,9 +82,10 @@ describe("the user's own canary Deployment", () => {
   test('lists pods without a selector if the two Deployments share no label', () => {
     const other = buildHealthyDeployment({ name: 'checkout-b', labels: { role: 'canary' } });
 
-    expect(resolveTargetOrThrow([STABLE, other, STABLE_SERVICE], { canaryDeployment: 'checkout-b' }).pair?.arms).toBe(
-      '',
-    );
+    expect(
+      resolveTargetOrThrow([STABLE, other, STABLE_SERVICE], { canaryDeployment: 'checkout-b' }).existingCanary
+        ?.allPodsSelector,
+    ).toBe('');
   });
 
   test('warns about fields in which the canary Deployment differs from stable, without their values', () => {

@@ -108,7 +108,7 @@ describe('findMinimalLabelChanges', () => {
     ({ labels: pods, prefer = [], keep = [], avoid: selectors, relabel }) => {
       const result = findMinimalLabelChanges({ labels: pods, prefer, keep, avoid: nameSelectors(...selectors) });
 
-      expect(result.kind === 'found' ? result.relabel : null).toEqual(relabel);
+      expect(result.kind === 'found' ? result.labelOverrides : null).toEqual(relabel);
     },
   );
 

@@ -29,7 +29,7 @@ const buildRunningStatus = (startedAt: unknown, restartCount: unknown = 0) => ({
 const buildPodWithStatus = (status: Record<string, unknown>, name = 'checkout-aaa-bbbbb') =>
   buildOwnedPod(STABLE_SET, 'bbbbb', { name, metadata: { uid: 'u1' }, status });
 const getPodFingerprint = (status: Record<string, unknown>) =>
-  observeWithPods([buildPodWithStatus(status)]).stable?.lives?.['checkout-aaa-bbbbb'];
+  observeWithPods([buildPodWithStatus(status)]).stable?.restartFingerprints?.['checkout-aaa-bbbbb'];
 
 describe("a pod's restart fingerprint in `lives`", () => {
   test('fingerprints a pod by its uid, total restart count and latest container start', () => {
@@ -73,13 +73,13 @@ describe("a version's pod fingerprints", () => {
       buildOwnedPod(null, 'eeeee'),
     ]);
 
-    expect(Object.keys(stable?.lives ?? {})).toEqual(['checkout-aaa-bbbbb']);
-    expect(Object.keys(canary?.lives ?? {})).toEqual(['checkout-canary-ccc-ddddd']);
+    expect(Object.keys(stable?.restartFingerprints ?? {})).toEqual(['checkout-aaa-bbbbb']);
+    expect(Object.keys(canary?.restartFingerprints ?? {})).toEqual(['checkout-canary-ccc-ddddd']);
   });
 
   test('reports fingerprints as unknown if pods were not read, and as empty if there are none', () => {
-    expect(observeWithPods([buildPodWithStatus({})], false).stable?.lives).toBeNull();
-    expect(observeWithPods([]).stable?.lives).toEqual({});
+    expect(observeWithPods([buildPodWithStatus({})], false).stable?.restartFingerprints).toBeNull();
+    expect(observeWithPods([]).stable?.restartFingerprints).toEqual({});
   });
 
   test('fingerprints only the newest 1,000 pods', () => {
@@ -89,7 +89,7 @@ describe("a version's pod fingerprints", () => {
         metadata: { creationTimestamp: new Date(Date.UTC(2026, 0, 1) + index * 1000).toISOString() },
       }),
     );
-    const names = Object.keys(observeWithPods(many).stable?.lives ?? {});
+    const names = Object.keys(observeWithPods(many).stable?.restartFingerprints ?? {});
 
     expect(names).toHaveLength(1_000);
     expect(names).toContain('p-1099');
@@ -97,11 +97,11 @@ describe("a version's pod fingerprints", () => {
   });
 
   test('skips pods named `constructor` or `__proto__`', () => {
-    const lives =
-      observeWithPods(['constructor', '__proto__', 'fine'].map((name) => buildPodWithStatus({}, name))).stable?.lives ??
-      {};
+    const restartFingerprints =
+      observeWithPods(['constructor', '__proto__', 'fine'].map((name) => buildPodWithStatus({}, name))).stable
+        ?.restartFingerprints ?? {};
 
-    expect(Object.keys(lives)).toEqual(['fine']);
-    expect(Object.getPrototypeOf(lives)).toBe(Object.prototype);
+    expect(Object.keys(restartFingerprints)).toEqual(['fine']);
+    expect(Object.getPrototypeOf(restartFingerprints)).toBe(Object.prototype);
   });
 });

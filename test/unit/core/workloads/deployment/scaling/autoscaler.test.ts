@@ -23,7 +23,7 @@ const STABLE = buildHealthyDeployment();
 const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const FENCING_TOKENS = {
   [workloadGuard.holder.key]: workloadGuard.holder.value,
-  [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+  [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
 };
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
 
@@ -107,7 +107,7 @@ describe("pinning stable's autoscaler", () => {
 
   test('pins and restores both HPA bounds for a replica split', () => {
     const separableObjects = [buildHealthyDeployment({ labels: { app: 'checkout', component: 'server' } }), SERVICE];
-    const target = resolveTargetOrThrow([...separableObjects, buildHpa()], { unit: 'pods' });
+    const target = resolveTargetOrThrow([...separableObjects, buildHpa()], { splitUnit: 'pods' });
 
     const after = applyPatches(buildHpa(), planRequestsOrThrow(target, 'hold-autoscaler', [buildHpa()]));
 

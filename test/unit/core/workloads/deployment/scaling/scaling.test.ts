@@ -43,7 +43,10 @@ const buildScaleTargetSpec = (name: string, rest = {}) => ({
 });
 
 const resolveWithAutoscalers = (others: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
-  resolveWorkloadFromObjects([...(changes.unit === 'pods' ? SEPARABLE_OBJECTS : HEALTHY_OBJECTS), ...others], changes);
+  resolveWorkloadFromObjects(
+    [...(changes.splitUnit === 'pods' ? SEPARABLE_OBJECTS : HEALTHY_OBJECTS), ...others],
+    changes,
+  );
 
 const listFindings = (others: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
   resolveWithAutoscalers(others, changes).findings;
@@ -66,14 +69,14 @@ describe('a HorizontalPodAutoscaler on stable', () => {
     const { autoscaler } = expectTargetWithoutFindings([buildHpa()]);
 
     expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('HorizontalPodAutoscaler shop/scaler');
-    expect(autoscaler?.fields).toEqual([{ path: '/spec/minReplicas', was: 2, held: 3 }]);
+    expect(autoscaler?.fields).toEqual([{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 }]);
   });
 
   test.each([
     ['a minimum of 0', { minReplicas: 0 }, 0],
     ['no minimum', { minReplicas: undefined }, null],
-  ])('pins an HPA with %s', (_, spec, was) => {
-    expect(getPinnedFields([buildHpa(spec)])).toEqual([{ path: '/spec/minReplicas', was, held: 3 }]);
+  ])('pins an HPA with %s', (_, spec, originalValue) => {
+    expect(getPinnedFields([buildHpa(spec)])).toEqual([{ path: '/spec/minReplicas', originalValue, pinnedValue: 3 }]);
   });
 
   test.each([
@@ -91,7 +94,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
       buildHpa(),
     ]);
 
-    expect(target?.autoscaler?.fields).toMatchObject([{ held: 4 }]);
+    expect(target?.autoscaler?.fields).toMatchObject([{ pinnedValue: 4 }]);
   });
 
   test.each(['apps/v1', 'apps/v1beta2', 'extensions/v1beta1', undefined])(
@@ -106,7 +109,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
     ['a StatefulSet', buildScaleTargetSpec('checkout', { kind: 'StatefulSet' })],
     ['a Deployment kind from another API group', buildScaleTargetSpec('checkout', { apiVersion: 'example.com/v1' })],
   ])('ignores an HPA that scales %s', (_, spec) => {
-    expect(expectTargetWithoutFindings([buildHpa(spec)])).toMatchObject({ autoscaler: null, companions: [] });
+    expect(expectTargetWithoutFindings([buildHpa(spec)])).toMatchObject({ autoscaler: null, copiedResources: [] });
   });
 
   test("rejects an HPA whose maxReplicas is below stable's replica count", () => {
@@ -135,27 +138,27 @@ describe('a HorizontalPodAutoscaler on stable', () => {
 
 describe('an HPA with a replica split', () => {
   test('pins both HPA bounds for a replica split, and gives the canary no HPA', () => {
-    const { autoscaler, companions } = expectTargetWithoutFindings([buildHpa()], { unit: 'pods' });
+    const { autoscaler, copiedResources } = expectTargetWithoutFindings([buildHpa()], { splitUnit: 'pods' });
 
     expect(autoscaler?.fields).toEqual([
-      { path: '/spec/minReplicas', was: 2, held: 3 },
-      { path: '/spec/maxReplicas', was: 10, held: 3 },
+      { path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 },
+      { path: '/spec/maxReplicas', originalValue: 10, pinnedValue: 3 },
     ]);
-    expect(companions).toEqual([]);
+    expect(copiedResources).toEqual([]);
   });
 
   test("offers no `allow` for a controller-owned HPA that would count the canary's pods too", () => {
     const owner = { apiVersion: 'example.com/v1', kind: 'Scaler', name: 's', uid: 's', controller: true };
     const owned = buildHpa({}, { ownerReferences: [owner] });
 
-    expect(listFindings([owned], { unit: 'pods' })).toMatchObject([{ allow: 'HorizontalPodAutoscaler/scaler' }]);
-    const [finding] = resolveWorkloadFromObjects([...HEALTHY_OBJECTS, owned], { unit: 'pods' }).findings;
+    expect(listFindings([owned], { splitUnit: 'pods' })).toMatchObject([{ allow: 'HorizontalPodAutoscaler/scaler' }]);
+    const [finding] = resolveWorkloadFromObjects([...HEALTHY_OBJECTS, owned], { splitUnit: 'pods' }).findings;
     expect(finding).toMatchObject({ severity: 'error', code: 'autoscaler' });
     expect(finding).not.toHaveProperty('allow');
   });
 
   test('rejects a replica split if the HPA is about to scale stable up', () => {
-    expect(listFindings([buildHpa({ minReplicas: 5 })], { unit: 'pods' })).toMatchObject([
+    expect(listFindings([buildHpa({ minReplicas: 5 })], { splitUnit: 'pods' })).toMatchObject([
       { rule: 'hpa-scaling-up', message: stringWithWordsInOrder(3, 5) },
     ]);
   });
@@ -167,7 +170,7 @@ test("copies no HPA for the user's own canary Deployment, which the rollout scal
     canaryDeployment: 'checkout-b',
   });
 
-  expect(target).toMatchObject({ autoscaler: { fields: [{ was: 2, held: 3 }] }, companions: [] });
+  expect(target).toMatchObject({ autoscaler: { fields: [{ originalValue: 2, pinnedValue: 3 }] }, copiedResources: [] });
 });
 
 describe("the canary's copy of the HPA", () => {
@@ -186,10 +189,12 @@ describe("the canary's copy of the HPA", () => {
   };
 
   test("gives the canary an HPA with stable's metrics and behaviour, and a minimum of 1", () => {
-    const { companions } = expectTargetWithoutFindings([buildHpa({ metrics, behavior })]);
+    const { copiedResources } = expectTargetWithoutFindings([buildHpa({ metrics, behavior })]);
 
-    expect(companions.map(({ ref }) => formatObjectRef(ref))).toEqual(['HorizontalPodAutoscaler shop/checkout-canary']);
-    expect(companions[0]?.body).toMatchObject({
+    expect(copiedResources.map(({ ref }) => formatObjectRef(ref))).toEqual([
+      'HorizontalPodAutoscaler shop/checkout-canary',
+    ]);
+    expect(copiedResources[0]?.body).toMatchObject({
       spec: {
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout-canary' },
         minReplicas: 1,
@@ -201,7 +206,7 @@ describe("the canary's copy of the HPA", () => {
   });
 
   test("drops ownership metadata from the canary's HPA", () => {
-    expect(expectTargetWithoutFindings([buildHpa({}, metadata)]).companions[0]?.body).toEqual({
+    expect(expectTargetWithoutFindings([buildHpa({}, metadata)]).copiedResources[0]?.body).toEqual({
       apiVersion: 'autoscaling/v2',
       kind: 'HorizontalPodAutoscaler',
       metadata: {
@@ -237,7 +242,7 @@ describe("the canary's copy of the HPA", () => {
       buildScaleTargetSpec('checkout-canary'),
       {
         labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-        annotations: { [workloadGuard.wayBack.key]: workloadGuard.wayBack.value },
+        annotations: { [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value },
       },
       'checkout-canary',
     );
@@ -250,11 +255,11 @@ describe('a ScaledObject on stable', () => {
   const PATH = '/metadata/annotations/autoscaling.keda.sh~1paused';
 
   test("pauses a ScaledObject with KEDA's annotation, and copies nothing", () => {
-    const { autoscaler, companions } = expectTargetWithoutFindings([buildScaledObject()]);
+    const { autoscaler, copiedResources } = expectTargetWithoutFindings([buildScaledObject()]);
 
     expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('ScaledObject shop/k');
-    expect(autoscaler?.fields).toEqual([{ path: PATH, was: null, held: 'true' }]);
-    expect(companions).toEqual([]);
+    expect(autoscaler?.fields).toEqual([{ path: PATH, originalValue: null, pinnedValue: 'true' }]);
+    expect(copiedResources).toEqual([]);
   });
 
   test('pauses the ScaledObject instead of pinning the HPA that KEDA creates for it', () => {
@@ -263,7 +268,7 @@ describe('a ScaledObject on stable', () => {
     ];
 
     expect(getPinnedFields([buildScaledObject(), buildHpa({}, { ownerReferences }, 'keda-hpa-k')])).toEqual([
-      { path: PATH, was: null, held: 'true' },
+      { path: PATH, originalValue: null, pinnedValue: 'true' },
     ]);
   });
 
@@ -275,7 +280,7 @@ describe('a ScaledObject on stable', () => {
 
   test('records `paused: "false"` on a ScaledObject, so that it can be restored', () => {
     expect(getPinnedFields([buildScaledObject({ 'autoscaling.keda.sh/paused': 'false' })])).toEqual([
-      { path: PATH, was: 'false', held: 'true' },
+      { path: PATH, originalValue: 'false', pinnedValue: 'true' },
     ]);
   });
 

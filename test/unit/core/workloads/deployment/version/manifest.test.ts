@@ -133,14 +133,14 @@ describe("releasing a manifest's pod template", () => {
       { container: 'app', image: 'app:2' },
       { container: 'proxy', image: 'proxy:1' },
     ]);
-    expect(target?.manifest).toMatch(/^[0-9a-f]{10}$/);
+    expect(target?.manifestHash).toMatch(/^[0-9a-f]{10}$/);
   });
 
   test("gives the manifest's template to both the canary and stable", () => {
     const fencedMetadata = {
       labels: {
         [workloadGuard.holder.key]: workloadGuard.holder.value,
-        [workloadGuard.wayBack.key]: workloadGuard.wayBack.value,
+        [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
       },
     };
     const stable = buildHealthyDeployment({ metadata: fencedMetadata });

@@ -1,0 +1,32 @@
+// Fills in what earlier versions of the action did not save, or saved differently.
+import type { Rollout } from '../model/rollout.ts';
+import type { RouterCapabilities } from '../model/traffic.ts';
+import { updateRollout } from '../model/update-rollout.ts';
+import { asRecord, type UnknownRecord } from '../util/shape.ts';
+
+/** In these stages, earlier versions returned traffic to stable before Helm had updated it. */
+const REMOVED_STAGES: readonly unknown[] = ['yield-traffic', 'yield-route', 'yield-autoscaler'];
+
+export const withCurrentStageName = (stored: UnknownRecord): UnknownRecord => {
+  const stage = asRecord(stored['stage']);
+  return REMOVED_STAGES.includes(stage['name']) ? { ...stored, stage: { ...stage, name: 'update-stable' } } : stored;
+};
+
+/**
+ * Commit 8f64e29 did not save the digests of the analysed images, so the canary's digests from its last poll are used.
+ */
+export const withImageDigests = (saved: Rollout): Rollout => {
+  const canary = saved.observation?.canary;
+  if (saved.analysis.imageDigests !== undefined || saved.phase === 'preparing') return saved;
+  if (canary == null || canary.ready === 0 || canary.imageIds.length === 0) return saved;
+  const { imageIds, platforms } = canary;
+  return updateRollout(saved, { analysis: { imageDigests: { imageIds, ...(platforms && { platforms }) } } });
+};
+
+/** Earlier versions did not save whether the router needs a ready stable pod, so the router's default applies. */
+export const withNeedsReadyStable = (saved: Rollout, defaults: RouterCapabilities | undefined): Rollout => {
+  const { plan } = saved;
+  const needsReadyStable = defaults?.needsReadyStable;
+  if (needsReadyStable === undefined || plan.capabilities.needsReadyStable !== undefined) return saved;
+  return { ...saved, plan: { ...plan, capabilities: { ...plan.capabilities, needsReadyStable } } };
+};

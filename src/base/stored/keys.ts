@@ -1,0 +1,252 @@
+// The keys under which released versions store the model's fields, where they differ from the fields' names. A stored
+// key never changes: to rename a field, add it here. test/unit/base/stored/ pins the keys of every stored format.
+import type { RecordedCommand } from '../model/command.ts';
+import type { ReleaseNote } from '../model/controller-note.ts';
+import type { Evidence, MetricState } from '../model/metric.ts';
+import type { MetricSpec } from '../model/metric-spec.ts';
+import type { VersionStatus } from '../model/observation.ts';
+import type { Plan, PlannedAnalysis, Timings } from '../model/plan.ts';
+import type { PodFailureCounts } from '../model/pods-state.ts';
+import type { Doubt } from '../model/recheck.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { Target } from '../model/target.ts';
+import type { Traffic } from '../model/traffic.ts';
+import type { PlannedWholeRelease } from '../model/whole-release.ts';
+import type { StoredKeys } from './translate-keys.ts';
+
+const WHOLE_RELEASE: StoredKeys<PlannedWholeRelease> = {
+  undoneDigest: 'undoes',
+  haltMessage: 'unrestored',
+  migrations: { runId: 'mark', ttlSeconds: 'ttl' },
+  extendedObjects: 'extensions',
+  imagePins: 'pins',
+  helm: {
+    installedRevision: 'installed',
+    keptObjects: 'kept',
+    undoneDigest: 'undoes',
+    runsLast: 'ownsRoute',
+    generatesValues: 'hasGenerated',
+  },
+};
+
+const TARGET: StoredKeys<Target> = {
+  routerObjects: 'made',
+  preview: { headerRouting: 'cohort', isForUsers: 'match', pod: ['own', { labelOverrides: 'relabel' }] },
+  labelOverrides: 'relabel',
+  allPodsSelector: 'arms',
+  manifestHash: 'manifest',
+  copiedResources: 'companions',
+  autoscaler: { fields: { originalValue: 'was', pinnedValue: 'held', earlierValues: 'earlier' } },
+  existingCanary: ['pair', { allPodsSelector: 'arms' }],
+  subsets: { stableOnly: 'own', withoutStable: 'foreign' },
+  revisions: ['succeeds', { previous: 'before' }],
+  wholeRelease: ['application', WHOLE_RELEASE],
+};
+
+const METRIC_SPEC: StoredKeys<MetricSpec> = {
+  provider: 'store',
+  intervalMs: 'everyMs',
+  signals: { disabledChecks: 'off', directScrape: 'direct', probes: { intervalMs: 'everyMs' } },
+};
+
+const TIMINGS: StoredKeys<Timings> = {
+  readyTimeoutMs: 'readyMs',
+  noDataTimeoutMs: 'noDataMs',
+  verifyTimeoutMs: 'verifyMs',
+  revertWaitMs: 'standMs',
+  counterIntervalMs: 'counterMs',
+  queryIntervalMs: 'sampleMs',
+  finalHoldMs: 'returnMs',
+  pollIntervalMs: 'observeMs',
+};
+
+const PLANNED_ANALYSIS: StoredKeys<PlannedAnalysis> = {
+  carriesRequestsOver: 'carriesOver',
+  metrics: {
+    '*': {
+      learnsDispersion: 'learns',
+      dispersion: 'dispersion',
+      latencyBounds: 'bounds',
+      evidenceShare: 'part',
+      history: { durationMs: 'ms' },
+      traffic: { durationMs: 'ms' },
+    },
+  },
+};
+
+/** The part of a plan that the annotation on a Flagger Canary or Argo Rollout has too. */
+const SHARED_PLAN = {
+  run: { recordsDeployment: 'isRecorded' },
+  metrics: METRIC_SPEC,
+  timings: TIMINGS,
+  analysis: ['judgement', PLANNED_ANALYSIS],
+  policy: 'conduct',
+  directScrape: ['ahead', { explanation: 'how' }],
+} as const satisfies StoredKeys<Plan>;
+
+const PLAN: StoredKeys<Plan> = {
+  ...SHARED_PLAN,
+  target: TARGET,
+  capabilities: [
+    'abilities',
+    {
+      splitUnit: 'unit',
+      verificationLevel: 'rung',
+      allowsZeroWeight: 'zeroWeightEntry',
+      supportsAllTraffic: 'allTraffic',
+      needsReadyStable: { workaround: 'unless' },
+      supportsHeader: 'header',
+      supportsCookie: 'cookie',
+      supportsMirror: 'mirror',
+    },
+  ],
+  steps: { configuredWeight: 'asked' },
+  stableTemplateHash: 'stableTemplate',
+  originalRoutes: 'original',
+  serviceProfile: 'profile',
+  bypassingObjects: 'beside',
+  smoke: { timeoutMs: 'withinMs' },
+  load: { requests: { timeoutMs: 'withinMs' } },
+  workflows: { timeoutMs: 'withinMs' },
+};
+
+const EVIDENCE: StoredKeys<Evidence> = { starts: { logRatios: 'logs' }, upperBoundLogRatios: 'safe' };
+const DOUBT: StoredKeys<Doubt> = { degradedLevel: 'degraded', healthyLevel: 'healthy' };
+
+const METRIC_STATE: StoredKeys<MetricState> = {
+  nextQueryAt: 'nextAt',
+  streams: {
+    evidence: EVIDENCE,
+    overdispersion: [
+      'clumps',
+      {
+        dispersion: 'dispersion',
+        groupings: ['views', { sums: 'split', windowIndex: 'block', currentWindow: 'open' }],
+      },
+    ],
+  },
+  suspectedResets: 'doubts',
+  versionUnderTest: 'subject',
+  dryRunFailure: 'wouldHave',
+  pendingShare: 'unshared',
+  idleScrapes: 'quietScrapes',
+  bucketsReadUntil: 'toldUntil',
+  failedInStep: 'failed',
+  failedInRollout: 'failedInAll',
+  noDataReason: 'noDataWhy',
+  verdict: { evidenceScore: 'odds', doubt: DOUBT },
+  directScrapeSums: 'countedAhead',
+  uncountedErrors: ['uncounted', { stable: { countedFailures: 'counted' }, canary: { countedFailures: 'counted' } }],
+  responses: { expectedRequests: 'due' },
+  traffic: { silence: { expectedRequests: 'due' } },
+  latency: {
+    updatedAt: 'at',
+    duringShortWarmUp: 'cold',
+    afterShortWarmUp: 'started',
+    afterLongWarmUp: 'warm',
+    afterDoubleWarmUp: 'overdue',
+  },
+  restartFingerprints: 'lives',
+};
+
+const VERSION_STATUS: StoredKeys<VersionStatus> = {
+  restartFreeHash: 'version',
+  imageIdAliases: 'aliases',
+  startFailure: 'failure',
+  restartFingerprints: 'lives',
+};
+
+const POD_FAILURES: StoredKeys<PodFailureCounts> = {
+  pods: { readinessChangedAt: 'changed', restartsSinceReady: 'restarted', isCountedUnready: 'isDown' },
+  lastTerminationReason: 'end',
+};
+
+const TRAFFIC: StoredKeys<Traffic> = { headerRouting: 'cohort' };
+
+const COMMAND: StoredKeys<RecordedCommand> = {
+  sender: 'by',
+  annotationValue: 'raw',
+  rejection: 'refused',
+  isAcknowledged: 'acknowledged',
+};
+
+type FlatRollout = Rollout &
+  Rollout['analysis'] &
+  Rollout['checks'] &
+  Rollout['control'] &
+  Rollout['promotion'] &
+  Rollout['record'] &
+  Rollout['effects'];
+
+/** The state of a rollout, in its ConfigMap. The fields of most of its parts are stored at the top level. */
+export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
+  plan: PLAN,
+  stage: { wasPolled: 'isSeen', problem: 'trouble', problemCode: 'troubleCode' },
+  traffic: {
+    desired: ['wanted', TRAFFIC],
+    verified: TRAFFIC,
+    verificationLevel: 'rung',
+    firstTrafficAt: 'firstAt',
+    rollbackSentAt: 'wayBackSentAt',
+    rollbackDoneAt: 'wayBackDoneAt',
+    rollbackRejections: 'wayBackRefusals',
+  },
+  observation: {
+    desiredTraffic: ['asked', TRAFFIC],
+    traffic: TRAFFIC,
+    hasDesiredTraffic: 'asWanted',
+    verification: { level: 'rung', areWeightsApplied: 'taken' },
+    isRouteRestored: 'restored',
+    stable: VERSION_STATUS,
+    canary: VERSION_STATUS,
+    health: { stable: { terminationReasons: 'ends' }, canary: { terminationReasons: 'ends' } },
+  },
+  wholeRelease: ['application', { startTimes: 'started', finishedTasks: 'done' }],
+
+  metrics: METRIC_STATE,
+  rechecks: { doubt: DOUBT },
+  serviceProfile: 'profile',
+  hasWarnedOfCounterDrop: 'countersFell',
+  imageDigests: 'analysed',
+  unanalysedPeriods: 'unwatched',
+  bypassedRequests: 'outside',
+  pods: { needsRead: 'isDue', stable: POD_FAILURES, canary: POD_FAILURES, evidence: EVIDENCE },
+  logs: { evidence: EVIDENCE, evidenceRoseAt: 'risenAt', dryRunFailure: 'wouldHave' },
+
+  smoke: 'smoked',
+  workflows: { requestedAt: 'askedAt', nextPollAt: 'nextAt' },
+  load: {
+    requests: { errors: EVIDENCE, latency: EVIDENCE, size: EVIDENCE, stableLatencies: 'times', stableSizes: 'sizes' },
+    suspectUntilRound: 'suspectUntil',
+    problem: 'trouble',
+  },
+
+  commands: ['asked', COMMAND],
+  isUntilReached: 'untilReached',
+  keptCanary: 'held',
+  isSampleOnly: 'checks',
+  pausedBetweenJobsMs: 'leftMs',
+
+  isUndoing: 'undoes',
+  haltReason: 'haltedBy',
+
+  notifierState: 'memos',
+
+  pending: 'open',
+  nextId: 'nextEffect',
+  polledAt: 'lookedAt',
+  autoscalerResizeAt: 'resizeAt',
+  wasRouteRestoredTwice: 'restoredAgain',
+};
+
+/** The annotation that records a release on a Flagger Canary or Argo Rollout. */
+export const RELEASE_NOTE_KEYS: StoredKeys<ReleaseNote> = {
+  ...SHARED_PLAN,
+  revision: { annotationValue: 'mark', initialStatus: 'baseline', wasAlreadyApplied: 'wasThere' },
+  lastWatchedAt: 'leftAt',
+  abortReason: 'stop',
+  reportedFingerprint: 'told',
+  failedReports: 'tries',
+  notifierState: 'memos',
+  commands: ['asked', COMMAND],
+};

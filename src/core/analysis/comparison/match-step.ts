@@ -1,0 +1,45 @@
+import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../../base/model/rollout.ts';
+import { computeFailureRatio } from './evidence.ts';
+import { formatFailureRates } from './verdict-text.ts';
+
+/**
+ * An A/B test's cohort is analysed in batches of this many requests, so that an hour of successes cannot hide failures
+ * in the last minute. Even at a normal error rate of 20%, half of a batch fails by chance only twice in a million
+ * times.
+ */
+const REQUESTS_PER_BLOCK = 50;
+
+const areMostMatchedUsersFailing = (headerRouting: RequestCounts, others: RequestCounts): boolean =>
+  headerRouting.failures >= REQUESTS_PER_BLOCK / 2 &&
+  computeFailureRatio(headerRouting) >= 0.5 &&
+  computeFailureRatio(others) < computeFailureRatio(headerRouting) / 2;
+
+const NOT_ANALYSED_VERDICT: MetricVerdict = {
+  kind: 'ignored',
+  evidenceScore: null,
+  explanation: 'not analysed, because a cohort is not a random sample of users',
+};
+
+const resetPendingMatchCounts = (stream: EvidenceStream): EvidenceStream => ({
+  ...stream,
+  pending: { stable: null, canary: null },
+});
+
+/**
+ * Analyses a metric while the canary serves an A/B test's cohort. A cohort behaves differently from other users
+ * whatever the version, so the metric fails only if most of the cohort's requests fail.
+ */
+export const analyseMatchStep = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
+  const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};
+  if (spec?.kind !== 'counted' || canary === null || stable === null)
+    return { ...metric, verdict: NOT_ANALYSED_VERDICT };
+  if (!areMostMatchedUsersFailing(canary, stable))
+    return {
+      ...metric,
+      verdict: NOT_ANALYSED_VERDICT,
+      streams: canary.requests < REQUESTS_PER_BLOCK ? metric.streams : metric.streams.map(resetPendingMatchCounts),
+    };
+  const explanation = `${formatFailureRates({ canary, stable })} in the latest requests. The canary fails for most of the cohort`;
+  return { ...metric, verdict: { kind: 'failed', evidenceScore: null, explanation } };
+};

@@ -1,6 +1,0 @@
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-
-export const createApplicationLogger =
-  ({ log, clock }: Pick<JobDependencies, 'log' | 'clock'>, level: 'info' | 'warning' = 'info') =>
-  (text: string): void =>
-    log({ at: clock.now(), group: 'Application', level, text });

@@ -1,0 +1,6 @@
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+
+export const createWholeReleaseLogger =
+  ({ log, clock }: Pick<JobDependencies, 'log' | 'clock'>, level: 'info' | 'warning' = 'info') =>
+  (text: string): void =>
+    log({ at: clock.now(), group: 'Application', level, text });

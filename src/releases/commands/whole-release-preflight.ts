@@ -1,0 +1,192 @@
+// Plans a release of a Helm chart or of manifests, and runs the pre-flight checks for each Deployment that gets a
+// canary.
+
+import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
+import { collectFindings, type Finding, hasErrors, type ReportFinding } from '../../base/findings/finding.ts';
+import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import { createObjectRef, DEPLOYMENT, formatObjectRef, SERVICE } from '../../base/kube/objects/objects.ts';
+import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { describeObjectChanges } from '../../base/model/whole-release.ts';
+import { mapInBatches } from '../../base/util/batches.ts';
+import { ok, problem } from '../../base/util/units.ts';
+import { withDiscoveryCache } from '../../preflight/path-kinds.ts';
+import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.ts';
+import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
+import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../whole-release/objects/apply.ts';
+import {
+  addReleasePlanToMembers,
+  buildRolloutSpecFromReleasePlan,
+  withoutTemplateOnlyFindings,
+  wrapClusterClientWithPlannedObjects,
+} from '../whole-release/plan/canary.ts';
+import { checkReleasedByOtherStep } from '../whole-release/plan/other-deployments.ts';
+import { planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
+import type { PlanningContext } from '../whole-release/plan/planning.ts';
+import { listLiveObjects } from '../whole-release/plan/planning.ts';
+import type { WholeReleasePlan } from '../whole-release/plan/release-plan.ts';
+import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback.ts';
+import { checkServiceChanges } from '../whole-release/plan/service-ports.ts';
+import type { ResultOrFindings } from '../whole-release/source.ts';
+import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
+import type { ReleaseInput } from './release-input.ts';
+import { createWholeReleaseLogger } from './whole-release-logger.ts';
+
+/** The plan for a release without a canary: a first install, or one that leaves stable's pods unchanged. */
+export interface DirectReleasePlan {
+  readonly kind: 'direct';
+  readonly planned: WholeReleasePlan;
+}
+
+/** The plans of a release's canaries. The first one leads. */
+export interface CanaryPlans {
+  readonly kind: 'ready';
+  readonly members: readonly ReadyPreflight[];
+}
+
+export type ReleasePreflight = Exclude<PreflightResult, ReadyPreflight> | CanaryPlans | DirectReleasePlan;
+
+type PreflightRunner = (input: ReleaseInput) => Promise<PreflightResult>;
+
+const readPlanningContext = async (
+  input: ReleaseInput,
+  namespace: string,
+): Promise<ResultOrFindings<PlanningContext>> => {
+  const { spec, cluster, rolloutId, files, cancelled: signal } = input;
+  const names = listNamedDeployments(spec);
+  const stables: KubeObject[] = [];
+  for (const ref of names.map((name) => createObjectRef(DEPLOYMENT, namespace, name))) {
+    const result = await cluster.read(ref, signal);
+    if (result.kind === 'ok') stables.push(result.value);
+    else if (result.kind !== 'missing')
+      return problem([toApiErrorFinding(result, formatObjectRef(ref), cluster.server)]);
+  }
+  const context = { wholeRelease: files, spec, namespace, rolloutId, signal };
+  const [deployments, services] = await Promise.all([
+    listLiveObjects(context, DEPLOYMENT),
+    listLiveObjects(context, SERVICE),
+  ]);
+  if (!deployments.ok) return deployments;
+  if (!services.ok) return services;
+  return ok({
+    ...context,
+    stable:
+      stables.find((live) => getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) ?? stables[0] ?? null,
+    deployments: [...stables, ...deployments.value.filter(({ metadata }) => !names.includes(metadata.name))],
+    services: services.value,
+  });
+};
+
+/** Returns the input with one Deployment's own settings, such as its route and metrics. */
+export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'findMemberSettings'>>(
+  input: Input,
+  deployment: string,
+): Input => {
+  const { spec } = input;
+  if (spec.group === undefined) return input;
+  const settings = input.findMemberSettings?.(deployment);
+  if (settings == null) throw new Error(`the configuration of ${deployment} changed during the run`);
+  const { adapters, providerPermissions, providerNotes } = settings;
+  const memberSpec = {
+    ...settings.spec,
+    group: spec.group,
+    namespace: spec.namespace,
+    wholeRelease: spec.wholeRelease,
+  };
+  return { ...input, ...adapters, providerPermissions, providerNotes, spec: memberSpec };
+};
+
+const applyAllowInput = (findings: readonly Finding[], { clusterOptions: { allow } }: Spec): readonly Finding[] =>
+  withoutAllowedWarnings(downgradeAllowedErrors(findings, allow), allow);
+
+const checkMembersHaveOwnServices = (members: readonly ReadyPreflight[], report: ReportFinding): void => {
+  const targets = members.map(({ plan }) => plan.target).filter(({ canaryService }) => canaryService !== null);
+  for (const [service, sharers] of Map.groupBy(targets, ({ service }) => service))
+    if (sharers.length > 1)
+      report('deployments-share-service', {
+        where: 'deployment',
+        message: `Service ${service} selects ${sharers.map(({ deployment }) => deployment).join(' and ')}, so their canaries cannot get separate weights`,
+        advice: 'Name only one of them, or give each its own Service',
+      });
+};
+
+/** Runs the pre-flight checks of every canary. If any is rejected, the findings of all are returned together. */
+const checkCanaries = async (
+  input: ReleaseInput,
+  planning: PlanningContext,
+  releasePlan: WholeReleasePlan,
+  runPreflight: PreflightRunner,
+): Promise<ResultOrFindings<readonly ReadyPreflight[]>> => {
+  const cluster = wrapClusterClientWithPlannedObjects(withDiscoveryCache(input.cluster), releasePlan);
+  const results = await mapInBatches(releasePlan.canaries, async (canary) => {
+    const { name } = canary.ref;
+    const memberInput = selectMemberInput(input, name);
+    const spec = buildRolloutSpecFromReleasePlan({ ...planning, spec: memberInput.spec }, releasePlan, canary);
+    let result = spec === null ? null : await runPreflight({ ...memberInput, spec, cluster });
+    if (result?.kind === 'ready') {
+      const { plan } = result;
+      const serviceFindings = collectFindings((report) => checkServiceChanges(releasePlan, canary, plan, report));
+      const findings = [...result.findings, ...applyAllowInput(serviceFindings, memberInput.spec)];
+      result = hasErrors(findings) ? { kind: 'rejected', findings } : { ...result, findings };
+    }
+    const findings = result === null || result.kind === 'unchanged' ? [] : result.findings;
+    return { name, result, messages: withoutTemplateOnlyFindings(findings, releasePlan) };
+  });
+  if (results.some(({ result }) => result?.kind === 'rejected'))
+    return problem(mergeMemberMessages(results, prefixFindingWithDeployment));
+  const members = results.flatMap(({ result }) => (result?.kind === 'ready' ? [result] : []));
+  const errors = collectFindings((report) => checkMembersHaveOwnServices(members, report));
+  return errors.length > 0 ? problem(errors) : ok(members);
+};
+
+const planWithoutCanary = (planning: PlanningContext, releasePlan: WholeReleasePlan): ReleasePreflight => {
+  const { spec } = planning;
+  const { namedDeployments, plan, hasChanges } = releasePlan;
+  const findings = collectFindings((report) => {
+    for (const deployment of namedDeployments) checkReleasedByOtherStep(planning, deployment, releasePlan, report);
+  });
+  const warnings = [...releasePlan.warnings, ...applyAllowInput(findings, spec)];
+  if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
+  if (!hasChanges) return { kind: 'unchanged', left: warnings };
+  const directPlan = toPlanWithoutCanary(plan, listNamedDeployments(spec));
+  return { kind: 'direct', planned: { ...releasePlan, plan: directPlan, warnings } };
+};
+
+export const runReleasePreflight = async (
+  input: ReleaseInput,
+  namespace: string,
+  runPreflight: PreflightRunner,
+): Promise<ReleasePreflight> => {
+  const { spec, cluster } = input;
+  const checkOnlyDeployment = async (): Promise<ReleasePreflight> => {
+    const result = await runPreflight(input);
+    return result.kind === 'ready' ? { kind: 'ready', members: [result] } : result;
+  };
+  const isOnlyDeployment = spec.wholeRelease === undefined && spec.group === undefined;
+  if (isOnlyDeployment && (spec.command !== 'rollback' || spec.workload !== undefined)) return checkOnlyDeployment();
+  const planning = await readPlanningContext(input, namespace);
+  if (!planning.ok) return isOnlyDeployment ? checkOnlyDeployment() : { kind: 'rejected', findings: planning.problem };
+  if (planning.value.stable === null && spec.images.length > 0) return checkOnlyDeployment();
+
+  const planResult = await planMultiObjectRelease(
+    planning.value,
+    input.routers.flatMap(({ kinds }) => kinds),
+  );
+  if (!planResult.ok) return { kind: 'rejected', findings: planResult.problem };
+  if (planResult.value === null) return checkOnlyDeployment();
+  const warnings = applyAllowInput(planResult.value.warnings, spec);
+  if (hasErrors(warnings)) return { kind: 'rejected', findings: warnings };
+  const releasePlan = { ...planResult.value, warnings };
+
+  const members = await checkCanaries(input, planning.value, releasePlan, runPreflight);
+  if (!members.ok) return { kind: 'rejected', findings: [...warnings, ...members.problem] };
+  const errors = collectFindings((report) => checkRollbackRestoresSomething(releasePlan, report));
+  if (errors.length > 0) return { kind: 'rejected', findings: [...errors, ...warnings] };
+
+  const log = createWholeReleaseLogger(input);
+  if (spec.command !== 'plan' && releasePlan.plan.via === 'helm')
+    await repairFieldManagers(cluster, releasePlan.items, log);
+  if (members.value.length === 0) return planWithoutCanary(planning.value, releasePlan);
+  if (spec.command !== 'plan') for (const line of describeObjectChanges(releasePlan.plan)) log(line);
+  return { kind: 'ready', members: addReleasePlanToMembers(members.value, planning.value, releasePlan) };
+};

@@ -1,0 +1,234 @@
+// Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests. This file covers the steps before the
+// pre-flight checks, and releases that need no canary.
+
+import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
+import {
+  createFinding,
+  type Finding,
+  formatNoteLine,
+  formatWarningText,
+  reportTo,
+} from '../../base/findings/finding.ts';
+import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../../base/kube/objects/objects.ts';
+import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
+import type { FirstRelease, RunOutcome } from '../../base/model/outcome.ts';
+import type { RunInfo } from '../../base/model/plan.ts';
+import type { Reason } from '../../base/model/reason.ts';
+import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import type { Spec } from '../../base/model/spec.ts';
+import { describeObjectChanges } from '../../base/model/whole-release.ts';
+import type { StateStore } from '../../base/ports/state-store.ts';
+import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
+import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import { runWhileHoldingLease } from '../../core/rollout/reconciler/lease.ts';
+import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { applyWithoutCanary } from '../whole-release/direct.ts';
+import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
+import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
+import type { WholeReleasePlan } from '../whole-release/plan/release-plan.ts';
+import type { WholeRelease } from '../whole-release/session.ts';
+import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
+import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
+import { recoverPendingHelmRelease } from './pending-release.ts';
+import { listOtherDeployments, type TurnInput } from './turns.ts';
+import { verifyNamedDeployments } from './verify-stable.ts';
+import { createWholeReleaseLogger } from './whole-release-logger.ts';
+import type { DirectReleasePlan } from './whole-release-preflight.ts';
+
+export interface WholeReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
+  readonly spec: Spec;
+  readonly run: RunInfo;
+  readonly rolloutId: string;
+  readonly store: StateStore;
+  readonly files: WholeRelease;
+}
+
+/**
+ * Loads the Helm chart or the manifests, and adds their digest to the spec. Comparing digests shows whether an open
+ * rollout is releasing the same version.
+ */
+export const loadHelmChartOrManifests = async (
+  input: WholeReleaseInput,
+  namespace: string,
+): Promise<Result<Spec, JobResult>> => {
+  const { spec, files } = input;
+  if (spec.wholeRelease === undefined) return ok(spec);
+  const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
+  const reject = (findings: readonly Finding[]) => problem(toJobResult(buildRejectionFromFindings(findings, subject)));
+
+  const helm = files.getHelmClient(namespace);
+  if (helm?.ok) {
+    const helmNamespace = helm.value.command.namespace;
+    if (helmNamespace !== null && helmNamespace !== namespace) {
+      const message = `\`helm\` is for the namespace ${helmNamespace}, and \`namespace\` is ${namespace}`;
+      return reject([createFinding('helm-arguments', { where: 'helm', message, advice: 'Remove one of them' })]);
+    }
+    const rejection = await recoverPendingHelmRelease(input, helm.value, subject);
+    if (rejection !== null) return problem(rejection);
+  }
+  if (spec.command === 'rollback') return ok({ ...spec, namespace });
+
+  let isFirstInstall = false;
+  if (helm?.ok) {
+    const history = await helm.value.readHistory();
+    if (!history.ok) return reject([history.problem]);
+    isFirstInstall = history.value.length === 0;
+    // The deployed Helm revision is read only so that its secrets are masked in the log. With `--reuse-values`, Helm's
+    // error messages may quote values from that revision.
+    const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
+    if (deployedRevision !== undefined) await files.readRevision(helm.value, deployedRevision.number);
+  }
+  const source = await files.loadSource(namespace, isFirstInstall, subject.images);
+  if (!source.ok) return reject(source.problem);
+  const { digest, earlierDigest } = source.value;
+  const wholeRelease = { ...spec.wholeRelease, digest, ...(earlierDigest && { earlierDigest }) };
+  return ok({ ...spec, namespace, wholeRelease });
+};
+
+/**
+ * Lists the other Deployments in the chart or the manifests. For a Helm rollback, they are taken from the latest
+ * revision.
+ */
+export const findOtherDeployments = async (
+  { spec, files }: WholeReleaseInput,
+  namespace: string,
+): Promise<readonly ObjectRef[]> => {
+  const helm = files.getHelmClient(namespace);
+  if (spec.command === 'plan' || (helm === null && !spec.wholeRelease?.apply.length)) return [];
+  if (spec.command !== 'rollback' || !helm?.ok) {
+    const source = await files.loadSource(namespace);
+    return source.ok ? listOtherDeployments(source.value.objects, namespace, spec.deployment) : [];
+  }
+  const history = await helm.value.readHistory();
+  const latestRevision = history.ok ? history.value.at(-1) : undefined;
+  if (latestRevision === undefined) return [];
+  const revision = await files.readRevision(helm.value, latestRevision.number);
+  return revision.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
+};
+
+const buildTaskContextWithoutCanary = (
+  input: WholeReleaseInput,
+  { planned }: DirectReleasePlan,
+  namespace: string,
+): TaskContext => ({
+  wholeRelease: input.files,
+  plan: planned.plan,
+  stable:
+    planned.namedDeployments.find(({ live }) => live !== null)?.ref ??
+    createObjectRef(DEPLOYMENT, namespace, input.spec.deployment),
+  rolloutId: input.rolloutId,
+  readyMs: input.spec.readyTimeoutMs,
+  rollout: null,
+  run: input.run,
+  members: [],
+  log: createWholeReleaseLogger(input),
+});
+
+/**
+ * Creates the namespace if it is among the new objects of the chart or the manifests, or if `helm` has
+ * `--create-namespace`.
+ */
+export const createNamespaceIfRequested = async (
+  input: WholeReleaseInput,
+  release: DirectReleasePlan,
+  namespace: string,
+): Promise<void> => {
+  const { cluster, files } = input;
+  const ref = createObjectRef(NAMESPACE, '', namespace);
+  const helm = files.getHelmClient(namespace);
+  const namespaceChange = release.planned.plan.changes.find(
+    (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
+  );
+  if (namespaceChange !== undefined) {
+    await buildCreateBeforeCanaryTask(buildTaskContextWithoutCanary(input, release, namespace), namespaceChange).run(0);
+    return;
+  }
+  if (!helm?.ok || !helm.value.command.hasFlag('--create-namespace')) return;
+  const liveNamespace = await cluster.read(ref, createApiTimeoutSignal());
+  if (liveNamespace.kind !== 'missing') return;
+  const object = { apiVersion: 'v1', kind: ref.kind, metadata: { name: namespace, labels: { name: namespace } } };
+  await cluster.send(buildCreateObjectRequest(ref, object), { dryRun: false, signal: createApiTimeoutSignal() });
+};
+
+const explainWhyNoCanary = ({ plan }: WholeReleasePlan): string =>
+  plan.isFirst
+    ? 'This is the first release, so there is no stable to compare a canary with'
+    : "Stable's pods do not change, so there is nothing for a canary to test";
+
+const buildOutcomeOfReleaseWithoutCanary = (
+  { spec, rolloutId }: WholeReleaseInput,
+  { plan, namedDeployments }: WholeReleasePlan,
+  namespace: string,
+  { status, reason, times, findings, role }: Pick<FirstRelease, 'status' | 'reason' | 'times' | 'findings' | 'role'>,
+): RunOutcome => {
+  const releasedImages = namedDeployments.flatMap(({ item }) => listWorkloadImages(item?.afterRelease ?? null));
+  const images = [...new Set([...spec.images, ...releasedImages].map(({ image }) => image))];
+  const subject = { namespace, deployment: spec.deployment, images };
+  return { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role, wholeRelease: plan };
+};
+
+/** Builds the outcome of `command: plan` for a release that needs no canary. */
+export const buildPlanOutcomeWithoutCanary = (
+  input: WholeReleaseInput,
+  { planned }: DirectReleasePlan,
+  namespace: string,
+): RunOutcome =>
+  buildOutcomeOfReleaseWithoutCanary(input, planned, namespace, {
+    status: 'planned',
+    reason: { code: 'planned', text: explainWhyNoCanary(planned), metric: null },
+    times: null,
+    findings: planned.warnings,
+    role: formatRoleYaml(planned.permissions, namespace),
+  });
+
+/**
+ * Applies all changes of the Helm chart or the manifests at once. The caller must hold the lock, which this function
+ * releases.
+ */
+export const runReleaseWithoutCanary = async (
+  input: WholeReleaseInput,
+  release: DirectReleasePlan,
+  namespace: string,
+  startedAt: Ms,
+  olderRunWarning: Finding | null,
+): Promise<JobResult> => {
+  const { spec, clock, cancelled } = input;
+  const { planned } = release;
+  const context = buildTaskContextWithoutCanary(input, release, namespace);
+  const logWarning = createWholeReleaseLogger(input, 'warning');
+  const explanation = explainWhyNoCanary(planned);
+  for (const line of [explanation, ...describeObjectChanges(planned.plan)]) context.log(line);
+  const orderWarnings = withoutAllowedWarnings(
+    olderRunWarning === null ? [] : [olderRunWarning],
+    spec.clusterOptions.allow,
+  );
+  const findings = [...orderWarnings, ...planned.warnings];
+  for (const finding of findings) {
+    if (finding.severity === 'note') context.log(formatNoteLine(finding));
+    else logWarning(formatWarningText(finding));
+  }
+
+  const report = reportTo(findings);
+  const reportLeftOver = (note: string): void => {
+    const [message = '', ...command] = note.split('\n');
+    report('application-left-over', { where: planned.plan.via, message, advice: command.join('\n') || null });
+    logWarning(note);
+  };
+  const failure = await runWhileHoldingLease(input, (lockLoss) =>
+    applyWithoutCanary(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
+  );
+
+  const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {
+    const times = { startedAt, finishedAt: clock.now() };
+    return toJobResult(
+      buildOutcomeOfReleaseWithoutCanary(input, planned, namespace, { status, reason, times, findings, role: null }),
+    );
+  };
+  if (failure === null) {
+    const mismatch = await verifyNamedDeployments(input, planned);
+    if (mismatch !== null) return finish('halted', mismatch);
+    return finish('promoted', { code: 'completed', text: explanation, metric: null });
+  }
+  if (!failure.isRolledBack) return finish('halted', failure.reason);
+  return finish(failure.reason.code === 'cancelled' ? 'aborted' : 'rolled-back', failure.reason);
+};

@@ -1,0 +1,245 @@
+// Runs the steps of one release of the realistic application through the real canary analysis, without a cluster. That
+// is fast enough for the thousands of releases needed to measure a false positive rate. `bench:releases` runs whole
+// releases.
+
+import type { Reason } from '../../../../src/base/model/reason.ts';
+import type { Observation, Rollout } from '../../../../src/base/model/rollout.ts';
+import { getStickyRound } from '../../../../src/base/model/sticky-round.ts';
+import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
+import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
+import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
+import { describeWaitForMetricsAtWeight } from '../../../../src/core/rollout/machine/first-scrape.ts';
+import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
+import { findDoubtToRecheck, finishRecheck, startRecheck } from '../../../../src/core/rollout/machine/recheck.ts';
+import { enterStageByName } from '../../../../src/core/rollout/machine/stage.ts';
+import { createInitialRollout } from '../../../../src/core/rollout/machine/start.ts';
+import {
+  findMetricFailure,
+  hasSuspectMetric,
+  isStepClockStopped,
+  listReasonsStepMustWait,
+} from '../../../../src/core/rollout/machine/step-gate.ts';
+import { updateStepRecord } from '../../../../src/core/rollout/machine/steps.ts';
+import { bindMetricQueries } from '../../../../src/core/rollout/reconciler/sampling.ts';
+import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
+import { getScrapeIntervalMs } from '../../../sandbox/app/release.ts';
+import type { Scenario } from '../../../sandbox/app/scenario.ts';
+import type { SeriesStore } from '../../../sandbox/prometheus/samples.ts';
+import {
+  BENCH_EMPTY_CACHE,
+  BENCH_SIGNAL,
+  buildBenchPlan,
+  buildReadyVersionStatus,
+  createBenchWorkload,
+  createInProcessMetricsProvider,
+} from './plan.ts';
+
+const START_TIME = Date.parse('2026-03-01T10:00:00Z');
+const HISTORY_MS = 15 * 60_000;
+const POLL_MS = 5_000;
+/** The next step's pods start this long before the current step ends, as in the state machine. */
+const SCALE_AHEAD_MS = 30_000;
+
+export interface AnalysedReleaseResult {
+  /** The reason for the rollback, or null if the canary also passed at full load. */
+  readonly reason: Reason | null;
+  /** The canary's weight when the release ended, in percent. */
+  readonly weight: number;
+  readonly seconds: number;
+  readonly harmed: number;
+  /** The burst size that pre-flight estimated for the error rate. */
+  readonly phi: number;
+  readonly rechecks: number;
+  readonly profile: Rollout['analysis']['serviceProfile'];
+}
+
+const createSimulatedCluster = (scenario: Scenario, seed: number) => {
+  const { replicas = 3, startSeconds = 10 } = scenario;
+  const samples: SeriesStore = new Map();
+  const state = { now: START_TIME, weight: 0, stickyRound: 0, readyAt: [] as number[] };
+  const stable = Array.from({ length: replicas }, (_, index) => ({
+    name: `checkout-old-${index}`,
+    isNew: false,
+    isReady: true,
+  }));
+  const listCanaryPods = (): readonly PodStatus[] =>
+    state.readyAt.map((readyAt, index) => ({
+      name: `checkout-canary-${index}`,
+      isNew: true,
+      isReady: readyAt <= state.now,
+    }));
+  const listReadyPodNames = (pods: readonly PodStatus[]): readonly string[] =>
+    pods.flatMap((pod) => (pod.isReady ? pod.name : []));
+  const backends = () => [
+    {
+      service: 'checkout',
+      weight: 10_000 - state.weight,
+      pods: listReadyPodNames(stable),
+      cookie: `stable-${state.stickyRound}`,
+    },
+    { service: 'checkout-canary', weight: state.weight, pods: listReadyPodNames(listCanaryPods()) },
+  ];
+  const platform = {
+    pods: () => [...stable, ...listCanaryPods()],
+    backends,
+    restart: () => {},
+    samples,
+    scrapeMs: getScrapeIntervalMs(seed),
+  };
+  const app = createApp(scenario, platform, seed);
+  return {
+    state,
+    app,
+    source: createInProcessMetricsProvider(samples, () => state.now),
+    readyPods: (): number => listReadyPodNames(listCanaryPods()).length,
+    scale: (pods: number): void => {
+      while (state.readyAt.length < pods) state.readyAt.push(state.now + startSeconds * 1000);
+    },
+    pass: (ms: number): void => {
+      for (const end = state.now + ms; state.now < end; app.tick(state.now)) state.now += TICK_MS;
+    },
+  };
+};
+
+type SimulatedCluster = ReturnType<typeof createSimulatedCluster>;
+
+const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observation => ({
+  ...{
+    at: cluster.state.now,
+    desiredTraffic: buildTrafficSplitFromWeight(0),
+    traffic: null,
+    trafficProblem: null,
+    changedBy: null,
+    hasDesiredTraffic: true,
+  },
+  ...{ verification: null, progress: null, isRouteRestored: false },
+  ...{ stable: buildReadyVersionStatus(plan.stableReplicas), canary: buildReadyVersionStatus(cluster.readyPods()) },
+});
+
+const enterBakeStage = (rollout: Rollout, step: number, now: number): Rollout => {
+  const traffic = { ...rollout.traffic, firstTrafficAt: rollout.traffic.firstTrafficAt ?? now };
+  return enterStageByName(
+    enterStageByName({ ...rollout, phase: 'progressing', step, traffic }, 'shift', now),
+    'bake',
+    now,
+  );
+};
+
+const enterFullLoadStage = (rollout: Rollout, now: number): Rollout =>
+  enterStageByName(enterStageByName({ ...rollout, phase: 'promoting' }, 'all-traffic', now), 'full-load', now);
+
+/** Samples the metrics once, and advances the step's clock as src/core/rollout/machine/decide.ts does. */
+const pollMetricsOnce = async (
+  rollout: Rollout,
+  scenario: Scenario,
+  cluster: SimulatedCluster,
+  intervalMs: number,
+): Promise<Rollout> => {
+  const { plan, stage } = rollout;
+  const { now } = cluster.state;
+  const isIntervalOver = stage.heldMs >= intervalMs;
+  const advancedRollout: Rollout = updateRollout(rollout, {
+    observation: buildObservation(rollout, cluster),
+    analysis: {
+      suspectedMs: rollout.analysis.suspectedMs + (isIntervalOver && hasSuspectMetric(rollout) ? POLL_MS : 0),
+    },
+    stage: isIntervalOver
+      ? stage
+      : { ...stage, heldMs: stage.heldMs + (isStepClockStopped(rollout) ? 0 : POLL_MS), countedUntil: now },
+  });
+  const queries = bindMetricQueries(plan.metrics, createBenchWorkload(scenario), BENCH_EMPTY_CACHE, plan.target, {
+    windowMs: intervalMs,
+  });
+  const from =
+    Math.min(...rollout.analysis.metrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - plan.timings.minWindowMs;
+  const samples = await cluster.source.sample(queries, from, now, BENCH_SIGNAL);
+  const names = plan.metrics.map(({ name }) => name);
+  return updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now);
+};
+
+/** Runs a recheck at weight 0. Returns the rollout as it is rolling back, or with its step started again. */
+const runRecheck = async (
+  rollout: Rollout,
+  scenario: Scenario,
+  cluster: SimulatedCluster,
+  intervalMs: number,
+): Promise<Rollout> => {
+  const { state } = cluster;
+  state.weight = 0;
+  let current: Rollout = { ...rollout, stage: { ...rollout.stage, verifiedAt: state.now } };
+  while (current.stage.name === 'recheck') {
+    cluster.pass(POLL_MS);
+    current = finishRecheck(await pollMetricsOnce(current, scenario, cluster, intervalMs), state.now);
+  }
+  const rechecks = (current.analysis.rechecks ?? []).map((recheck) => ({
+    ...recheck,
+    restoredAt: recheck.restoredAt ?? state.now,
+  }));
+  return updateRollout(current, { analysis: { rechecks } });
+};
+
+/** Analyses one step, or the full load after the last one. Returns the rollout with its `reason` set if it failed. */
+const analyseWeight = async (
+  before: Rollout,
+  scenario: Scenario,
+  cluster: SimulatedCluster,
+  index: number,
+): Promise<Rollout> => {
+  const { state } = cluster;
+  const { plan } = before;
+  const step = plan.steps[index];
+  const intervalMs = step?.intervalMs ?? 0;
+  const pods = step?.canaryReplicas ?? plan.stableReplicas;
+  cluster.scale(pods);
+  while (cluster.readyPods() < pods) cluster.pass(TICK_MS);
+  state.weight = step?.weight ?? ALL_TRAFFIC;
+  if (plan.target.sticky !== undefined) state.stickyRound = getStickyRound(before);
+  let rollout = step === undefined ? enterFullLoadStage(before, state.now) : enterBakeStage(before, index, state.now);
+  const isWaiting = (): boolean =>
+    step === undefined
+      ? describeWaitForMetricsAtWeight(rollout, state.now) !== null || hasSuspectMetric(rollout)
+      : rollout.stage.heldMs < intervalMs || listReasonsStepMustWait(rollout).length > 0;
+  while (isWaiting()) {
+    cluster.pass(POLL_MS);
+    rollout = await pollMetricsOnce(rollout, scenario, cluster, intervalMs);
+    const reason = findMetricFailure(rollout, state.now);
+    if (reason !== null) {
+      const doubt = findDoubtToRecheck(rollout, reason);
+      if (doubt === null) return { ...rollout, reason };
+      rollout = await runRecheck(startRecheck(rollout, doubt, reason, state.now), scenario, cluster, intervalMs);
+      return rollout.reason === null ? analyseWeight(rollout, scenario, cluster, index) : rollout;
+    }
+    if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))
+      cluster.scale(plan.steps[index + 1]?.canaryReplicas ?? plan.stableReplicas);
+  }
+  return updateStepRecord(rollout, state.now, 'passed');
+};
+
+export const runAnalysedRelease = async (scenario: Scenario, seed: number): Promise<AnalysedReleaseResult> => {
+  const { earlierRelease, change: _change, ...service } = scenario;
+  const earlier = earlierRelease && (await runAnalysedRelease({ ...service, ...earlierRelease }, seed + 1000));
+  const cluster = createSimulatedCluster(scenario, seed);
+  const { state } = cluster;
+  cluster.pass(HISTORY_MS + (seed % 60) * TICK_MS);
+  const plan = await buildBenchPlan(scenario, cluster.source, state.now);
+  let rollout = createInitialRollout(
+    { ...plan, ...(earlier?.profile && { serviceProfile: earlier.profile }) },
+    state.now,
+  );
+  let index = -1;
+  while (index < plan.steps.length && rollout.reason === null) {
+    index += 1;
+    rollout = await analyseWeight(rollout, scenario, cluster, index);
+  }
+  return {
+    reason: rollout.reason,
+    weight: (plan.steps[index]?.weight ?? ALL_TRAFFIC) / 100,
+    seconds: (state.now - (rollout.traffic.firstTrafficAt ?? 0)) / 1000,
+    harmed: cluster.app.totals().harmed,
+    phi: getMetricCalibration(plan.analysis, plan.metrics.find(({ kind }) => kind === 'counted')?.name ?? '')
+      .dispersion,
+    rechecks: rollout.analysis.rechecks?.length ?? 0,
+    profile: rollout.analysis.serviceProfile,
+  };
+};

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import type { Tools } from '../../../../src/base/ports/whole-release.ts';
+import { createSecretMasker } from '../../../../src/config/secrets/masker.ts';
+import { loadManifests } from '../../../../src/releases/whole-release/source.ts';
+
+const MANIFESTS = `
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: settings }
+data: { LOG_LEVEL: info }
+---
+apiVersion: batch/v1
+kind: Job
+metadata: { name: migrate }
+spec: { template: { spec: { containers: [{ name: migrate, image: shop:2 }] } } }
+`;
+
+// The digest is a hash of our own types as JSON, so a renamed field would change it. A paused rollout would then take
+// its own files for another release.
+test('the digest of a release with a migration is the one that version 1.0.0 stored', async () => {
+  const tools = { loadManifests: (path: string) => ({ kind: 'files', files: [{ path, text: MANIFESTS }] }) };
+  const reader = { tools: tools as unknown as Tools, secrets: createSecretMasker(), logToolError: () => {} };
+  const spec = { helm: null, apply: ['a.yaml'], images: [], followers: null, migrations: ['job/migrate'], prune: null };
+
+  expect(await loadManifests(reader, spec)).toMatchObject({ value: { digest: 'fd83f65a15831b38', migrations: [{}] } });
+});
