@@ -1,12 +1,15 @@
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import { createFinding, type Finding } from '../base/findings/finding.ts';
 import { canRouteAcrossNamespaces } from '../base/kube/objects/cross-namespace.ts';
 import {
   createListRef,
   createObjectRef,
+  EMPTY_CACHE,
   formatObjectRef,
   getCachedList,
   getCachedObject,
   type KubeObject,
+  mergeCaches,
   type ObjectCache,
   type ObjectRef,
   type ReadRef,
@@ -22,8 +25,7 @@ import type { UnsupportedRouter } from '../base/ports/unsupported-router.ts';
 import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
 import { findClosestName, formatNameList } from '../base/util/name-suggestions.ts';
 import { ok, problem, type Result } from '../base/util/units.ts';
-import type { RouteSupport } from '../core/rollout/reconciler/context.ts';
-import { EMPTY_CACHE, mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
+import type { RouteSupport } from '../core/rollout/run.ts';
 import { discoverRoute, type RequestedRoutes, type RouteSelection } from './find-route.ts';
 import { discoverServedKinds } from './route-candidates.ts';
 import { checkRouteInUnsupportedGroup, checkUnsupportedMesh } from './unsupported-routes.ts';

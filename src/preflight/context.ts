@@ -10,7 +10,7 @@ import type { Preset } from '../base/ports/preset.ts';
 import type { ClusterCheck, RuleContext } from '../base/ports/rule.ts';
 import type { Watchdog } from '../base/ports/watchdog.ts';
 import type { Workload } from '../base/ports/workload.ts';
-import type { JobDependencies, RouteSupport } from '../core/rollout/reconciler/context.ts';
+import type { JobDependencies, RouteSupport } from '../core/rollout/run.ts';
 
 export interface PreflightInput
   extends RouteSupport,

@@ -1,5 +1,6 @@
 // Reads the namespace, and waits up to two minutes for transient errors to clear.
 
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import type { Finding } from '../base/findings/finding.ts';
 import type { ObjectCache } from '../base/kube/objects/objects.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
@@ -7,7 +8,6 @@ import type { Clock } from '../base/ports/clock.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
 import { type Ms, ok, problem, type Result } from '../base/util/units.ts';
-import { readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { withInferredService } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { type RequestWithCopies, withDefaultPolicyCopies } from './default-copies.ts';

@@ -1,5 +1,6 @@
 // Sends every write of a rollout with `dryRun=All`.
 
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { listChangedPaths } from '../base/kube/objects/changed-paths.ts';
 import { createRolloutFencingTokens, type FencingGuard } from '../base/kube/objects/fencing-tokens.ts';
@@ -8,6 +9,7 @@ import {
   formatObjectRef,
   getCachedObject,
   type KubeObject,
+  mergeCaches,
   type ObjectCache,
   toCacheKey,
   type WriteRequest,
@@ -22,10 +24,13 @@ import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { Watchdog } from '../base/ports/watchdog.ts';
 import type { Workload } from '../base/ports/workload.ts';
 import { isRecord, toCanonicalJson, type UnknownRecord } from '../base/util/shape.ts';
-import { buildTakeOwnershipPatch, withoutFencingTokenTests } from '../core/rollout/reconciler/fencing.ts';
-import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
-import { listRouterCreatedRefs, selectDryRunnableRequests } from '../core/rollout/reconciler/router-objects.ts';
-import { buildWatchdogDryRunRequests } from '../core/rollout/reconciler/watchdog.ts';
+import {
+  buildTakeOwnershipPatch,
+  buildWatchdogDryRunRequests,
+  listRouterCreatedRefs,
+  selectDryRunnableRequests,
+  withoutFencingTokenTests,
+} from '../core/rollout/rehearsal.ts';
 import type { PreflightInput } from './context.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import { withManifestLocationAdvice } from './validate-references.ts';

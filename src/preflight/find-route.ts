@@ -5,7 +5,7 @@ import type { ObjectCache, ObjectRef } from '../base/kube/objects/objects.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../base/util/units.ts';
-import type { RouteSupport } from '../core/rollout/reconciler/context.ts';
+import type { RouteSupport } from '../core/rollout/run.ts';
 import { findRoutesWithSeveralRouters, listRouteCandidates, type RouteCandidate } from './route-candidates.ts';
 import {
   buildAmbiguousRouteFinding,

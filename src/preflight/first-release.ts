@@ -7,9 +7,8 @@ import { createListRef, createObjectRef, DEPLOYMENT, formatObjectRef, POD } from
 import { formatRolesPerNamespace } from '../base/kube/objects/rbac.ts';
 import type { FirstRelease, ReleaseSubject } from '../base/model/outcome.ts';
 import { asRecord } from '../base/util/shape.ts';
-import type { Json } from '../base/util/units.ts';
-import { ok, problem, type Result } from '../base/util/units.ts';
-import type { PreparedFirstRelease } from '../core/rollout/reconciler/first-release.ts';
+import { type Json, ok, problem, type Result } from '../base/util/units.ts';
+import type { PreparedFirstRelease } from '../core/rollout/run.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 import { checkPodTemplate, type TemplateCheckInput, withManifestLocationAdvice } from './validate-references.ts';
 

@@ -1,6 +1,7 @@
 // When pre-flight rejects a release, adds the errors that the next run would hit, so that the user can fix them all at
 // once.
 
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
 import type { RuleId } from '../base/findings/catalog/index.ts';
 import type { Finding } from '../base/findings/finding.ts';
@@ -12,6 +13,7 @@ import {
   DEPLOYMENT,
   getCachedList,
   type KubeObject,
+  mergeCaches,
   type ObjectCache,
   SERVICE,
 } from '../base/kube/objects/objects.ts';
@@ -24,7 +26,6 @@ import type { Cluster } from '../base/ports/cluster.ts';
 import type { ClusterCheck, RuleContext } from '../base/ports/rule.ts';
 import type { Workload } from '../base/ports/workload.ts';
 import { ALL_TRAFFIC } from '../base/util/units.ts';
-import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { withChosenRoutes } from './choose-route.ts';
 import type { RouteSelection } from './find-route.ts';
 import { runClusterChecks } from './run-rules.ts';

@@ -16,7 +16,7 @@ import type { JobCheck, PlannedWorkflow } from '../base/model/checks.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import { asRecord, type UnknownRecord } from '../base/util/shape.ts';
-import { buildJobPlaceholderValues } from '../core/rollout/reconciler/jobs.ts';
+import { buildJobPlaceholderValues } from '../core/rollout/rehearsal.ts';
 import type { PreflightResult, ReadyPreflight } from './preflight.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 

@@ -19,8 +19,8 @@ import type { Target } from '../base/model/target.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { LoadSender } from '../base/ports/load-sender.ts';
 import type { Workload } from '../base/ports/workload.ts';
-import { describeLoadResponseError } from '../core/analysis/comparison/load.ts';
-import { findLoadTarget } from '../core/rollout/reconciler/load.ts';
+import { describeLoadResponseError } from '../core/analysis/load.ts';
+import { findLoadTarget } from '../core/rollout/rehearsal.ts';
 import { findDefaultHttpPort, withDefaultPort } from './smoke.ts';
 
 /**

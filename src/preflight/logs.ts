@@ -3,8 +3,8 @@ import type { ReportFinding } from '../base/findings/finding.ts';
 import { createObjectRef, type ObjectCache, type Permission, POD } from '../base/kube/objects/objects.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';
-import { canCompareLogsAtWeight } from '../core/rollout/machine/logs.ts';
-import { isPodReadyAndStaying, listContainersForLogs } from '../core/rollout/reconciler/read-logs.ts';
+import { canCompareLogsAtWeight } from '../core/rollout/plan.ts';
+import { isPodReadyAndStaying, listContainersForLogs } from '../core/rollout/rehearsal.ts';
 import type { PreflightContext } from './context.ts';
 
 const WHERE = 'preset: logs';

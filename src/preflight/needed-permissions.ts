@@ -1,9 +1,11 @@
 // Collects every RBAC permission that a release needs, from its configuration and the objects that the credentials can
 // read.
 
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
 import {
   createListRef,
+  EMPTY_CACHE,
   getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
   type ObjectCache,
@@ -25,7 +27,6 @@ import type { ExternalController } from '../base/ports/external-controller.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { Watchdog } from '../base/ports/watchdog.ts';
 import type { WorkloadRequest } from '../base/ports/workload.ts';
-import { EMPTY_CACHE, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import {
   chooseRouteForWorkload,
   findRouterNamedByRouteInput,

@@ -1,10 +1,9 @@
 import { checkUnusedAllowEntries, downgradeAllowedErrors, withoutAllowedWarnings } from '../base/findings/allow.ts';
 import { type Finding, hasErrors, reportTo } from '../base/findings/finding.ts';
-import type { ObjectCache, Permission } from '../base/kube/objects/objects.ts';
+import { mergeCaches, type ObjectCache, type Permission } from '../base/kube/objects/objects.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
-import type { PreparedFirstRelease } from '../core/rollout/reconciler/first-release.ts';
-import { mergeCaches } from '../core/rollout/reconciler/observe.ts';
+import type { PreparedFirstRelease } from '../core/rollout/run.ts';
 import type { PreflightContext, PreflightInput } from './context.ts';
 import { listDeclaredPermissions } from './declared-permissions.ts';
 import { discoverObjectsInNamespace } from './discover-namespace.ts';

@@ -1,12 +1,6 @@
 // Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
 import type { PodProbe } from '../base/kube/objects/pod-probes.ts';
-import { parseSeriesLabels, type Sample, type Series } from '../base/model/sample.ts';
-import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../base/model/signals.ts';
-import { isStatusCodeOrClass, isStatusLabel } from '../base/promql/statuses.ts';
-import type { Ms } from '../base/util/units.ts';
-import type { EvidenceSpec } from '../core/analysis/comparison/verdict.ts';
-import { listRequestSeries } from '../core/analysis/counting/new-series.ts';
 import {
   areRouteLabelsPaths,
   detectRouteLabels,
@@ -14,12 +8,21 @@ import {
   isProbeRoute,
   OTHER_ROUTES,
   readRouteFromLabels,
-} from '../core/analysis/counting/routes.ts';
-import { inferHiddenProbes } from '../core/analysis/service/hidden-probes.ts';
-import { listPodCountsPerScrapeInterval } from '../core/analysis/service/history.ts';
-import { sumRequestCounts } from '../core/analysis/service/overdispersion-estimate.ts';
-import { detectWhetherScrapesAreCounted, selectProbesCountedByApp } from '../core/analysis/service/user-history.ts';
-import { DEFAULT_SCRAPE_INTERVAL_MS } from '../core/rollout/machine/make-plan.ts';
+} from '../base/model/http-routes.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../base/model/sample.ts';
+import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../base/model/signals.ts';
+import { isStatusCodeOrClass, isStatusLabel } from '../base/promql/statuses.ts';
+import type { Ms } from '../base/util/units.ts';
+import {
+  detectWhetherScrapesAreCounted,
+  inferHiddenProbes,
+  listPodCountsPerScrapeInterval,
+  listRequestSeries,
+  selectProbesCountedByApp,
+  sumRequestCounts,
+} from '../core/analysis/history.ts';
+import type { EvidenceSpec } from '../core/analysis/verdicts.ts';
+import { DEFAULT_SCRAPE_INTERVAL_MS } from '../core/rollout/plan.ts';
 
 /**
  * The maximum number of request routes (URL paths or handlers) that are tracked from the start, busiest first. The

@@ -5,8 +5,7 @@ import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.
 import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../base/model/header-routing.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target, UnroutedTarget } from '../base/model/target.ts';
-import type { HeaderRouting } from '../base/model/traffic.ts';
-import { canRouteBy } from '../base/model/traffic.ts';
+import { canRouteBy, type HeaderRouting } from '../base/model/traffic.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import { formatWeight } from '../base/util/format.ts';
 import { withStickyCookie } from './sticky.ts';

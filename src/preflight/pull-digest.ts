@@ -2,6 +2,7 @@
 // no access to the registry.
 
 import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
+import type { ContainerEntry, Deployment } from '../base/kube/objects/deployment.ts';
 import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../base/kube/objects/fencing-tokens.ts';
 import { findRegistryDigest } from '../base/kube/objects/image-id.ts';
 import { describeWhyPodIsPending } from '../base/kube/objects/job-outcome.ts';
@@ -16,18 +17,12 @@ import {
 } from '../base/kube/objects/objects.ts';
 import { findContainerThatCannotStart } from '../base/kube/objects/pod-start.ts';
 import { hasPodFinished, listContainerStatuses } from '../base/kube/objects/pods.ts';
+import { toSanitizedLine } from '../base/kube/objects/untrusted-text.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import { formatDuration } from '../base/util/format.ts';
-import { asRecord, type UnknownRecord } from '../base/util/shape.ts';
+import { asRecord, asRecordArray, toJson, type UnknownRecord } from '../base/util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../base/util/units.ts';
-import {
-  asRecordArray,
-  type ContainerEntry,
-  type Deployment,
-  toJson,
-  toSanitizedLine,
-} from '../core/workloads/deployment/read/shape.ts';
 
 export interface DigestPullContext {
   readonly cluster: Cluster;

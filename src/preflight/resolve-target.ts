@@ -1,13 +1,19 @@
 // Resolves the rollout's target: the workload, its Service, the route, and the objects that the canary gets copies of.
 
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
 import { type Finding, hasErrors, reportTo } from '../base/findings/finding.ts';
-import { formatObjectRef, type ObjectCache, type ObjectRef, type Permission } from '../base/kube/objects/objects.ts';
+import {
+  formatObjectRef,
+  mergeCaches,
+  type ObjectCache,
+  type ObjectRef,
+  type Permission,
+} from '../base/kube/objects/objects.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
 import { ok, problem, type Result } from '../base/util/units.ts';
-import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { chooseRouteForWorkload, withChosenRoutes } from './choose-route.ts';
 import type { PreflightContext, PreflightInput } from './context.ts';
 import type { RouteSelection } from './find-route.ts';

@@ -6,7 +6,7 @@ import { canRouteAcrossNamespaces } from '../base/kube/objects/cross-namespace.t
 import { createListRef, toCacheKey } from '../base/kube/objects/objects.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
-import type { RouteSupport } from '../core/rollout/reconciler/context.ts';
+import type { RouteSupport } from '../core/rollout/run.ts';
 import { findRoutesWithSeveralRouters, type RouteCandidate, type RouteCandidates } from './route-candidates.ts';
 import {
   describeUnsupportedApiVersions,

@@ -2,6 +2,7 @@ import { type Finding, type ReportFinding, reportTo } from '../base/findings/fin
 import {
   type KubeObject,
   type ListRef,
+  mergeCaches,
   type ObjectCache,
   type Permission,
   toCacheKey,
@@ -9,7 +10,6 @@ import {
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import type { ClusterCheck, RuleContext } from '../base/ports/rule.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
-import { mergeCaches } from '../core/rollout/reconciler/observe.ts';
 
 type ListResponse = CallResult<readonly KubeObject[]>;
 

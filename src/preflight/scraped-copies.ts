@@ -1,6 +1,7 @@
 // Copies stable's metrics Services and Prometheus monitors for the canary, so that it is scraped too. Nothing is copied
 // unless the cluster accepts the copies.
 
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import type { ReportFinding } from '../base/findings/finding.ts';
 import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
 import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../base/kube/objects/copied-kinds.ts';
@@ -10,6 +11,7 @@ import {
   formatObjectRef,
   getCachedList,
   type KubeObject,
+  mergeCaches,
   type ObjectCache,
   RESOURCE_QUOTA,
   SERVICE,
@@ -19,7 +21,6 @@ import type { Spec } from '../base/model/spec.ts';
 import type { CopiedResource, Target } from '../base/model/target.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
-import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
 import { DRY_RUN_TOKEN } from './dry-run.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 

@@ -1,6 +1,7 @@
 // Pre-flight checks for `route: selector`: the fallback from route discovery, and the Service selector of each version.
 
 import type { Finding, ReportFinding } from '../base/findings/finding.ts';
+import { parseDeployment } from '../base/kube/objects/deployment.ts';
 import {
   createListRef,
   DEPLOYMENT,
@@ -15,9 +16,8 @@ import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import { ALL_TRAFFIC } from '../base/util/units.ts';
-import { getPodLabelsByVersion } from '../core/workloads/deployment/canary/coverage.ts';
-import { findVersionDeployment, getServiceRef } from '../core/workloads/deployment/canary/version-objects.ts';
-import { parseDeployment } from '../core/workloads/deployment/read/shape.ts';
+import { findVersionDeployment, getServiceRef } from '../core/workloads/pods.ts';
+import { getPodLabelsByVersion } from '../core/workloads/policies.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 
 /**

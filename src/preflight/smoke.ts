@@ -18,7 +18,7 @@ import type { Target } from '../base/model/target.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { Workload } from '../base/ports/workload.ts';
-import { runSmokeTests } from '../core/rollout/reconciler/smoke.ts';
+import { runSmokeTests } from '../core/rollout/rehearsal.ts';
 
 const POD_PROXY_PERMISSION: Permission = {
   group: '',

@@ -15,12 +15,15 @@ import type { MetricsProvider, ProviderCheckResult } from '../base/ports/metrics
 import type { Preset } from '../base/ports/preset.ts';
 import type { Workload } from '../base/ports/workload.ts';
 import { type Ms, ok, problem } from '../base/util/units.ts';
-import type { EvidenceSpec } from '../core/analysis/comparison/verdict.ts';
-import { checkMultiWorkerCounters, findNonCounterSelectorKey } from '../core/analysis/counting/no-counter.ts';
-import { checkForNearlyAllRequestsFailing } from '../core/analysis/service/stable-failures.ts';
-import { checkTrafficIsSufficient } from '../core/analysis/service/traffic-estimate.ts';
-import type { PlanInputs } from '../core/rollout/machine/make-plan.ts';
-import { bindMetricQueries } from '../core/rollout/reconciler/sampling.ts';
+import {
+  checkForNearlyAllRequestsFailing,
+  checkMultiWorkerCounters,
+  checkTrafficIsSufficient,
+  findNonCounterSelectorKey,
+} from '../core/analysis/history.ts';
+import type { EvidenceSpec } from '../core/analysis/verdicts.ts';
+import type { PlanInputs } from '../core/rollout/plan.ts';
+import { bindMetricQueries } from '../core/rollout/rehearsal.ts';
 import { createSeriesLookupBySelector } from './app-counters.ts';
 import { findOldestStablePodCreationTime, retryUntilNewPodsAreScraped } from './await-scrapes.ts';
 import {

@@ -1,13 +1,13 @@
 // Reads the chosen routes, and checks that the router can split their traffic.
 
+import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
 import { collectFindings, type Finding } from '../base/findings/finding.ts';
-import { getCachedObject, type ObjectCache, type ObjectRef } from '../base/kube/objects/objects.ts';
+import { getCachedObject, mergeCaches, type ObjectCache, type ObjectRef } from '../base/kube/objects/objects.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../base/util/units.ts';
-import { mergeCaches, readObjectsIntoCache } from '../core/rollout/reconciler/observe.ts';
-import { checkRouterObjectNamesFree, listRouterCreatedRefs } from '../core/rollout/reconciler/router-objects.ts';
+import { checkRouterObjectNamesFree, listRouterCreatedRefs } from '../core/rollout/rehearsal.ts';
 import { checkMissingRoutes } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import type { RouteSelection } from './find-route.ts';

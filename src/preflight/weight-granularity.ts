@@ -2,7 +2,13 @@
 
 import { isListedInAllowInput } from '../base/findings/allow.ts';
 import type { ReportFinding } from '../base/findings/finding.ts';
-import { type KubeObject, type ObjectCache, type ObjectRef, toCacheKey } from '../base/kube/objects/objects.ts';
+import {
+  type KubeObject,
+  mergeCaches,
+  type ObjectCache,
+  type ObjectRef,
+  toCacheKey,
+} from '../base/kube/objects/objects.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { RouterCapabilities } from '../base/model/traffic.ts';
@@ -10,8 +16,7 @@ import type { Cluster } from '../base/ports/cluster.ts';
 import type { GranularityLimit, TrafficRouter } from '../base/ports/traffic-router.ts';
 import { formatWeight } from '../base/util/format.ts';
 import type { BasisPoints } from '../base/util/units.ts';
-import { roundToRouterWeight } from '../core/rollout/machine/make-plan.ts';
-import { mergeCaches } from '../core/rollout/reconciler/observe.ts';
+import { roundToRouterWeight } from '../core/rollout/plan.ts';
 
 /**
  * Reads the objects that reveal which weights the router's controller supports. Unreadable objects are omitted, because

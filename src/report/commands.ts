@@ -5,8 +5,7 @@ import type { CommandName } from '../base/model/command.ts';
 import { getStateOwner } from '../base/model/group.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import type { Target } from '../base/model/target.ts';
-import { findCommandRejection } from '../core/rollout/machine/commands.ts';
-import { reopenSavedRollout } from '../core/rollout/machine/reopen.ts';
+import { findCommandRejection, reopenSavedRollout } from '../core/rollout/status.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 

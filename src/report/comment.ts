@@ -8,7 +8,7 @@ import type { PodDiagnostics } from '../base/model/pod-diagnostics.ts';
 import type { ReasonCode } from '../base/model/reason.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import type { Ms } from '../base/util/units.ts';
-import { hasHaltedAfterCleanup } from '../core/rollout/machine/phases/verify-stable.ts';
+import { hasHaltedAfterCleanup } from '../core/rollout/status.ts';
 import { buildCommandAuditSection } from './audit.ts';
 import { buildChartSection } from './chart/section.ts';
 import { renderControlCommandsHint, renderPausedRolloutNextSteps } from './commands.ts';

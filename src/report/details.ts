@@ -11,7 +11,7 @@ import type { PlannedAnalysis } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import { formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
-import { type EvidenceSpec, getMetricCalibration } from '../core/analysis/comparison/verdict.ts';
+import { type EvidenceSpec, getMetricCalibration } from '../core/analysis/verdicts.ts';
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';

@@ -12,7 +12,7 @@ import type {
 import type { Plan } from '../base/model/plan.ts';
 import { formatCount, formatDuration, formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { hasTooManyFalsePositives } from '../core/analysis/forecast/backtest.ts';
+import { hasTooManyFalsePositives } from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';

@@ -7,14 +7,12 @@ import type { Rollout } from '../base/model/rollout.ts';
 import { formatRate, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { buildChartSection } from './chart/section.ts';
-import type { ReportSection } from './document.ts';
-import { buildReportSection } from './document.ts';
+import { buildReportSection, type ReportSection } from './document.ts';
 import { countCanaryRequestsAndFailures } from './harm.ts';
 import { formatNotAnalysedSuffix } from './headline.ts';
 import type { InlineText } from './inline.ts';
 import { inlineCode, inlineText, joinInlineText, MAX_MESSAGE_LENGTH, messageToInlineText } from './inline.ts';
-import type { TableColumn } from './markdown-table.ts';
-import { renderMarkdownTable } from './markdown-table.ts';
+import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';
 import { renderDryRunResults } from './sections.ts';
 import {

@@ -8,9 +8,12 @@ import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import type { ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../base/model/target.ts';
 import { formatTime, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Json } from '../base/util/units.ts';
-import { isStableDeployedByUser } from '../core/rollout/machine/phases/in-place.ts';
-import { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from '../core/rollout/machine/phases/verify-stable.ts';
-import { isStableUnableToTakeTraffic } from '../core/rollout/machine/transitions.ts';
+import {
+  hasHaltedAfterCleanup,
+  isStableDeployedByUser,
+  isStableUnableToTakeTraffic,
+  wasStableChangedAfterPromotion,
+} from '../core/rollout/status.ts';
 import {
   buildKubectlAnnotateCommand,
   buildKubectlCommand,

@@ -1,5 +1,6 @@
 // Counts the user requests that failed on the canary.
 
+import { findDelayedErrorCountProvider } from '../base/model/provider-delay.ts';
 import {
   REQUESTS_KEY,
   type RouteCounts,
@@ -11,9 +12,7 @@ import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
 import { formatCount } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { countServedAndExpectedRequests } from '../core/analysis/comparison/unanswered.ts';
-import { hasUncountedCanaryGap } from '../core/analysis/counting/gap.ts';
-import { findDelayedErrorCountProvider } from '../core/analysis/counting/planned-buckets.ts';
+import { countServedAndExpectedRequests, hasUncountedCanaryGap } from '../core/analysis/figures.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
 
 /** A total is shown as exact if no more than this share of it is in doubt. */

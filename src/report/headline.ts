@@ -12,8 +12,7 @@ import type { PresetFailureCause } from '../base/model/signals.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../base/util/units.ts';
-import { formatAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';
-import { findCanaryStartError } from '../core/rollout/machine/describe-pods.ts';
+import { findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { formatTruncatedNameList } from './clusters.ts';
 import { describeExternalControllerStatus } from './controllers/describe.ts';
 import { truncateWithEllipsis } from './escape.ts';
@@ -340,10 +339,8 @@ const formatSkippedStepsSuffix = (rollout: Rollout): string => {
 const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const { to } = formatOldAndNewVersion(rollout.plan);
-  const {
-    control: { paused },
-    record: { finishedAt },
-  } = rollout;
+  const { paused } = rollout.control;
+  const { finishedAt } = rollout.record;
   const until = paused === null ? '' : ` until ${formatUtcTimeToMinute(getPauseDeadline(rollout, paused.since), now)}`;
   const resume = inlineText`waiting for ${inlineCode('resume')}${until}`;
   if (rollout.promotion.committedAt !== null) {

@@ -6,13 +6,9 @@ import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatDuration } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
-import { sumLoadCounts } from '../core/analysis/comparison/load.ts';
-import { formatFailureRates } from '../core/analysis/comparison/verdict-text.ts';
-import {
-  getLoadStageDurationMs,
-  hasLoadStage,
-  shouldStopLoadBeforeUsers,
-} from '../core/rollout/machine/phases/load.ts';
+import { formatFailureRates } from '../core/analysis/figures.ts';
+import { sumLoadCounts } from '../core/analysis/load.ts';
+import { getLoadStageDurationMs, hasLoadStage, shouldStopLoadBeforeUsers } from '../core/rollout/plan.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInlineText } from './inline.ts';
 
 export const describePlannedLoad = (plan: Plan): InlineText | null => {

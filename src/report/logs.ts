@@ -3,7 +3,7 @@
 import { LOGS_METRIC_NAME, LOGS_PRESET } from '../base/model/logs.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
-import { formatLogErrorRates } from '../core/analysis/logs/compare-logs.ts';
+import { formatLogErrorRates } from '../core/analysis/logs.ts';
 import { boldText, type InlineText, inlineCode, inlineText, messageToInlineText } from './inline.ts';
 
 export const describePlannedLogsCheck = ({ analysis: { logs } }: Plan): InlineText | null => {

@@ -5,7 +5,7 @@ import type { RolloutEntry, RunOutcome } from '../base/model/outcome.ts';
 import type { Rollout, Wait } from '../base/model/rollout.ts';
 import { formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { formatAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';
+import { formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { describeExternalControllerStatus } from './controllers/describe.ts';
 import { buildWarningsSection } from './details.ts';
 import { buildReportSection, type ReportSection } from './document.ts';

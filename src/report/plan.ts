@@ -4,20 +4,20 @@ import type { PeakResources, PlanDetails } from '../base/model/outcome.ts';
 import { getStaticPlaceholderValues } from '../base/model/placeholder-names.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { Plan, PlannedStep } from '../base/model/plan.ts';
+import {
+  computeMinHoldForProviderDelay,
+  findDelayedMetricsProviderToAwait,
+  getMaxMetricsBucketWaitPerRollout,
+  getMaxMetricsBucketWaitPerStep,
+} from '../base/model/provider-delay.ts';
 import { doesHelmRunLast, isStableUpdatedInPlace } from '../base/model/serving.ts';
 import type { Target } from '../base/model/target.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import { roundOffFloatError } from '../base/promql/arithmetic.ts';
 import { formatCount, formatDuration, formatResourceAmount, formatWeight } from '../base/util/format.ts';
 import type { Ms, VersionRole } from '../base/util/units.ts';
-import {
-  computeMinHoldForProviderDelay,
-  findDelayedMetricsProviderToAwait,
-  getMaxMetricsBucketWaitPerRollout,
-  getMaxMetricsBucketWaitPerStep,
-} from '../core/analysis/counting/planned-buckets.ts';
-import { computeMinStepDuration } from '../core/analysis/thresholds/query-windows.ts';
-import { formatPlanAllTrafficPhrase } from '../core/rollout/machine/bypass-traffic.ts';
+import { computeMinStepDuration } from '../core/analysis/timing.ts';
+import { formatPlanAllTrafficPhrase } from '../core/rollout/status.ts';
 import { describeConfigChanges } from './config-changes.ts';
 import { describeWhatExternalControllerRuns } from './controllers/sections.ts';
 import { buildReportSection, type ReportSection } from './document.ts';

@@ -3,7 +3,7 @@ import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../base/mo
 import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatCount, formatResourceAmount, formatWeight } from '../base/util/format.ts';
-import { describePodFailures, findPodHealthRollbackReason } from '../core/analysis/pods/pods.ts';
+import { describePodFailures, findPodHealthRollbackReason } from '../core/analysis/pods.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
 import {

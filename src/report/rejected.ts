@@ -1,7 +1,6 @@
 import { markdownTable } from 'markdown-table';
 import { getFindingAdvice } from '../base/findings/advice-by-reason.ts';
-import type { Finding } from '../base/findings/finding.ts';
-import { withRuleId } from '../base/findings/finding.ts';
+import { type Finding, withRuleId } from '../base/findings/finding.ts';
 import { type ConfigFinding, hasConfigPosition } from '../base/findings/position.ts';
 import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';

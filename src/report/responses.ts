@@ -21,11 +21,11 @@ import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/pr
 import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
 import {
+  countServedAndExpectedRequests,
   findReportableSlowdown,
   getMsPerHistogramUnit,
   RELEVANT_SLOWDOWN,
-} from '../core/analysis/comparison/slowdown.ts';
-import { countServedAndExpectedRequests } from '../core/analysis/comparison/unanswered.ts';
+} from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 import { listRouteDisplayNames } from './subject.ts';

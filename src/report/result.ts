@@ -5,7 +5,7 @@ import type { FirstRelease, ReleaseStatus, RunOutcome } from '../base/model/outc
 import { REASONS, type Reason } from '../base/model/reason.ts';
 import type { Rollout, StepRecord } from '../base/model/rollout.ts';
 import { assertNever } from '../base/util/units.ts';
-import { hasStepPassedWithoutData } from '../core/rollout/machine/steps.ts';
+import { hasStepPassedWithoutData } from '../core/rollout/status.ts';
 import { buildHarmOutput, type ResultHarm } from './harm.ts';
 import { buildLoadResultOutput, type ResultLoad } from './load.ts';
 import { formatIsoTimestamp } from './numbers.ts';

@@ -4,7 +4,7 @@
 import { getNextStepAfterRollback, ROLLBACK_DOCS_PAGE } from '../base/findings/advice-by-reason.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatTime } from '../base/util/format.ts';
-import { getFailedCanaryExpiry } from '../core/rollout/machine/held-canary.ts';
+import { getFailedCanaryExpiry } from '../core/rollout/status.ts';
 import { describeUserImpact } from './harm.ts';
 import {
   boldText,

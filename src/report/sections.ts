@@ -8,8 +8,8 @@ import type { Rollout, UnanalysedPeriod, Wait } from '../base/model/rollout.ts';
 import { findRouterNeedForReadyStablePod } from '../base/model/serving.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { formatFailureRates } from '../core/analysis/comparison/verdict-text.ts';
-import { isAwaitingApproval } from '../core/rollout/machine/waiting.ts';
+import { formatFailureRates } from '../core/analysis/figures.ts';
+import { isAwaitingApproval } from '../core/rollout/status.ts';
 import { describeCanaryCleanup, describeWaysToSendCommand } from './commands.ts';
 import {
   boldText,
@@ -196,10 +196,8 @@ export const renderRolloutNameAndVersionsLine = (rollout: Rollout, now: Ms): str
 };
 
 const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
-  const {
-    record: { startedAt, finishedAt },
-    control: { pausedBetweenJobsMs },
-  } = rollout;
+  const { startedAt, finishedAt } = rollout.record;
+  const { pausedBetweenJobsMs } = rollout.control;
   const betweenJobsNote =
     pausedBetweenJobsMs === 0 ? '' : `, ${formatDuration(pausedBetweenJobsMs)} of it between jobs`;
   if (finishedAt !== null)

@@ -2,8 +2,8 @@ import type { PlannedStep } from '../base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
 import { formatNumber, formatRatio, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../base/util/units.ts';
-import { OTHER_BUCKETS_NOTE } from '../core/analysis/comparison/verdict-text.ts';
-import { hasStepPassedWithoutData } from '../core/rollout/machine/steps.ts';
+import { OTHER_BUCKETS_NOTE } from '../core/analysis/figures.ts';
+import { hasStepPassedWithoutData } from '../core/rollout/status.ts';
 import { formatCommandActor } from './audit.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {

@@ -61,9 +61,7 @@ export const describeRunningChecks = ({ checks: { workflows = [] }, phase }: Rol
 
 /** Lists every check workflow or Job that was requested, with its result and run. */
 export const buildCheckWorkflowsSection = (rollout: Rollout): ReportSection | null => {
-  const {
-    checks: { workflows = [] },
-  } = rollout;
+  const { workflows = [] } = rollout.checks;
   if (workflows.length === 0) return null;
   const rows = workflows.map((check) => [
     formatWeight(getCheckStepWeight(rollout, check)),

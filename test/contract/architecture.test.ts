@@ -17,21 +17,28 @@ const LAYERS: readonly (readonly string[])[] = [
   ['base/util'],
   // These four folders refer to each other's types, and count as one.
   MODEL,
-  ['base/ports', 'base/stored', 'core/analysis', 'base/kube/kubeconfig', 'base/kube/manifests'],
+  ['base/ports', 'base/stored', 'base/kube/kubeconfig', 'base/kube/manifests'],
+  ['base/calls', 'core/analysis', 'core/workloads'],
   ['core/rollout/machine'],
-  ['core/workloads', 'adapters/routers', 'adapters/watchdog', 'report'],
+  ['core/rollout/reconciler'],
+  ['core/rollout'],
+  ['adapters/routers', 'adapters/watchdog', 'report'],
   ['preflight/rules', 'config'],
   ['config/migrate'],
   ['adapters/cluster', 'adapters/providers', 'adapters/github', 'adapters/notifiers', 'adapters/system'],
-  ['adapters/state'],
-  ['core/rollout/reconciler'],
-  ['preflight', 'adapters/history'],
+  ['preflight', 'adapters/state', 'adapters/history'],
   ['releases/controllers', 'releases/whole-release'],
   ['releases/commands'],
   ['front-ends/bootstrap'],
   ['front-ends/action', 'front-ends/cli'],
   ['front-ends'],
 ];
+
+// Other code may import only the files that lie directly in these folders. Their subfolders are private.
+const FOLDERS_WITH_ENTRY_FILES = ['core/rollout', 'core/analysis', 'core/workloads', 'releases/whole-release'];
+const MAX_ENTRY_FILES = 25;
+/** The most of a folder's exported names that its entry files may pass on. */
+const MAX_PUBLIC_SHARE = 0.4;
 
 // Rules between subfolders: each key must not import from a folder that matches its pattern.
 const FORBIDDEN_IMPORTS: Readonly<Record<string, RegExp>> = {
@@ -254,6 +261,38 @@ describe('imports', () => {
     expect(
       listImportsWhere((file, target) => getGroup(file) !== getGroup(target) && getRow(target) >= getRow(file)),
     ).toEqual([]);
+  });
+
+  describe.each(FOLDERS_WITH_ENTRY_FILES)('%s', (folder) => {
+    const isInside = (file: string): boolean => file.startsWith(`src/${folder}/`);
+    const entryFiles = listRepositoryFiles(`src/${folder}/*.ts`);
+    const listExportedNames = (file: string): readonly string[] =>
+      [...readRepositoryFile(file).matchAll(/^export (?:type )?\{([^}]*)\}|^export \w+ (\w+)/gm)].flatMap(
+        ([, names, name]) => name ?? names?.replaceAll('type ', '').match(/\w+/g) ?? [],
+      );
+
+    test('other folders import only its entry files, and its own files import none', () => {
+      expect(
+        listImportsWhere((file, target) => isInside(target) && isInside(file) === entryFiles.includes(target)),
+      ).toEqual([]);
+    });
+
+    test('its entry files export a small part of it, and nothing that other folders do not use', () => {
+      const outside = sources.filter((file) => !isInside(file)).map(readRepositoryFile);
+      const usedWords = new Set(outside.flatMap((text) => text.match(/\w+/g) ?? []));
+      const publicNames = entryFiles.flatMap(listExportedNames);
+      const allNames = new Set(sources.filter(isInside).flatMap(listExportedNames));
+
+      expect(entryFiles.filter((file) => readRepositoryFile(file).includes('export *'))).toEqual([]);
+      expect(publicNames.filter((name) => !usedWords.has(name))).toEqual([]);
+      expect(publicNames.length / allNames.size).toBeLessThan(MAX_PUBLIC_SHARE);
+    });
+  });
+
+  test('the core has few entry files', () => {
+    const entryFiles = listRepositoryFiles(...FOLDERS_WITH_ENTRY_FILES.map((folder) => `src/${folder}/*.ts`));
+
+    expect(entryFiles.length).toBeLessThanOrEqual(MAX_ENTRY_FILES);
   });
 
   test('no subfolder imports from a subfolder that is forbidden to it', () => {

@@ -2,9 +2,9 @@
 import { expect, expectTypeOf, test } from 'vitest';
 import { listRepositoryFiles, readRepositoryFile, stripCommentsAndLiterals } from '../../scripts/sources.ts';
 import type { ReleaseNote } from '../../src/base/model/controller-note.ts';
+import type { JobResult } from '../../src/base/model/outcome.ts';
 import type { TEXT_FIELDS, VERBATIM_FIELDS } from '../../src/base/model/text-fields.ts';
 import { createSecretMasker } from '../../src/config/secrets/masker.ts';
-import type { JobResult } from '../../src/core/rollout/reconciler/run-to-end.ts';
 import { withMaskedArguments } from '../../src/front-ends/bootstrap/exits.ts';
 
 const codeByFile = listRepositoryFiles('src/**/*.ts').map(

@@ -2,7 +2,7 @@ import type { Clock } from '../../src/base/ports/clock.ts';
 import type { Cluster } from '../../src/base/ports/cluster.ts';
 import type { Program, ProgramResult, Tools } from '../../src/base/ports/whole-release.ts';
 import { createSecretMasker } from '../../src/config/secrets/masker.ts';
-import { createWholeRelease, type WholeRelease } from '../../src/releases/whole-release/session.ts';
+import { createWholeRelease, type WholeRelease } from '../../src/releases/whole-release/run/session.ts';
 
 /**
  * Mocks the runner's programs, whose results come from `respond`. Every path is an empty file, and no folder has

@@ -1,8 +1,7 @@
 import type { Finding } from '../../base/findings/finding.ts';
 import { quoteNameIfPrintable } from '../../base/kube/kubeconfig/context.ts';
 import type { KubeconfigProblem } from '../../base/kube/kubeconfig/document.ts';
-import type { LoadedKubeconfig } from '../../base/kube/kubeconfig/load.ts';
-import { loadKubeconfig } from '../../base/kube/kubeconfig/load.ts';
+import { type LoadedKubeconfig, loadKubeconfig } from '../../base/kube/kubeconfig/load.ts';
 import { toGoEscapedJson } from '../../base/kube/objects/json-patch.ts';
 import {
   isListRef,
@@ -28,8 +27,7 @@ import {
 import { createPodRequester } from './pod-request.ts';
 import { parseApiJsonResponse, parseKubeStatus, type RequestJson, toApiCallError } from './responses.ts';
 import { type ApiSender, type ClusterOptions, createApiRequestSender } from './sender.ts';
-import type { ApiCall } from './transport.ts';
-import { buildApiGetRequest } from './transport.ts';
+import { type ApiCall, buildApiGetRequest } from './transport.ts';
 import { watchObjects } from './watch.ts';
 
 // Implements the `Cluster` interface with HTTP requests to the Kubernetes API server.

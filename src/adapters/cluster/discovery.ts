@@ -1,10 +1,8 @@
 // Discovers the API versions and kinds that the cluster serves.
 
-import type { ResourceKind } from '../../base/kube/objects/objects.ts';
-import { getApiGroup } from '../../base/kube/objects/objects.ts';
+import { getApiGroup, type ResourceKind } from '../../base/kube/objects/objects.ts';
 import type { CallResult, ServedKind } from '../../base/ports/cluster.ts';
-import type { UnknownRecord } from '../../base/util/shape.ts';
-import { isRecord } from '../../base/util/shape.ts';
+import { isRecord, type UnknownRecord } from '../../base/util/shape.ts';
 import { buildGroupDiscoveryPath, buildVersionDiscoveryPath } from './paths.ts';
 import type { RequestJson } from './responses.ts';
 import { buildApiGetRequest } from './transport.ts';

@@ -6,8 +6,7 @@ import { parseRetryAfter } from '../../base/util/retry-after.ts';
 import { buildPodProxyPath } from './paths.ts';
 import { parseKubeStatus, toApiCallError } from './responses.ts';
 import type { ApiSender, ClusterOptions } from './sender.ts';
-import type { ApiCall } from './transport.ts';
-import { isConnectionReset, openApiResponseStream } from './transport.ts';
+import { type ApiCall, isConnectionReset, openApiResponseStream } from './transport.ts';
 
 /**
  * A pod's response is read only up to this size, so that the rest of a large body does not pass through the API server.

@@ -11,8 +11,7 @@ import {
   registerCredentialProvider,
   runPluginInteractively,
 } from './credentials.ts';
-import type { ApiCall, ApiResponse } from './transport.ts';
-import { fetchApiResponse, TooLargeError, TransportError } from './transport.ts';
+import { type ApiCall, type ApiResponse, fetchApiResponse, TooLargeError, TransportError } from './transport.ts';
 
 // Sends API requests with retries, and reloads the kubeconfig when credentials expire.
 

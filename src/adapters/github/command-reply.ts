@@ -11,8 +11,7 @@ import {
   joinInlineText,
   messageToInlineText,
 } from '../../report/inline.ts';
-import type { GitHubClient } from './client.ts';
-import { createGitHubErrorTracker } from './client.ts';
+import { createGitHubErrorTracker, type GitHubClient } from './client.ts';
 import type { RunContext } from './context.ts';
 
 /** Reacts and replies to the `/canary` comment that triggered this run. Replies never affect the rollout. */

@@ -1,6 +1,5 @@
 import { toSafeSingleLine } from '../../report/escape.ts';
-import type { GitHubClient } from './client.ts';
-import { describeGitHubProblem } from './client.ts';
+import { describeGitHubProblem, type GitHubClient } from './client.ts';
 import { getJsonNumber, getJsonString } from './json.ts';
 
 export type RepositoryAccess =

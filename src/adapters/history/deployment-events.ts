@@ -19,12 +19,9 @@ export interface DeploymentEvent {
 const formatBySuffix = (actor: string | null): string => (actor === null ? '' : ` by ${actor}`);
 
 export const listProgressEvents = (rollout: Rollout): readonly DeploymentEvent[] => {
-  const {
-    plan,
-    record: { startedAt, steps, finishedAt },
-    control,
-    promotion: { committedAt },
-  } = rollout;
+  const { plan, control } = rollout;
+  const { startedAt, steps, finishedAt } = rollout.record;
+  const { committedAt } = rollout.promotion;
   const version = describeReleasedVersion(plan);
   const events: DeploymentEvent[] = [];
   const add = (at: Ms, reason: string, message: string): void => {

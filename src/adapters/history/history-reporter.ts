@@ -6,7 +6,7 @@ import type { RunInfo } from '../../base/model/plan.ts';
 import type { Cluster } from '../../base/ports/cluster.ts';
 import type { Reporter } from '../../base/ports/reporter.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { findWorkloadAdapter } from '../../core/rollout/reconciler/context.ts';
+import { findWorkloadAdapter } from '../../core/rollout/run.ts';
 import { deploymentWorkload, WORKLOADS } from '../../core/workloads/index.ts';
 import { buildEventRequest, buildOutcomeEvent, type DeploymentEvent, listProgressEvents } from './deployment-events.ts';
 import { saveReleaseRecord } from './history-store.ts';

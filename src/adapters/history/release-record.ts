@@ -5,7 +5,7 @@ import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Infer } from '../../base/model/schema.ts';
 import { isRollbackPlan } from '../../base/model/whole-release.ts';
-import { isRollbackRelease } from '../../core/rollout/reconciler/last-release.ts';
+import { isRollbackRelease } from '../../core/rollout/run.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
 import { describeReleasedVersion, formatShortImageVersion } from '../../report/subject.ts';

@@ -1,5 +1,5 @@
 import type { RunInfo } from '../../base/model/plan.ts';
-import type { Rollout } from '../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Http } from '../../base/ports/http.ts';
@@ -8,7 +8,6 @@ import type { Reporter } from '../../base/ports/reporter.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { isTerminalPhase } from '../../core/rollout/machine/stage.ts';
 import { buildReleaseNotification } from '../../report/notification/notification.ts';
 import { createReleaseTimeline, listActiveTimelineSpans } from '../../report/notification/timeline.ts';
 import { findReportedRollout, type ReportSubject } from '../../report/subject.ts';

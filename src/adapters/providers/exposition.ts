@@ -1,5 +1,4 @@
-import type { Result } from '../../base/util/units.ts';
-import { ok, problem } from '../../base/util/units.ts';
+import { ok, problem, type Result } from '../../base/util/units.ts';
 
 // Parses the Prometheus and OpenMetrics text formats. The parser is hand-written because the npm packages for them are
 // unmaintained, lack OpenMetrics support, or have no size limits (docs/decisions, scraping).

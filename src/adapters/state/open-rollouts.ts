@@ -2,8 +2,7 @@ import { CONFIG_MAP, createListRef, type KubeObject, LEASE } from '../../base/ku
 import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import type { OpenRollout } from '../../base/ports/state-store.ts';
-import type { UnknownRecord } from '../../base/util/shape.ts';
-import { asRecord, asString, parseJson } from '../../base/util/shape.ts';
+import { asRecord, asString, parseJson, type UnknownRecord } from '../../base/util/shape.ts';
 import { STATE_LABELS } from './lock.ts';
 
 const STATE_NAME_PREFIX = buildStateObjectName('');

@@ -11,9 +11,8 @@ import { MAX_GROUP_SIZE } from '../../base/model/whole-release.ts';
 import type { LockHolder, SavedRollout } from '../../base/ports/state-store.ts';
 import { GROUP_STATE_VERSION } from '../../base/stored/rollout.ts';
 import { parseJson } from '../../base/util/shape.ts';
-import { combineMembers } from '../../core/rollout/machine/group/view.ts';
-import type { StateBounds } from './saved-rollout.ts';
-import { deserialiseRollout, MAX_STATE_BYTES, serialiseRollout } from './saved-rollout.ts';
+import { combineMembers } from '../../core/rollout/run.ts';
+import { deserialiseRollout, MAX_STATE_BYTES, type StateBounds, serialiseRollout } from './saved-rollout.ts';
 
 const groupStateSchema = z.object({
   schemaVersion: z.literal(GROUP_STATE_VERSION),

@@ -1,7 +1,6 @@
 import { canRouteAcrossNamespaces } from '../../base/kube/objects/cross-namespace.ts';
 import { withEnvValuesHashed } from '../../base/kube/objects/env-digests.ts';
-import type { ResourceKind } from '../../base/kube/objects/objects.ts';
-import { formatObjectRef, getApiGroup, SERVICE } from '../../base/kube/objects/objects.ts';
+import { formatObjectRef, getApiGroup, type ResourceKind, SERVICE } from '../../base/kube/objects/objects.ts';
 import { getStateOwner, listNamedDeployments } from '../../base/model/group.ts';
 import type { MetricState, Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
@@ -9,7 +8,7 @@ import type { SavedRollout } from '../../base/ports/state-store.ts';
 import { parseStoredRollout, toStoredRollout } from '../../base/stored/rollout.ts';
 import { asRecord, parseJson } from '../../base/util/shape.ts';
 import type { Json } from '../../base/util/units.ts';
-import { prepareMetricForSaving } from '../../core/analysis/saving.ts';
+import { prepareMetricForSaving } from '../../core/analysis/samples.ts';
 
 /** The size limit of the saved state, which is half of a ConfigMap's limit. */
 export const MAX_STATE_BYTES = 512 * 1024;

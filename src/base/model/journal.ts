@@ -57,3 +57,5 @@ const buildOmittedLinesLogEntry = (count: number, { at, group }: JournalEntry): 
   level: 'info',
   text: `… ${count === 1 ? '1 line' : `${count} lines`} omitted …`,
 });
+
+export const HEARTBEAT_INTERVAL_MS: Ms = 60_000;

@@ -170,3 +170,12 @@ export interface PodNote {
   readonly state: string;
   readonly lines: readonly string[];
 }
+
+/** How a job ended, with the states and last log lines of the pods that failed. */
+export interface JobResult {
+  readonly outcome: RunOutcome;
+  readonly pods: readonly PodNote[];
+}
+
+/** Wraps the outcome of a job that has no failed pods to report. */
+export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, pods: [] });

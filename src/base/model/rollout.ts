@@ -67,6 +67,9 @@ export type Phase = Infer<typeof phaseSchema>;
 export type OpenPhase = Infer<typeof openPhaseSchema>;
 export type TerminalPhase = Exclude<Phase, OpenPhase>;
 
+export const isTerminalPhase = (phase: Phase): phase is TerminalPhase =>
+  !openPhaseSchema.options.some((openPhase) => openPhase === phase);
+
 /** The `retryAt` of a write that was permanently rejected. It is finite, because JSON cannot store Infinity. */
 export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
 

@@ -1,7 +1,6 @@
 // Describes how a release changes the ports of stable's Service.
 import { z } from 'zod';
-import type { Infer } from './schema.ts';
-import { countSchema, objectNameSchema, textSchema } from './schema.ts';
+import { countSchema, type Infer, objectNameSchema, textSchema } from './schema.ts';
 
 export const servicePortSchema = z.object({
   name: textSchema.exactOptional(),

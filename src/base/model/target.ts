@@ -298,3 +298,7 @@ export const targetSchema = targetFieldsSchema
     'names two kinds of workload',
   )
   .transform((fields) => fields as Target);
+
+export const MIN_REPLICAS_PATH = '/spec/minReplicas';
+
+export const MAX_REPLICAS_PATH = '/spec/maxReplicas';

@@ -1,4 +1,4 @@
-import type { BasisPoints, Ms } from './units.ts';
+import type { BasisPoints, Ms, VersionRole } from './units.ts';
 
 /** Formats a count with thousands separators, such as `12,345`. */
 export const formatCount = (count: number): string =>
@@ -65,3 +65,5 @@ export const formatResourceAmount = (resource: string, amount: number): string =
 export const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 export const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
+
+export const formatVersionName = (version: VersionRole): string => (version === 'canary' ? 'the canary' : 'stable');

@@ -1,3 +1,5 @@
+import type { Json } from './units.ts';
+
 /**
  * An object from an untrusted source, such as an API response. The readers in this file check each value's type, and
  * treat a value of the wrong type as missing.
@@ -35,3 +37,18 @@ export const parseJson = (text: string): unknown => {
 
 /** Parses a JSON object. Returns an empty object for any other text. */
 export const parseJsonObject = (text: string): UnknownRecord => asRecord(parseJson(text));
+
+/** Reads a value as an array of records. An element that is not an object becomes an empty record. */
+export const asRecordArray = (value: unknown): readonly UnknownRecord[] => asArray(value).map(asRecord);
+
+/** Converts a value to JSON, and drops properties that are `undefined`. */
+export const toJson = (value: unknown): Json => {
+  if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
+  if (Array.isArray(value)) return value.map(toJson);
+  if (!isRecord(value)) return null;
+  const definedEntries = Object.entries(value).filter(([, member]) => member !== undefined);
+  return Object.fromEntries(definedEntries.map(([name, member]) => [name, toJson(member)]));
+};
+
+export const omitKeys = (value: UnknownRecord, names: ReadonlySet<string>): UnknownRecord =>
+  Object.fromEntries(Object.entries(value).filter(([name]) => !names.has(name)));

@@ -31,3 +31,5 @@ export const problem = <Problem>(reason: Problem): { ok: false; problem: Problem
 export const assertNever = (value: never): never => {
   throw new Error(`unreachable: ${JSON.stringify(value)}`);
 };
+
+export const getOtherVersion = (version: VersionRole): VersionRole => (version === 'stable' ? 'canary' : 'stable');

@@ -1,5 +1,5 @@
 import type { AnalysisSpec } from '../../base/model/spec.ts';
-import { UPPER_BOUND_MULTIPLES } from '../../core/analysis/comparison/evidence.ts';
+import { UPPER_BOUND_MULTIPLES } from '../../core/analysis/verdicts.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import {
   type ConfigReader,

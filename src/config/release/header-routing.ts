@@ -4,8 +4,7 @@ import { findHeaderPatternExample, type HeaderPattern } from '../../base/model/h
 import { ROUTING_NAME_PATTERN, ROUTING_VALUE_PATTERN } from '../../base/model/header-routing.ts';
 import type { Spec, StepSpec } from '../../base/model/spec.ts';
 import type { HeaderRouting } from '../../base/model/traffic.ts';
-import type { BasisPoints } from '../../base/util/units.ts';
-import { ok, problem, type Result } from '../../base/util/units.ts';
+import { type BasisPoints, ok, problem, type Result } from '../../base/util/units.ts';
 import { type ConfigReader, getValidInput, locateInput, readOptionalDurationInput } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 

@@ -5,4 +5,4 @@ import { knativeWorkload } from './knative/knative.ts';
 /** Every kind of workload that can be rolled out. */
 export const WORKLOADS: readonly Workload[] = [deploymentWorkload, knativeWorkload];
 
-export { deploymentWorkload };
+export { deploymentWorkload, knativeWorkload };

@@ -2,12 +2,11 @@ import { loadUnsentReports, saveUnsentReports, type UnsentReports } from '../../
 import { resendUnsentReports } from '../../adapters/github/resend.ts';
 import { systemClock } from '../../adapters/system/clock.ts';
 import { hasConfigPosition } from '../../base/findings/position.ts';
-import type { RunOutcome } from '../../base/model/outcome.ts';
+import type { JobResult, RunOutcome } from '../../base/model/outcome.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 import type { SavedRun } from '../../base/ports/host.ts';
 import { getErrorMessage } from '../../base/util/format.ts';
 import { createSecretMasker } from '../../config/secrets/masker.ts';
-import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { finishInterruptedRun } from '../../releases/commands/dispatch.ts';
 import { renderJobSummary } from '../../report/comment.ts';
 import { formatCommitStatusDescription } from '../../report/headline.ts';

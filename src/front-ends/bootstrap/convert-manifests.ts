@@ -4,7 +4,7 @@
 import { createLocalTools } from '../../adapters/system/tools.ts';
 import type { Conversions } from '../../base/kube/manifests/read.ts';
 import type { ConfigResult } from '../../config/result.ts';
-import { convertUnparsedYamlWithKubectlOrHelm } from '../../releases/whole-release/objects/convert.ts';
+import { convertUnparsedYamlWithKubectlOrHelm } from '../../releases/whole-release/manifests.ts';
 import { loadConfiguration } from './configure.ts';
 import type { Invocation } from './invocation.ts';
 

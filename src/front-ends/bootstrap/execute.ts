@@ -7,14 +7,13 @@ import { fetchPullRequestIntoRunContext } from '../../adapters/github/comment.ts
 import { resolvePullRequestHead } from '../../adapters/github/context.ts';
 import { withRateLimitRetry } from '../../adapters/github/retrying-client.ts';
 import { systemClock } from '../../adapters/system/clock.ts';
-import type { RunOutcome } from '../../base/model/outcome.ts';
+import { type JobResult, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import {
   buildInvalidConfigRejection,
   buildKubeconfigRejection,
   buildRejectedRunOutcome,
 } from '../../base/model/rejection.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { runControlCommand, runReleaseCommand } from '../../releases/commands/dispatch.ts';
 import {
   connectToCluster,

@@ -7,7 +7,7 @@ import type { Cluster } from '../../base/ports/cluster.ts';
 import type { Reporter } from '../../base/ports/reporter.ts';
 import type { Ms } from '../../base/util/units.ts';
 import type { Settings } from '../../config/settings.ts';
-import { knativeWorkload } from '../../core/workloads/knative/knative.ts';
+import { knativeWorkload } from '../../core/workloads/index.ts';
 import type { FrontEndLog } from './invocation.ts';
 import { writeStatusPage } from './page/write.ts';
 import { createDeploymentRecordReporter } from './records/deployment-records.ts';

@@ -18,12 +18,12 @@ import type { Reporter } from '../../base/ports/reporter.ts';
 import { createCredentialRedactor } from '../../config/secrets/without-credentials.ts';
 import type { Settings } from '../../config/settings.ts';
 import { isDnsSubdomain } from '../../config/text/names.ts';
-import { createClusterIdLookup } from '../../core/rollout/reconciler/cluster-id.ts';
-import { createReporterGroup, type ReporterGroup } from '../../core/rollout/reconciler/reporting.ts';
 import { isReleaseSpec } from '../../releases/commands/dispatch.ts';
+import { createClusterIdLookup } from './cluster-id.ts';
 import { createEarlyWarningLog, type EarlyWarningLog } from './early-warnings.ts';
 import { createMultiClusterReporting, type FleetReporting } from './fleet-reporting.ts';
 import type { Invocation } from './invocation.ts';
+import { createReporterGroup, type ReporterGroup } from './reporter-group.ts';
 
 interface ClusterLabel {
   readonly cluster?: string;

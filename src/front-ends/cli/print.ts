@@ -3,10 +3,9 @@
 import { createJobSummaryWriter } from '../../adapters/github/reporters.ts';
 import { systemClock } from '../../adapters/system/clock.ts';
 import type { Finding } from '../../base/findings/finding.ts';
-import type { RunOutcome } from '../../base/model/outcome.ts';
+import type { JobResult, RunOutcome } from '../../base/model/outcome.ts';
 import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
 import { findInputDefinition } from '../../config/inputs/inputs.ts';
-import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { buildReportDocument, type ReportOptions, renderJobSummary } from '../../report/comment.ts';
 import { renderReportDocument, SUMMARY_SIZE_LIMIT } from '../../report/document.ts';
 import { inlineTextToPlain } from '../../report/inline.ts';

@@ -144,7 +144,7 @@ const wasReleasedByHelm = async (run: Invocation, namespace: string | undefined,
   const cluster = connectQuietly(run);
   const ref = createObjectRef(DEPLOYMENT, namespace ?? cluster?.defaultNamespace ?? '', name);
   const stable = await cluster?.read(ref, run.cancelled);
-  const { readReleaseRecord } = await import('../../releases/whole-release/objects/record.ts');
+  const { readReleaseRecord } = await import('../../releases/whole-release/record.ts');
   return stable?.kind === 'ok' && readReleaseRecord(stable.value)?.via === 'helm';
 };
 

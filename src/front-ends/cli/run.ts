@@ -3,9 +3,8 @@
 import { confirm } from '@clack/prompts';
 import { formatWarningText } from '../../base/findings/finding.ts';
 import type { JournalEntry } from '../../base/model/journal.ts';
-import type { RunOutcome } from '../../base/model/outcome.ts';
+import type { JobResult, RunOutcome } from '../../base/model/outcome.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
-import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
 import type { RunIds } from '../bootstrap/compose.ts';
 import { executeActionOrCliCommand, generateRunIds } from '../bootstrap/execute.ts';

@@ -4,7 +4,7 @@ import { systemClock } from '../../adapters/system/clock.ts';
 import type { RolloutEntry, RunOutcome } from '../../base/model/outcome.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
-import { describeAllMetrics } from '../../core/rollout/machine/describe-metrics.ts';
+import { describeAllMetrics } from '../../core/rollout/status.ts';
 import { inlineTextToPlain } from '../../report/inline.ts';
 import { formatClockTime } from '../../report/numbers.ts';
 import { getOutcomeReason } from '../../report/result.ts';

@@ -4,7 +4,7 @@ import type { RolloutEntry } from '../../base/model/outcome.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../base/model/rollout.ts';
 import { formatNumber, formatRate, formatWeight } from '../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../base/util/units.ts';
-import { hasStepPassedWithoutData } from '../../core/rollout/machine/steps.ts';
+import { hasStepPassedWithoutData } from '../../core/rollout/status.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { buildReportHeadline } from '../../report/headline.ts';
 import { inlineTextToPlain } from '../../report/inline.ts';
@@ -46,10 +46,8 @@ const STEP_ICONS: Readonly<Record<StepRecord['verdict'], readonly [TerminalStyle
 const NOT_ANALYSED_ICON: readonly [TerminalStyle, string] = ['dim', '–'];
 
 const formatStepsLine = (rollout: Rollout, now: Ms, paint: Colorize): string => {
-  const {
-    plan,
-    record: { steps },
-  } = rollout;
+  const { plan } = rollout;
+  const { steps } = rollout.record;
   const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
     const [plannedStep, record] = [plan.steps[index], steps[index]];
     const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatMatchOrMirrorSuffix(plannedStep ?? {})}`;

@@ -4,7 +4,7 @@ import { ok, problem, type Result } from '../../base/util/units.ts';
 import { INPUTS } from '../../config/inputs/inputs.ts';
 import { NOTIFIER_INPUTS } from '../../config/inputs/notifier-inputs.ts';
 import { listInputSecrets } from '../../config/secrets/secrets.ts';
-import { parseHelmCommand } from '../../releases/whole-release/helm/command.ts';
+import { parseHelmCommand } from '../../releases/whole-release/helm.ts';
 import { loadConfiguration } from '../bootstrap/configure.ts';
 import type { Invocation } from '../bootstrap/invocation.ts';
 import { listScriptCommands, parseImageEdits, writeManifestsWithTag } from './init/image-step.ts';

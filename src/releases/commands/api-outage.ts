@@ -1,8 +1,8 @@
 // Lets a release that has not started yet wait for an API server that is briefly unreachable.
 
 import type { Finding } from '../../base/findings/finding.ts';
+import type { JobResult } from '../../base/model/outcome.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import type { ReleaseInput } from './release-input.ts';
 
 /**

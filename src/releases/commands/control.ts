@@ -7,7 +7,8 @@ import {
   wasCommandSentByEarlierAttempt,
 } from '../../base/model/command.ts';
 import { getLeadMember } from '../../base/model/group.ts';
-import type { ReleaseSubject } from '../../base/model/outcome.ts';
+import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
+import { describeMissingProviderInputs } from '../../base/model/provider-delay.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import {
@@ -23,19 +24,25 @@ import type { CallProblem } from '../../base/ports/cluster.ts';
 import type { CommandSender } from '../../base/ports/host.ts';
 import type { ListOpenRollouts, OpenRollout, StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { describeMissingProviderInputs } from '../../core/analysis/counting/planned-buckets.ts';
-import { findCommandRejection, formatCommandRejection } from '../../core/rollout/machine/commands.ts';
-import { findUntilGateProblem } from '../../core/rollout/machine/gates.ts';
-import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
-import { reopenSavedRollout } from '../../core/rollout/machine/reopen.ts';
-import type { JobDependencies, MemberSettings } from '../../core/rollout/reconciler/context.ts';
-import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
-import { findMissingJobManifest } from '../../core/rollout/reconciler/jobs.ts';
-import { readLastRelease } from '../../core/rollout/reconciler/last-release.ts';
-import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
-import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import { findMissingMetricInputs } from '../../core/rollout/reconciler/sampling.ts';
-import { type TakeoverOptions, type TakeoverRefusal, takeOverRollout } from '../../core/rollout/reconciler/takeover.ts';
+import type { JobDependencies, MemberSettings } from '../../core/rollout/run.ts';
+import {
+  createContextForRollout,
+  findMissingJobManifest,
+  findMissingMetricInputs,
+  loadReleaseState,
+  readLastRelease,
+  runRolloutToEnd,
+  type TakeoverOptions,
+  type TakeoverRefusal,
+  takeOverRollout,
+} from '../../core/rollout/run.ts';
+import {
+  findCommandRejection,
+  findUntilGateProblem,
+  formatCommandRejection,
+  getFailedCanaryExpiry,
+  reopenSavedRollout,
+} from '../../core/rollout/status.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 
 /** The spec and the dependencies that a command on open rollouts needs. */

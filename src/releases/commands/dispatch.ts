@@ -2,13 +2,13 @@
 // external controller (Flagger or Argo Rollouts) that owns the workload.
 
 import type { ConfigFinding } from '../../base/findings/position.ts';
+import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import { buildInvalidConfigRejection } from '../../base/model/rejection.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 import type { ExternalController } from '../../base/ports/external-controller.ts';
 import type { CommandSender, Host, SavedRun } from '../../base/ports/host.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
 import { sendCommandToController } from '../controllers/commands.ts';
 import type { ControllerContext } from '../controllers/context.ts';
 import type { ControllerListing } from '../controllers/observe.ts';
@@ -16,7 +16,7 @@ import { withControllerReleases } from '../controllers/overview.ts';
 import { findManagingController, withControllerPermissionHints } from '../controllers/owner.ts';
 import { finishControllerRelease, type PostStepResult } from '../controllers/post-step.ts';
 import { runControllerRelease } from '../controllers/release.ts';
-import { createWholeReleaseDriver } from '../whole-release/driver.ts';
+import { createWholeReleaseDriver } from '../whole-release/run.ts';
 import { type ControlInput, sendRolloutCommand } from './control.ts';
 import {
   pinStableToRunningDigest,

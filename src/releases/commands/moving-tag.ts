@@ -3,6 +3,13 @@
 
 import { createFinding, type Finding } from '../../base/findings/finding.ts';
 import { isReadyConditionTrue } from '../../base/kube/objects/conditions.ts';
+import {
+  type ContainerEntry,
+  isDeploymentRolledOut,
+  listPodSpecContainers,
+  parseDeployment,
+  resolveMaxUnavailableAndSurge,
+} from '../../base/kube/objects/deployment.ts';
 import { giveFieldsToOwners, isDeployToolEntry } from '../../base/kube/objects/field-owners.ts';
 import { findRegistryDigest } from '../../base/kube/objects/image-id.ts';
 import { hasMovingTag, isSameImage } from '../../base/kube/objects/image-name.ts';
@@ -19,30 +26,21 @@ import {
   POD,
 } from '../../base/kube/objects/objects.ts';
 import { getPodSpec, listContainerStatuses } from '../../base/kube/objects/pods.ts';
-import type { ReleaseSubject } from '../../base/model/outcome.ts';
+import { toLabelSelectorQuery } from '../../base/kube/objects/selecting.ts';
+import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
-import { updateManagedFields } from '../../core/rollout/reconciler/give-back-fields.ts';
-import { releaseLock, runWhileHoldingLease } from '../../core/rollout/reconciler/lease.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import { toLabelSelectorQuery } from '../../core/workloads/deployment/read/selectors.ts';
+import { releaseLock, runWhileHoldingLease, updateManagedFields } from '../../core/rollout/run.ts';
 import {
-  type ContainerEntry,
-  isDeploymentRolledOut,
-  listPodSpecContainers,
-  parseDeployment,
-  resolveMaxUnavailableAndSurge,
-} from '../../core/workloads/deployment/read/shape.ts';
-import {
+  buildSetImageOperations,
   findMutableTagsToResolve,
   isContainerPinnedToDigest,
   type MovingTag,
   withTagPinnedToDigest,
-} from '../../core/workloads/deployment/version/moving-tags.ts';
-import { buildSetImageOperations } from '../../core/workloads/requests.ts';
+} from '../../core/workloads/new-version.ts';
 import { runPreflight } from '../../preflight/preflight.ts';
 import { type DigestPullContext, resolveDigestByPulling } from '../../preflight/pull-digest.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';

@@ -1,29 +1,26 @@
 // Helm cannot even render an upgrade while the release has a pending revision, so that revision is recovered before
 // anything else.
 
+import { createApiTimeoutSignal, sleepIgnoringCancellation } from '../../base/calls/retry.ts';
 import { createObjectRef, DEPLOYMENT } from '../../base/kube/objects/objects.ts';
 import { listNamedDeployments } from '../../base/model/group.ts';
-import type { ReleaseSubject } from '../../base/model/outcome.ts';
+import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { releaseLock, renewLeaseUntilAborted } from '../../core/rollout/reconciler/lease.ts';
-import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
-import { sleepIgnoringCancellation } from '../../core/rollout/reconciler/retry.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { type JobDependencies, loadReleaseState, releaseLock, renewLeaseUntilAborted } from '../../core/rollout/run.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
-import type { HelmClient } from '../whole-release/helm/client.ts';
-import { type HelmRevision, isRevisionPending } from '../whole-release/helm/history.ts';
+import type { HelmClient } from '../whole-release/helm.ts';
 import {
+  type HelmRevision,
+  isRevisionPending,
   isRevisionStartedByThisAction,
   type RevisionRecovery,
   recoverPendingRevision,
-} from '../whole-release/helm/recover.ts';
-import { buildPendingRevisionFinding } from '../whole-release/plan/chart.ts';
-import type { WholeRelease } from '../whole-release/session.ts';
-import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
+} from '../whole-release/helm.ts';
+import { buildPendingRevisionFinding } from '../whole-release/plan.ts';
+import type { WholeRelease } from '../whole-release/run.ts';
 import { buildLockHeldRejection } from './recovery.ts';
 import { listOtherDeployments, type TurnInput, waitForRelatedRollouts } from './turns.ts';
 

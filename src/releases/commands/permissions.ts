@@ -2,16 +2,16 @@
 // `followers`.
 
 import { listNamedDeployments } from '../../base/model/group.ts';
+import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
 import type { PreflightInput } from '../../preflight/context.ts';
 import type { NeededPermissions } from '../../preflight/needed-permissions.ts';
 import { discoverReleasePermissions } from '../../preflight/preflight.ts';
 import { mergeRbacRolesInAdvice } from '../../preflight/role-advice.ts';
-import { listPermissionsForReleaseKinds } from '../whole-release/plan/permissions.ts';
-import type { WholeRelease } from '../whole-release/session.ts';
+import { listPermissionsForReleaseKinds } from '../whole-release/plan.ts';
+import type { WholeRelease } from '../whole-release/run.ts';
 import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 import { selectMemberInput } from './whole-release-preflight.ts';
 

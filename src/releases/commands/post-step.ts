@@ -1,12 +1,15 @@
 import type { Reason } from '../../base/model/reason.ts';
-import type { Rollout } from '../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../base/model/rollout.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { isTerminalPhase } from '../../core/rollout/machine/stage.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
-import { runRolloutToEnd } from '../../core/rollout/reconciler/run-to-end.ts';
-import { type TakeoverOptions, type TakeoverRefusal, takeOverRollout } from '../../core/rollout/reconciler/takeover.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
+import {
+  createContextForRollout,
+  runRolloutToEnd,
+  type TakeoverOptions,
+  type TakeoverRefusal,
+  takeOverRollout,
+} from '../../core/rollout/run.ts';
 import type { PostStepResult } from '../controllers/post-step.ts';
 
 const TAKEOVER_RETRY_INTERVAL_MS = 3_000;

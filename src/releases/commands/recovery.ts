@@ -3,7 +3,8 @@ import { isSameImage } from '../../base/kube/objects/image-name.ts';
 import { hashManifestTemplate, listRequestedImages } from '../../base/kube/objects/manifest.ts';
 import type { RolloutCommand } from '../../base/model/command.ts';
 import { getStateOwner, listMembers, listNamedDeployments } from '../../base/model/group.ts';
-import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
+import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
+import { type JobResult, type ReleaseSubject, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
@@ -12,21 +13,29 @@ import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../../
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { canUndoPromotion, isAtUserDeployStep } from '../../core/rollout/machine/commands.ts';
-import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../../core/rollout/machine/gates.ts';
-import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
-import { hasHaltedAfterCleanup } from '../../core/rollout/machine/phases/verify-stable.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
-import { isRollbackRelease } from '../../core/rollout/reconciler/last-release.ts';
-import { HEARTBEAT_INTERVAL_MS } from '../../core/rollout/reconciler/progress-log.ts';
-import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
-import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import { type LockHeldResult, type TakeoverOptions, takeOverRollout } from '../../core/rollout/reconciler/takeover.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
+import {
+  createContextForRollout,
+  isRollbackRelease,
+  type LockHeldResult,
+  loadReleaseState,
+  runRolloutToEnd,
+  type TakeoverOptions,
+  takeOverRollout,
+} from '../../core/rollout/run.ts';
+import {
+  canUndoPromotion,
+  findUntilGateProblem,
+  formatUntilGate,
+  getFailedCanaryExpiry,
+  hasHaltedAfterCleanup,
+  isAtUntilGate,
+  isAtUserDeployStep,
+} from '../../core/rollout/status.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeUserImpact } from '../../report/harm.ts';
 import { inlineTextToPlain } from '../../report/inline.ts';
-import { hasSameReleaseDigest } from '../whole-release/source.ts';
+import { hasSameReleaseDigest } from '../whole-release/manifests.ts';
 import { isRevertToStableVersion } from './revert.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists } from './run-order.ts';
 

@@ -3,9 +3,9 @@ import type { Permission } from '../../base/kube/objects/objects.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
 import type { PreflightInput } from '../../preflight/context.ts';
-import type { WholeRelease } from '../whole-release/session.ts';
+import type { WholeRelease } from '../whole-release/run.ts';
 import type { TurnInput } from './turns.ts';
 
 /** The spec and the dependencies that one release needs. */

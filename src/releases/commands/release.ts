@@ -5,23 +5,23 @@ import type { LastRelease } from '../../base/kube/objects/last-release.ts';
 import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
 import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
-import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
+import { type JobResult, type ReleaseSubject, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
-import { combineMembers } from '../../core/rollout/machine/group/view.ts';
-import { createInitialRollout } from '../../core/rollout/machine/start.ts';
-import { createContextForRollout } from '../../core/rollout/reconciler/context.ts';
 import {
+  combineMembers,
+  createContextForRollout,
+  createInitialRollout,
   type PreparedFirstRelease,
+  readLastRelease,
   recoverFirstRelease,
+  releaseLock,
+  reserveDeployments,
   runFirstRelease,
-} from '../../core/rollout/reconciler/first-release.ts';
-import { readLastRelease } from '../../core/rollout/reconciler/last-release.ts';
-import { releaseLock } from '../../core/rollout/reconciler/lease.ts';
-import { reserveDeployments } from '../../core/rollout/reconciler/reservations.ts';
-import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+  runRolloutToEnd,
+} from '../../core/rollout/run.ts';
 import { buildFirstReleasePlan } from '../../preflight/first-release.ts';
 import { validateAndPlanCheckJobs } from '../../preflight/jobs.ts';
 import { buildPlanDetails, combinePlanDetails } from '../../preflight/plan-details.ts';

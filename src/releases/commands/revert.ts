@@ -1,12 +1,12 @@
 // Detects a revert, which is a release of the version that stable still runs. It applies while another version's
 // rollout is paused at `until: promotion`, waiting for the user's own deploy step.
 
+import { readObjectsIntoCache } from '../../base/calls/read-objects.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { Spec } from '../../base/model/spec.ts';
-import { isStableDeployedByUser } from '../../core/rollout/machine/phases/in-place.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { readObjectsIntoCache } from '../../core/rollout/reconciler/observe.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
+import { isStableDeployedByUser } from '../../core/rollout/status.ts';
 import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../../preflight/workload-request.ts';
 
 interface RevertInput extends Pick<JobDependencies, 'cluster' | 'workload' | 'cancelled'> {

@@ -1,12 +1,12 @@
 import type { Finding } from '../../base/findings/finding.ts';
 import { createObjectRef, DEPLOYMENT, formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
 import { listNamedDeployments } from '../../base/model/group.ts';
+import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
-import { readRecordToUndo } from '../whole-release/objects/record.ts';
+import { readRecordToUndo } from '../whole-release/record.ts';
 import { findTransientApiError, retryDuringApiOutage } from './api-outage.ts';
 import type { ReleaseInput } from './release-input.ts';
 

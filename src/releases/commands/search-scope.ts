@@ -1,9 +1,8 @@
 // A command that finds nothing has often looked in the wrong place, so its outcome says where it looked.
-import type { SearchScope } from '../../base/model/outcome.ts';
+import type { JobResult, SearchScope } from '../../base/model/outcome.ts';
 import type { ReasonCode } from '../../base/model/reason.ts';
 import type { ControlSpec } from '../../base/model/spec.ts';
 import type { Cluster } from '../../base/ports/cluster.ts';
-import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 
 const NOTHING_FOUND_CODES: readonly ReasonCode[] = [
   'no-rollout',

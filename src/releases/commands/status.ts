@@ -1,10 +1,9 @@
-import type { RolloutEntry } from '../../base/model/outcome.ts';
+import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
 import type { OpenRollout } from '../../base/ports/state-store.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
-import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
+import { loadReleaseState } from '../../core/rollout/run.ts';
 import { type ControlInput, rejectCommandForApiError } from './control.ts';
 
 const STATE_LOAD_TIMEOUT_MS = 30_000;

@@ -1,23 +1,27 @@
 import { listMembers } from '../../base/model/group.ts';
-import type { RolloutEntry } from '../../base/model/outcome.ts';
+import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import type { Rollout, VersionStatus } from '../../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../../base/model/serving.ts';
 import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
 import { formatTime } from '../../base/util/format.ts';
-import { canUndoPromotion, findCommandRejection } from '../../core/rollout/machine/commands.ts';
-import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
-import { findNeededFailover } from '../../core/rollout/machine/phases/failover.ts';
-import { reopenSavedRollout } from '../../core/rollout/machine/reopen.ts';
-import { createContextForRollout, findWorkloadAdapter } from '../../core/rollout/reconciler/context.ts';
-import { loadReleaseState } from '../../core/rollout/reconciler/reservations.ts';
-import { type JobResult, runRolloutToEnd, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import {
+  createContextForRollout,
+  findNeededFailover,
+  findWorkloadAdapter,
+  loadReleaseState,
   readVersionStatuses,
+  runRolloutToEnd,
   type TakeoverOptions,
   type TakeoverRefusal,
   takeOverRollout,
-} from '../../core/rollout/reconciler/takeover.ts';
+} from '../../core/rollout/run.ts';
+import {
+  canUndoPromotion,
+  findCommandRejection,
+  getFailedCanaryExpiry,
+  reopenSavedRollout,
+} from '../../core/rollout/status.ts';
 import type { ControlInput } from './control.ts';
 import { logImpactOfRecoveredRollout, ORPHANED_ROLLOUT_REASON } from './recovery.ts';
 import { listMemberEntries, listTargetRollouts, loadRolloutEntry } from './status.ts';

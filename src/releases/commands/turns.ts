@@ -2,26 +2,26 @@
 // writes all of those Deployments, so it waits while any of them is locked. It checks again after taking its own lock,
 // and backs off if another run has locked at the same time.
 
+import { createApiTimeoutSignal } from '../../base/calls/retry.ts';
 import { RELEASE_RECORD_ANNOTATION } from '../../base/kube/objects/last-release.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
+  getObjectAnnotation,
   type KubeObject,
   LEASE,
   type ObjectRef,
   toCacheKey,
 } from '../../base/kube/objects/objects.ts';
 import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { asRecord } from '../../base/util/shape.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
-import { getFailedCanaryExpiry } from '../../core/rollout/machine/held-canary.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { HEARTBEAT_INTERVAL_MS } from '../../core/rollout/reconciler/progress-log.ts';
-import { getObjectAnnotation } from '../whole-release/objects/apply.ts';
-import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
+import { getFailedCanaryExpiry } from '../../core/rollout/status.ts';
 
 export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | 'cancelled' | 'log'> {
   readonly spec: Pick<Spec, 'deployment' | 'lockWaitMs' | 'timeoutMs'>;

@@ -1,14 +1,13 @@
 // Reads stable back at the end of a release without a canary.
 
+import { createApiTimeoutSignal, retryUntilOk } from '../../base/calls/retry.ts';
 import { stripImageTagAndDigest, withoutImageDigest } from '../../base/kube/objects/image-name.ts';
 import { formatObjectRef, toCacheKey } from '../../base/kube/objects/objects.ts';
+import { listWorkloadImages } from '../../base/kube/objects/workloads.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { ok, problem } from '../../base/util/units.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { retryUntilOk } from '../../core/rollout/reconciler/retry.ts';
-import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
-import type { NamedDeployment, WholeReleasePlan } from '../whole-release/plan/release-plan.ts';
-import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
+import type { NamedDeployment, WholeReleasePlan } from '../whole-release/plan.ts';
 
 const RETRIES = { tries: 10, pauseMs: 2_000 } as const;
 

@@ -1,4 +1,4 @@
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
 
 export const createWholeReleaseLogger =
   ({ log, clock }: Pick<JobDependencies, 'log' | 'clock'>, level: 'info' | 'warning' = 'info') =>

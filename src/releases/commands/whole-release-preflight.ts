@@ -3,8 +3,14 @@
 
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import { collectFindings, type Finding, hasErrors, type ReportFinding } from '../../base/findings/finding.ts';
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
-import { createObjectRef, DEPLOYMENT, formatObjectRef, SERVICE } from '../../base/kube/objects/objects.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  formatObjectRef,
+  getObjectAnnotation,
+  type KubeObject,
+  SERVICE,
+} from '../../base/kube/objects/objects.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
@@ -13,22 +19,21 @@ import { ok, problem } from '../../base/util/units.ts';
 import { withDiscoveryCache } from '../../preflight/path-kinds.ts';
 import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
-import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../whole-release/objects/apply.ts';
+import type { ResultOrFindings } from '../whole-release/manifests.ts';
+import type { PlanningContext, WholeReleasePlan } from '../whole-release/plan.ts';
 import {
   addReleasePlanToMembers,
   buildRolloutSpecFromReleasePlan,
+  checkReleasedByOtherStep,
+  checkRollbackRestoresSomething,
+  checkServiceChanges,
+  listLiveObjects,
+  planMultiObjectRelease,
+  toPlanWithoutCanary,
   withoutTemplateOnlyFindings,
   wrapClusterClientWithPlannedObjects,
-} from '../whole-release/plan/canary.ts';
-import { checkReleasedByOtherStep } from '../whole-release/plan/other-deployments.ts';
-import { planMultiObjectRelease, toPlanWithoutCanary } from '../whole-release/plan/plan.ts';
-import type { PlanningContext } from '../whole-release/plan/planning.ts';
-import { listLiveObjects } from '../whole-release/plan/planning.ts';
-import type { WholeReleasePlan } from '../whole-release/plan/release-plan.ts';
-import { checkRollbackRestoresSomething } from '../whole-release/plan/rollback.ts';
-import { checkServiceChanges } from '../whole-release/plan/service-ports.ts';
-import type { ResultOrFindings } from '../whole-release/source.ts';
-import { repairFieldManagers } from '../whole-release/tasks/hand-over.ts';
+} from '../whole-release/plan.ts';
+import { CREATED_BY_ANNOTATION, repairFieldManagers } from '../whole-release/run.ts';
 import type { ReleaseInput } from './release-input.ts';
 import { createWholeReleaseLogger } from './whole-release-logger.ts';
 

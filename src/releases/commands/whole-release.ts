@@ -1,6 +1,7 @@
 // Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests. This file covers the steps before the
 // pre-flight checks, and releases that need no canary.
 
+import { createApiTimeoutSignal } from '../../base/calls/retry.ts';
 import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import {
   createFinding,
@@ -11,7 +12,8 @@ import {
 } from '../../base/findings/finding.ts';
 import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../../base/kube/objects/objects.ts';
 import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
-import type { FirstRelease, RunOutcome } from '../../base/model/outcome.ts';
+import { listWorkloadImages } from '../../base/kube/objects/workloads.ts';
+import { type FirstRelease, type JobResult, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
@@ -19,16 +21,10 @@ import type { Spec } from '../../base/model/spec.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
-import { runWhileHoldingLease } from '../../core/rollout/reconciler/lease.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import { applyWithoutCanary } from '../whole-release/direct.ts';
-import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
-import { listWorkloadImages } from '../whole-release/objects/workloads.ts';
-import type { WholeReleasePlan } from '../whole-release/plan/release-plan.ts';
-import type { WholeRelease } from '../whole-release/session.ts';
-import { buildCreateBeforeCanaryTask } from '../whole-release/tasks/early-objects.ts';
-import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks/task.ts';
+import { type JobDependencies, runWhileHoldingLease } from '../../core/rollout/run.ts';
+import type { WholeReleasePlan } from '../whole-release/plan.ts';
+import type { TaskContext, WholeRelease } from '../whole-release/run.ts';
+import { applyWithoutCanary, buildCreateBeforeCanaryTask, buildCreateObjectRequest } from '../whole-release/run.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 import { verifyNamedDeployments } from './verify-stable.ts';

@@ -1,14 +1,13 @@
 import { formatObjectRef } from '../../base/kube/objects/objects.ts';
 import type { CommandName } from '../../base/model/command.ts';
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
-import type { RolloutEntry, RunOutcome } from '../../base/model/outcome.ts';
+import { type JobResult, type RolloutEntry, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
 import { isCommandForAnotherRollout } from '../../base/model/run-order.ts';
 import type { ControlSpec } from '../../base/model/spec.ts';
 import type { CommandSender } from '../../base/ports/host.ts';
-import { formatCommandRejection } from '../../core/rollout/machine/commands.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import { findMissingMetricInputs } from '../../core/rollout/reconciler/sampling.ts';
+import { findMissingMetricInputs } from '../../core/rollout/run.ts';
+import { formatCommandRejection } from '../../core/rollout/status.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeExternalControllerStatus } from '../../report/controllers/describe.ts';

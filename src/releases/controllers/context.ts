@@ -3,7 +3,7 @@ import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { ControllerSnapshot, ExternalController } from '../../base/ports/external-controller.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobDependencies } from '../../core/rollout/reconciler/context.ts';
+import type { JobDependencies } from '../../core/rollout/run.ts';
 
 /** The dependencies that a job needs to follow a release that Flagger or Argo Rollouts runs. */
 export interface ControllerContext

@@ -1,3 +1,5 @@
+import { readObjectsIntoCache } from '../../base/calls/read-objects.ts';
+import { parseDeployment } from '../../base/kube/objects/deployment.ts';
 import {
   createListRef,
   createObjectRef,
@@ -6,10 +8,15 @@ import {
   getCachedObject,
   type KubeObject,
   type ListRef,
+  mergeCaches,
   POD,
   type ReadRef,
   toCacheKey,
 } from '../../base/kube/objects/objects.ts';
+import { arePodsOnlyStarting, describeWorstPodProblem } from '../../base/kube/objects/pod-problem.ts';
+import { hashPodTemplate } from '../../base/kube/objects/pod-template.ts';
+import { buildRestartFingerprintsByPod } from '../../base/kube/objects/restart-fingerprints.ts';
+import { MATCH_NO_PODS_SELECTOR, toLabelSelectorQuery } from '../../base/kube/objects/selecting.ts';
 import type { Observation, VersionStatus } from '../../base/model/observation.ts';
 import { readPodHealth } from '../../base/model/pod-health.ts';
 import type { Target } from '../../base/model/target.ts';
@@ -18,13 +25,7 @@ import type { CallProblem, CallResult } from '../../base/ports/cluster.ts';
 import type { ExternalController } from '../../base/ports/external-controller.ts';
 import type { Workload } from '../../base/ports/workload.ts';
 import type { Ms, VersionRole } from '../../base/util/units.ts';
-import { mergeCaches, readObjectsIntoCache } from '../../core/rollout/reconciler/observe.ts';
-import { buildRegexFromPodNames } from '../../core/workloads/deployment/pods.ts';
-import { arePodsOnlyStarting, describeWorstPodProblem } from '../../core/workloads/deployment/read/pod-problem.ts';
-import { buildRestartFingerprintsByPod } from '../../core/workloads/deployment/read/restarts.ts';
-import { MATCH_NO_PODS_SELECTOR, toLabelSelectorQuery } from '../../core/workloads/deployment/read/selectors.ts';
-import { parseDeployment } from '../../core/workloads/deployment/read/shape.ts';
-import { hashPodTemplate } from '../../core/workloads/deployment/read/template.ts';
+import { buildRegexFromPodNames } from '../../core/workloads/pods.ts';
 import { listPodTemplateImages } from './adapters/shared.ts';
 import {
   type ControllerContext,

@@ -1,9 +1,8 @@
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import type { ReleaseNote } from '../../base/model/controller-note.ts';
-import type { RolloutEntry } from '../../base/model/outcome.ts';
+import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
 import { type ControllerCommandInput, findActiveControllerRelease, toControllerRolloutEntry } from './commands.ts';
 import {

@@ -1,14 +1,14 @@
 // Determines whether this action, Flagger or Argo Rollouts releases a workload.
 
+import { readObjectsIntoCache } from '../../base/calls/read-objects.ts';
 import type { RuleId } from '../../base/findings/catalog/index.ts';
 import type { Finding } from '../../base/findings/finding.ts';
 import { hasConfigPosition } from '../../base/findings/position.ts';
+import { parseDeployment } from '../../base/kube/objects/deployment.ts';
 import { createObjectRef, DEPLOYMENT, getCachedObject, SERVICE } from '../../base/kube/objects/objects.ts';
 import { serviceSelectsLabels } from '../../base/kube/objects/selecting.ts';
+import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import type { ReasonCode } from '../../base/model/reason.ts';
-import { readObjectsIntoCache } from '../../core/rollout/reconciler/observe.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import { parseDeployment } from '../../core/workloads/deployment/read/shape.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { type ControllerPoll, createApiCallTimeout } from './context.ts';
 import {

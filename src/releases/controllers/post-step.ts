@@ -1,5 +1,5 @@
+import type { JobResult } from '../../base/model/outcome.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import type { ControllerContext } from './context.ts';
 import { listControllerObjects } from './observe.ts';
 import { followControllerRelease } from './reconcile.ts';

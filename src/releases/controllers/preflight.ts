@@ -1,14 +1,15 @@
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import { createFinding, type Finding, hasErrors, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
+import { parseDeployment } from '../../base/kube/objects/deployment.ts';
 import { formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
 import { describeManagingTool } from '../../base/kube/objects/owner.ts';
+import { areTemplatesSameVersion } from '../../base/kube/objects/pod-template.ts';
 import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
 import { listPathsDifferingFromManifest } from '../../base/kube/objects/written-paths.ts';
 import { collectConfigChanges } from '../../base/model/config-changes.ts';
 import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '../../base/model/controller-note.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
-import { parseDeployment, toJson } from '../../core/workloads/deployment/read/shape.ts';
-import { areTemplatesSameVersion } from '../../core/workloads/deployment/read/template.ts';
+import { toJson } from '../../base/util/shape.ts';
 import { findConfigChanges } from '../../preflight/config-changes.ts';
 import { checkChangedManifestObjects } from '../../preflight/other-resources.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';

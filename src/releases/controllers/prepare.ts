@@ -6,7 +6,7 @@ import { findPlaceholders } from '../../base/model/placeholders.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { Target } from '../../base/model/target.ts';
 import { formatWeight } from '../../base/util/format.ts';
-import { buildRolloutPlan } from '../../core/rollout/machine/make-plan.ts';
+import { buildRolloutPlan } from '../../core/rollout/plan.ts';
 import { validateMetrics } from '../../preflight/validate-metrics.ts';
 import type { ControllerContext, ControllerPoll } from './context.ts';
 import { hasSplitTraffic } from './machine/analysis.ts';

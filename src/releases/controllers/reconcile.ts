@@ -1,7 +1,7 @@
 import { formatObjectRef } from '../../base/kube/objects/objects.ts';
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
-import type { JournalEntry } from '../../base/model/journal.ts';
-import type { PodNote } from '../../base/model/outcome.ts';
+import { HEARTBEAT_INTERVAL_MS, type JournalEntry } from '../../base/model/journal.ts';
+import type { JobResult, PodNote } from '../../base/model/outcome.ts';
 import type { PodDiagnostics } from '../../base/model/pod-diagnostics.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -10,13 +10,9 @@ import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { CallProblem } from '../../base/ports/cluster.ts';
 import { formatDuration, formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { describeAllMetrics } from '../../core/rollout/machine/describe-metrics.ts';
-import { recordMetricSamples } from '../../core/rollout/machine/metrics.ts';
-import { readPodDiagnostics } from '../../core/rollout/reconciler/pod-diagnostics.ts';
-import { readFailedPodStatesAndLogs } from '../../core/rollout/reconciler/pod-notes.ts';
-import { HEARTBEAT_INTERVAL_MS } from '../../core/rollout/reconciler/progress-log.ts';
-import type { JobResult } from '../../core/rollout/reconciler/run-to-end.ts';
-import { bindMetricQueries } from '../../core/rollout/reconciler/sampling.ts';
+import { bindMetricQueries } from '../../core/rollout/rehearsal.ts';
+import { describeAllMetrics } from '../../core/rollout/status.ts';
+import { readFailedPodStatesAndLogs, readPodDiagnostics, recordMetricSamples } from '../../core/rollout/watch.ts';
 import {
   buildExternalControllerLogEntries,
   describeExternalControllerStatus,

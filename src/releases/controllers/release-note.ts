@@ -12,8 +12,7 @@ import {
 import { LAST_RELEASE_ANNOTATION } from '../../base/kube/objects/last-release.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../base/kube/objects/objects.ts';
 import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../../base/model/controller-note.ts';
-import type { RunInfo } from '../../base/model/plan.ts';
-import { planSchema } from '../../base/model/plan.ts';
+import { planSchema, type RunInfo } from '../../base/model/plan.ts';
 import { rolloutSchema } from '../../base/model/rollout.ts';
 import { pickWorkflowRunAttemptFields } from '../../base/model/run-order.ts';
 import {

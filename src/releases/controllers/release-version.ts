@@ -1,6 +1,7 @@
 // Builds the pod template of the version to release, and the patch that writes it.
 
 import type { ReportFinding } from '../../base/findings/finding.ts';
+import { parseDeployment } from '../../base/kube/objects/deployment.ts';
 import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
 import { getManifestPodTemplate } from '../../base/kube/objects/manifest.ts';
 import { formatObjectRef, type KubeObject, type WriteRequest } from '../../base/kube/objects/objects.ts';
@@ -8,13 +9,12 @@ import { findManagingTool, type ManagingTool } from '../../base/kube/objects/own
 import { REVISION_ANNOTATION } from '../../base/model/controller-note.ts';
 import type { ContainerImage } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
-import { asRecord, type UnknownRecord } from '../../base/util/shape.ts';
-import { asRecordArray, omitKeys, parseDeployment, toJson } from '../../core/workloads/deployment/read/shape.ts';
-import { assignImagesToContainers } from '../../core/workloads/deployment/version/images.ts';
+import { asRecord, asRecordArray, omitKeys, toJson, type UnknownRecord } from '../../base/util/shape.ts';
 import {
+  assignImagesToContainers,
   checkManifestAgainstCluster,
   withStableRestartMarkers,
-} from '../../core/workloads/deployment/version/manifest.ts';
+} from '../../core/workloads/new-version.ts';
 import { listPodTemplateImages } from './adapters/shared.ts';
 import type { ControllerPoll } from './context.ts';
 

@@ -1,13 +1,13 @@
 import type { ConfigFinding } from '../../base/findings/position.ts';
 import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
 import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import {
   buildInvalidConfigRejection,
   buildRejectedRunOutcome,
   buildRejectionFromFindings,
 } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
-import { type JobResult, toJobResult } from '../../core/rollout/reconciler/run-to-end.ts';
 import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
 import { type ControllerPoll, logControllerReleaseMessage } from './context.ts';
 import { buildControllerPlanOutcome, runControllerPreflight } from './preflight.ts';

@@ -5,7 +5,7 @@ import type { MetricState, Rollout } from '../../base/model/rollout.ts';
 import type { TimelineSlot } from '../../base/model/timeline.ts';
 import { formatNumber, formatTime } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { getMsPerHistogramUnit } from '../../core/analysis/comparison/slowdown.ts';
+import { getMsPerHistogramUnit } from '../../core/analysis/figures.ts';
 import type { ReportSection } from '../document.ts';
 import type { InlineText } from '../inline.ts';
 import { buildMetricLines, buildWeightLines } from './lines.ts';

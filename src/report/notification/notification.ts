@@ -7,11 +7,10 @@ import {
 } from '../../base/model/notification.ts';
 import type { FirstRelease, RunOutcome } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
-import type { Rollout } from '../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../base/model/rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { isTerminalPhase } from '../../core/rollout/machine/stage.ts';
-import { isAwaitingApproval } from '../../core/rollout/machine/waiting.ts';
+import { isAwaitingApproval } from '../../core/rollout/status.ts';
 import { toSafeLinkUrl } from '../escape.ts';
 import { buildReportHeadline } from '../headline.ts';
 import { findShortenedMessage, type InlineText, inlineText, inlineTextToPlain } from '../inline.ts';
@@ -89,11 +88,8 @@ const listExternalControllerWaitEvents = ({ control, step }: Rollout, text: stri
 
 /** Lists the events for how a rollout ended, or for the pause or approval that it is waiting on. */
 const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): readonly ReleaseEvent[] => {
-  const {
-    phase,
-    reason,
-    control: { paused, approval },
-  } = rollout;
+  const { phase, reason } = rollout;
+  const { paused, approval } = rollout.control;
   const at = rollout.record.finishedAt ?? now;
   if (phase === 'promoted') return [buildReleaseEndedEvent(phase, at, text)];
   if (phase === 'rolled-back')

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { readObjectsIntoCache } from '../../../src/base/calls/read-objects.ts';
 import {
   formatObjectRef,
   HORIZONTAL_POD_AUTOSCALER,
@@ -6,7 +7,6 @@ import {
   SCALED_OBJECT,
 } from '../../../src/base/kube/objects/objects.ts';
 import type { AccessReviewRequest } from '../../../src/base/ports/cluster.ts';
-import { readObjectsIntoCache } from '../../../src/core/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { buildPlannedWrites, dryRunPlannedWrites } from '../../../src/preflight/dry-run.ts';
 import { checkAutoscalerRbac } from '../../../src/preflight/rbac.ts';

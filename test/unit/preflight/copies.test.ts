@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../src/base/kube/objects/copied-kinds.ts';
 import { createRolloutFencingTokens, readFencingToken } from '../../../src/base/kube/objects/fencing-tokens.ts';
-import { createObjectRef, type KubeObject, type WriteRequest } from '../../../src/base/kube/objects/objects.ts';
+import {
+  createObjectRef,
+  EMPTY_CACHE,
+  type KubeObject,
+  type WriteRequest,
+} from '../../../src/base/kube/objects/objects.ts';
 import type { Plan } from '../../../src/base/model/plan.ts';
 import { planSchema } from '../../../src/base/model/plan.ts';
 import type { WriteIntent } from '../../../src/base/model/rollout.ts';
@@ -9,7 +14,6 @@ import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts'
 import type { Workload } from '../../../src/base/ports/workload.ts';
 import { ok } from '../../../src/base/util/units.ts';
 import { createInitialRollout } from '../../../src/core/rollout/machine/start.ts';
-import { EMPTY_CACHE } from '../../../src/core/rollout/reconciler/observe.ts';
 import { executeWriteIntent } from '../../../src/core/rollout/reconciler/write.ts';
 import { buildPlannedWrites } from '../../../src/preflight/dry-run.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';

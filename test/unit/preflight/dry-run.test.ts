@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { skipperRouter } from '../../../src/adapters/routers/skipper/skipper.ts';
+import { readObjectsIntoCache } from '../../../src/base/calls/read-objects.ts';
 import type { KubeObject, WriteRequest } from '../../../src/base/kube/objects/objects.ts';
 import type { Cluster } from '../../../src/base/ports/cluster.ts';
-import { readObjectsIntoCache } from '../../../src/core/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { buildPlannedWrites, dryRunPlannedWrites, listWrittenFields } from '../../../src/preflight/dry-run.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';

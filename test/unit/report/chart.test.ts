@@ -8,8 +8,8 @@ import {
   type WeightChanges,
 } from '../../../src/base/model/timeline.ts';
 import { type RolloutChanges, updateRollout } from '../../../src/base/model/update-rollout.ts';
-import { createMetricState } from '../../../src/core/analysis/metric-state.ts';
-import { addMeasurementToTimeline, addScrapesToTimeline } from '../../../src/core/analysis/timeline.ts';
+import { createMetricState } from '../../../src/core/analysis/counting/metric-state.ts';
+import { addMeasurementToTimeline, addScrapesToTimeline } from '../../../src/core/analysis/counting/timeline.ts';
 import { buildChartSection } from '../../../src/report/chart/section.ts';
 import { buildReportDocument, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { COMMENT_SIZE_LIMIT, renderReportDocument } from '../../../src/report/document.ts';

@@ -4,8 +4,7 @@ import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { Http } from '../../../base/ports/http.ts';
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 import { createSecretRedactor } from '../../../base/util/redact.ts';
-import type { Ms } from '../../../base/util/units.ts';
-import { problem } from '../../../base/util/units.ts';
+import { type Ms, problem } from '../../../base/util/units.ts';
 import {
   createMetricsUnreachableProblem,
   type PrometheusQueryResult,

@@ -7,8 +7,7 @@ import { FIXED_VALUE_LABELS } from '../../../base/promql/statuses.ts';
 import { zeroFillErrorSeries } from '../../../base/promql/zero-fill.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
-import type { RunQuery } from './response.ts';
-import { RANGE_VECTOR_MESSAGE } from './response.ts';
+import { RANGE_VECTOR_MESSAGE, type RunQuery } from './response.ts';
 import { deduplicateReplicaSeries, toCounterSeries } from './series.ts';
 
 export type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };

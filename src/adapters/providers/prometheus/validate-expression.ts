@@ -3,21 +3,23 @@
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
 import { findShortestRange } from '../../../base/promql/ranges.ts';
-import type { CompiledSelector, LabelledSeries, SelectorText } from '../../../base/promql/selectors.ts';
 import {
   buildRangeQuery,
+  type CompiledSelector,
   compileSelector,
+  type LabelledSeries,
   listQuerySelectors,
   listScalarArguments,
+  type SelectorText,
 } from '../../../base/promql/selectors.ts';
 import { selectsServerErrors } from '../../../base/promql/statuses.ts';
 import { toleratesEmptySelector, zeroFillErrorSeries } from '../../../base/promql/zero-fill.ts';
-import type { SelectorDiagnosis } from '../../../preflight/rules/metrics/empty-selector.ts';
 import {
   checkEmptySelector,
   EMPTY_DIAGNOSIS,
   isErrorFinding,
   mergeSelectorDiagnoses,
+  type SelectorDiagnosis,
 } from '../../../preflight/rules/metrics/empty-selector.ts';
 import {
   checkMatcherExcludesFailures,
@@ -27,10 +29,8 @@ import { formatMetricCodeSpan, formatMetricFindingLocation } from '../../../pref
 import { suggestQueryAggregation } from '../../../preflight/rules/metrics/several-series.ts';
 import type { QueryCheckResult } from './findings.ts';
 import { aboutMissingData, explainEmptySelector, PREFLIGHT_QUERY_RANGE, reportQueryError } from './findings.ts';
-import type { PrometheusQueryResult, RunQuery } from './response.ts';
-import { isEmptyQueryResult, RANGE_VECTOR_MESSAGE } from './response.ts';
-import type { MeasuredQuery } from './sample-expression.ts';
-import { sampleZeroSuccessRatio } from './sample-expression.ts';
+import { isEmptyQueryResult, type PrometheusQueryResult, RANGE_VECTOR_MESSAGE, type RunQuery } from './response.ts';
+import { type MeasuredQuery, sampleZeroSuccessRatio } from './sample-expression.ts';
 import { estimateScrapeInterval } from './scrape-interval.ts';
 import { deduplicateReplicaSeries } from './series.ts';
 import { createPrometheusSeriesIndex } from './series-index.ts';

@@ -1,8 +1,7 @@
 // Reports the pre-flight findings for pods that cannot be listed or scraped.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { ScrapeRound } from './rounds.ts';
-import { MAX_PODS_PER_ROUND } from './rounds.ts';
+import { MAX_PODS_PER_ROUND, type ScrapeRound } from './rounds.ts';
 
 type CompletedRound = ScrapeRound & { readonly kind: 'read' };
 

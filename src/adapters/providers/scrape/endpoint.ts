@@ -3,12 +3,10 @@
 import { BlockList, isIP } from 'node:net';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { PodPort } from '../../../base/kube/objects/pod-ports.ts';
-import { listPodPorts } from '../../../base/kube/objects/pod-ports.ts';
+import { listPodPorts, type PodPort } from '../../../base/kube/objects/pod-ports.ts';
 import type { ScrapeSpec } from '../../../base/model/providers-spec.ts';
 import { isSafePodProxyPath } from '../../../base/util/pod-path.ts';
-import type { Result } from '../../../base/util/units.ts';
-import { ok, problem } from '../../../base/util/units.ts';
+import { ok, problem, type Result } from '../../../base/util/units.ts';
 
 /** The address of a pod's metrics endpoint. */
 export interface PodMetricsEndpoint {

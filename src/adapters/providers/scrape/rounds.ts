@@ -1,8 +1,7 @@
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { CallProblem, CallResult } from '../../../base/ports/cluster.ts';
-import type { Ms, Result } from '../../../base/util/units.ts';
-import { ok, problem } from '../../../base/util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ExpositionSample } from '../exposition.ts';
 import type { ScrapeByteBudget } from './budget.ts';
 import type { PodMetricsEndpoint, ScrapeEndpointSpec } from './endpoint.ts';

@@ -7,8 +7,7 @@ import type { ProviderCheckResult } from '../../../base/ports/metrics-provider.t
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
-import type { PointsByRole, PollTimeRange, VendorPollResult } from './poll.ts';
-import { pollVendorQueries } from './poll.ts';
+import { type PointsByRole, type PollTimeRange, pollVendorQueries, type VendorPollResult } from './poll.ts';
 import type { VendorProviderOptions, VendorRequestOptions } from './request.ts';
 import { convertPollResultToSample } from './samples.ts';
 import { EMPTY_TOTALS, sumPointsByBucket } from './totals.ts';

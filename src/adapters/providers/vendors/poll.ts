@@ -1,14 +1,13 @@
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
+import { isSameProvider } from '../../../base/model/provider-delay.ts';
 import { batchProviderQueries, type ProviderQuery } from '../../../base/model/provider-kind.ts';
 import { bindProviderQueryPlaceholders, TARGET_GROUP_PLACEHOLDER } from '../../../base/model/query-language.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { BucketCountRow } from '../../../base/ports/count-provider.ts';
 import { type Ms, ok, type Result } from '../../../base/util/units.ts';
-import { isSameProvider } from '../../../core/analysis/counting/planned-buckets.ts';
 import { limitConcurrency } from '../concurrency-limit.ts';
 import { createInvalidQueryProblem } from '../prometheus/response.ts';
-import type { ProviderProblem, VendorRequestOptions } from './request.ts';
-import { fetchVendorRows } from './request.ts';
+import { fetchVendorRows, type ProviderProblem, type VendorRequestOptions } from './request.ts';
 import { findServiceTargetGroups } from './target-groups.ts';
 
 /** Metrics providers limit how many queries one user may run at once. Azure Log Analytics allows five. */

@@ -11,8 +11,7 @@ import type {
   ProviderRequest,
 } from '../../../base/ports/count-provider.ts';
 import type { Http, HttpResult } from '../../../base/ports/http.ts';
-import type { Ms, Result } from '../../../base/util/units.ts';
-import { ok, problem } from '../../../base/util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';
 import { createProviderSecretRedactor, getProviderBaseUrl } from '../prometheus/query.ts';
 import type { QueryProblem } from '../prometheus/response.ts';

@@ -6,8 +6,7 @@ import type { Ms } from '../../../base/util/units.ts';
 import { createErrorSample, createNoDataSample } from '../samples.ts';
 import type { PointsByRole, VendorPoint, VendorPollResult } from './poll.ts';
 import type { ProviderProblem } from './request.ts';
-import type { CumulativeTotals } from './totals.ts';
-import { accumulateBucketCounts, toCumulativeSeries } from './totals.ts';
+import { accumulateBucketCounts, type CumulativeTotals, toCumulativeSeries } from './totals.ts';
 
 /**
  * Builds an error sample without the vendor's `retryAfterMs`. The vendor's sampler backs off by itself, and passing the

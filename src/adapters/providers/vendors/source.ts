@@ -6,8 +6,7 @@ import { createNoDataSample } from '../samples.ts';
 import { checkVendorQueries } from './check.ts';
 import { pollVendorQueries } from './poll.ts';
 import type { ProviderProblem, VendorProviderOptions } from './request.ts';
-import type { SampleWithTotals } from './samples.ts';
-import { convertPollResultToSample, toErrorSampleWithoutRetry } from './samples.ts';
+import { convertPollResultToSample, type SampleWithTotals, toErrorSampleWithoutRetry } from './samples.ts';
 import { EMPTY_TOTALS } from './totals.ts';
 
 /** Each poll queries this many earlier time buckets again, to pick up data that arrived late. */

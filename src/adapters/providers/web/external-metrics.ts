@@ -6,16 +6,15 @@ import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { CallProblem, Cluster } from '../../../base/ports/cluster.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asString } from '../../../base/util/shape.ts';
-import type { Ms } from '../../../base/util/units.ts';
-import { ok, problem } from '../../../base/util/units.ts';
+import { type Ms, ok, problem } from '../../../base/util/units.ts';
 import { COUNTER_LOOKBACK_MS } from '../prometheus/counter-reader.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';
-import type { SampleResult } from './sample-result.ts';
 import {
   createInvalidEndpointProblem,
   createUnreachableEndpointProblem,
   ENDPOINT_TIMEOUT_MS,
   requireSingleNumber,
+  type SampleResult,
 } from './sample-result.ts';
 
 export const EXTERNAL_METRICS_GROUP = 'external.metrics.k8s.io';

@@ -6,8 +6,7 @@ import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
 import { EXTERNAL_METRICS_GROUP } from './external-metrics.ts';
-import type { EndpointOptions } from './provider.ts';
-import { createEndpointMetricsProvider } from './provider.ts';
+import { createEndpointMetricsProvider, type EndpointOptions } from './provider.ts';
 
 const isWebOrExternalMetricQuery = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
 const excludeWebAndExternalQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>

@@ -1,24 +1,24 @@
 // Fetches a web endpoint's JSON response, and reads metrics from it by JSON path.
 
-import type { WebSpec } from '../../../base/model/endpoint.ts';
 import {
   hasPathTraversal,
   isUnderWebBaseUrl,
   parseServiceAddress,
   resolveWebUrl,
+  type WebSpec,
 } from '../../../base/model/endpoint.ts';
 import type { BoundQuery, Series } from '../../../base/model/sample.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { Http, HttpResult } from '../../../base/ports/http.ts';
 import { parseJsonPath, readNumbersAtJsonPath, suggestJsonKey } from '../../../base/util/json-path.ts';
-import type { Ms, Result } from '../../../base/util/units.ts';
-import { ok, problem } from '../../../base/util/units.ts';
-import type { MissingValue, SampleResult } from './sample-result.ts';
+import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import {
   createInvalidEndpointProblem,
   createUnreachableEndpointProblem,
   ENDPOINT_TIMEOUT_MS,
+  type MissingValue,
   requireSingleNumber,
+  type SampleResult,
 } from './sample-result.ts';
 
 export interface WebRequestOptions {

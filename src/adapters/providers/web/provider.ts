@@ -2,16 +2,13 @@ import { type Finding, type ReportFinding, reportTo } from '../../../base/findin
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/metrics-provider.ts';
-import type { Ms } from '../../../base/util/units.ts';
-import { problem } from '../../../base/util/units.ts';
+import { type Ms, problem } from '../../../base/util/units.ts';
 import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
 import { createNoDataSample } from '../samples.ts';
-import type { ExternalMetricOptions } from './external-metrics.ts';
-import { readExternalMetric } from './external-metrics.ts';
+import { type ExternalMetricOptions, readExternalMetric } from './external-metrics.ts';
 import type { CountHistory, JsonResult, WebRequestOptions } from './json-endpoint.ts';
 import { evaluateWebQuery, fetchEndpointJson } from './json-endpoint.ts';
-import type { SampleResult } from './sample-result.ts';
-import { buildMissingValueFinding, convertEndpointResultToSample } from './sample-result.ts';
+import { buildMissingValueFinding, convertEndpointResultToSample, type SampleResult } from './sample-result.ts';
 
 export type EndpointOptions = WebRequestOptions & ExternalMetricOptions & { readonly clock: Pick<Clock, 'now'> };
 

@@ -1,15 +1,12 @@
 // The result of reading a web or external metric, and its conversion to a sample or a finding.
 
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
-import type { Finding } from '../../../base/findings/finding.ts';
-import { createFinding } from '../../../base/findings/finding.ts';
+import { createFinding, type Finding } from '../../../base/findings/finding.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
-import type { Ms, Result } from '../../../base/util/units.ts';
-import { ok, problem } from '../../../base/util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatMetricFindingLocation } from '../../../preflight/rules/metrics/message-format.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
-import type { NoDataReason } from '../samples.ts';
-import { createErrorSample, createNoDataSample } from '../samples.ts';
+import { createErrorSample, createNoDataSample, type NoDataReason } from '../samples.ts';
 
 /** The reason why a query has no value. `message` is a clause, and `advice` is shown in pre-flight. */
 export type MissingValue = (

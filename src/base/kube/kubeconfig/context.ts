@@ -1,10 +1,8 @@
 // Selects a kubeconfig's context, with its cluster and user.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Finding } from '../../findings/finding.ts';
-import { createFinding } from '../../findings/finding.ts';
-import type { Result } from '../../util/units.ts';
-import { ok, problem } from '../../util/units.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import type { KubeconfigDocument, KubeconfigFields, KubeconfigProblem } from './document.ts';
 import { asKubeconfigFields, asKubeconfigString, createKubeconfigError } from './document.ts';
 

@@ -1,8 +1,7 @@
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import type { Finding } from '../../findings/finding.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { ChosenContext } from './context.ts';
-import { findSoleContextName, selectKubeconfigContext } from './context.ts';
+import { type ChosenContext, findSoleContextName, selectKubeconfigContext } from './context.ts';
 import { listKubeconfigCredentials } from './credentials.ts';
 import {
   asKubeconfigFields,

@@ -2,8 +2,7 @@ import type { Target } from '../../model/target.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import { findStatusCondition } from './conditions.ts';
-import type { KubeObject, ObjectRef, ResourceKind } from './objects.ts';
-import { createObjectRef } from './objects.ts';
+import { createObjectRef, type KubeObject, type ObjectRef, type ResourceKind } from './objects.ts';
 
 // The Knative source files cited here are from github.com/knative/serving at 98e5ef9 (August 2026).
 

@@ -201,3 +201,14 @@ export const findControllerOwnerRef = ({
   metadata,
 }: KubeObject): NonNullable<Metadata['ownerReferences']>[number] | undefined =>
   metadata.ownerReferences?.find(({ controller }) => controller === true);
+
+export const getObjectAnnotation = (object: KubeObject | null, key: string): string | undefined =>
+  object?.metadata.annotations?.[key];
+
+export const EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
+
+/** Merges two object caches. Entries in the newer one replace those in the older one. */
+export const mergeCaches = (older: ObjectCache, newer: ObjectCache): ObjectCache => ({
+  objects: new Map([...older.objects, ...newer.objects]),
+  lists: new Map([...older.lists, ...newer.lists]),
+});

@@ -1,6 +1,5 @@
 import { Document, isSeq, visit } from 'yaml';
-import type { ConfigFinding } from '../../../base/findings/position.ts';
-import { formatFindingWithPosition } from '../../../base/findings/position.ts';
+import { type ConfigFinding, formatFindingWithPosition } from '../../../base/findings/position.ts';
 import { parseConfigToSpec } from '../../read.ts';
 import type { AdapterCatalog } from '../../release/routes.ts';
 import type { ConfigValues, StepInputValues } from '../row.ts';

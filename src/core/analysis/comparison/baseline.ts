@@ -7,8 +7,8 @@ import { parseSeriesLabels, type Sample, type Series } from '../../../base/model
 import type { Target } from '../../../base/model/target.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
+import { getVersionUnderTest } from '../counting/metric-state.ts';
 import { listRequestSeries } from '../counting/new-series.ts';
-import { getVersionUnderTest } from '../metric-state.ts';
 import {
   addRequestCounts,
   type EvidenceObservation,

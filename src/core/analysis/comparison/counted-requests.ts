@@ -4,9 +4,8 @@
 import type { CountsByVersion, EvidenceStart } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
 import type { EvidenceStream, MetricState, RequestCounts } from '../../../base/model/rollout.ts';
-import { formatDuration } from '../../../base/util/format.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
-import { formatVersionName, getOtherVersion } from '../versions.ts';
+import { formatDuration, formatVersionName } from '../../../base/util/format.ts';
+import { getOtherVersion, type VersionRole } from '../../../base/util/units.ts';
 import type { AnalysisContext } from './scored-metric.ts';
 
 /** Records a test's totals before its first poll in a step. */

@@ -9,7 +9,7 @@ import { parseSeriesLabels, type Sample, type Series } from '../../../base/model
 import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../../../base/promql/expression.ts';
 import { classifyStatusMatcher, isServerError } from '../../../base/promql/statuses.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { getVersionUnderTest, type SampleLookup } from '../metric-state.ts';
+import { getVersionUnderTest, type SampleLookup } from '../counting/metric-state.ts';
 import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';
 import { getMetricCalibration } from './verdict.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';

@@ -2,12 +2,18 @@ import type { CountsByVersion, Evidence, EvidenceStart } from '../../../base/mod
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../../base/model/rollout.ts';
-import { formatCount, formatDuration, formatNumber, formatRate, formatRatio } from '../../../base/util/format.ts';
-import type { VersionRole } from '../../../base/util/units.ts';
+import {
+  formatCount,
+  formatDuration,
+  formatNumber,
+  formatRate,
+  formatRatio,
+  formatVersionName,
+} from '../../../base/util/format.ts';
+import { getOtherVersion, type VersionRole } from '../../../base/util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';
 import { estimateReferenceDispersion } from '../service/overdispersion.ts';
-import { formatVersionName, getOtherVersion } from '../versions.ts';
 import { describePartOfStep, selectShownCounts } from './counted-requests.ts';
 import {
   computeEvidenceScore,

@@ -6,8 +6,8 @@ import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import type { SampleLookup } from '../metric-state.ts';
 import { forgetDeletedSeries } from './counting.ts';
+import type { SampleLookup } from './metric-state.ts';
 import { listRequestSeries, mapSampleSeries, wasPodScrapedBetween, withAppPodNames } from './new-series.ts';
 
 /** A series without a point for this many scrape intervals has missed a scrape. */

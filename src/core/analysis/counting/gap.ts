@@ -9,13 +9,8 @@ import { listRequestSeries } from './new-series.ts';
 
 /** Marks the time since a saved metric's last sample as uncounted, unless the canary had no users in it. */
 export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
-  const {
-    traffic,
-    stage,
-    record,
-    effects: { savedAt },
-    promotion,
-  } = saved;
+  const { traffic, stage, record, promotion } = saved;
+  const { savedAt } = saved.effects;
   const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metrics !== 'off';
   if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.desired))) return metric;
   const findGapStart = (version: VersionRole): Ms => {

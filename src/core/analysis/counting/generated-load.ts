@@ -1,6 +1,7 @@
 // Requests that the `load` input generates are not user traffic, so they are subtracted from the counters of the pods
 // that served them.
 
+import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { GeneratedRequest } from '../../../base/model/load.ts';
 import {
   FAILED_KEY,
@@ -15,7 +16,6 @@ import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.
 import { isHttpStatusOrZero } from '../../../base/promql/statuses.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import type { Cursors } from './increments.ts';
-import { isProbeRoute } from './routes.ts';
 
 interface GeneratedLoadOptions {
   readonly version: VersionRole;

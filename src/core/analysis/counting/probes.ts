@@ -1,6 +1,7 @@
 // Health probes, metrics scrapes and the action's smoke tests are not user traffic. If no route label separates them
 // from users, their expected number is subtracted. The kubelet probes each pod at a fixed period, whatever the weight.
 
+import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import {
   FAILED_KEY,
   parseRouteCountKey,
@@ -12,7 +13,6 @@ import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../
 import { getHttpStatusClass, isResponseStatus } from '../../../base/promql/statuses.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import type { Cursors } from './increments.ts';
-import { isProbeRoute } from './routes.ts';
 
 /** The last round of the `checks` input. Each check sent one request to one pod. */
 export interface SmokeTestRequests {

@@ -1,5 +1,6 @@
 // Merges the increments of single series into one set of counts per target and scrape, by route and status.
 
+import { isProbeRoute, MAX_NAMED_ROUTES, OTHER_ROUTES, readRouteFromLabels } from '../../../base/model/http-routes.ts';
 import {
   FAILED_KEY,
   LATENCY_SUM_KEY,
@@ -12,7 +13,6 @@ import { parseSeriesLabels, type Sample, type Series } from '../../../base/model
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { isHttpStatusOrZero, toGrpcCodeName } from '../../../base/promql/statuses.ts';
 import type { Increment } from './increments.ts';
-import { isProbeRoute, MAX_NAMED_ROUTES, OTHER_ROUTES, readRouteFromLabels } from './routes.ts';
 
 export type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 

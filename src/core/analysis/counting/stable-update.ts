@@ -6,7 +6,7 @@ import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type EventRate, scoreHigherRate } from '../comparison/poisson.ts';
-import { getVersionUnderTest } from '../metric-state.ts';
+import { getVersionUnderTest } from './metric-state.ts';
 
 /**
  * The period in which stable's pods are updated. Stable's series may still count requests to the old version until
@@ -39,11 +39,8 @@ export const findStableUpdateWindow = (
   metric: MetricState,
   version: VersionRole,
 ): StableUpdateWindow | null => {
-  const {
-    promotion: { committedAt },
-    stage,
-    plan,
-  } = rollout;
+  const { stage, plan } = rollout;
+  const { committedAt } = rollout.promotion;
   if (version !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
   if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
   // If the canary had all traffic, only requests that bypass the route reached the old version during the update. They

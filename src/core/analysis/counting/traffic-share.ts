@@ -3,9 +3,9 @@
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { MetricState } from '../../../base/model/rollout.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { NO_PENDING_SHARE } from '../metric-state.ts';
 import { sumScrapedRequestsAndFailures } from './counting.ts';
 import type { CountingGap } from './increments.ts';
+import { NO_PENDING_SHARE } from './metric-state.ts';
 
 const NO_TIME: Readonly<Record<VersionRole, Ms>> = { stable: 0, canary: 0 };
 

@@ -9,6 +9,7 @@ import type {
 } from '../../../base/model/forecast.ts';
 import type { Evidence } from '../../../base/model/metric.ts';
 import type { Calibration, Plan, PlannedAnalysis } from '../../../base/model/plan.ts';
+import { findDelayedMetricsProviderToAwait } from '../../../base/model/provider-delay.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { type BasisPoints, type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from '../comparison/evidence.ts';
@@ -19,7 +20,6 @@ import {
   getMetricCalibration,
 } from '../comparison/verdict.ts';
 import { DIRECT_SCRAPE_INTERVAL_MS } from '../counting/direct-scrape.ts';
-import { findDelayedMetricsProviderToAwait } from '../counting/planned-buckets.ts';
 import { listPodCountsPerScrapeInterval } from '../service/history.ts';
 import { withoutProbesInHistory } from '../service/user-history.ts';
 import { computeMinStepDuration } from '../thresholds/query-windows.ts';

@@ -2,7 +2,7 @@
 
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
-import { withoutEvidence } from '../metric-state.ts';
+import { withoutEvidence } from '../counting/metric-state.ts';
 import { hasOtherCauseEnded } from './doubt.ts';
 
 /**

@@ -2,9 +2,9 @@
 // probe may send no request at all, so it is subtracted only if the history shows it: each pod always counted at least
 // the probes, and in most minutes nothing else.
 
+import { isHealthRoute, isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { CountedProbe, Signals } from '../../../base/model/signals.ts';
-import { isHealthRoute, isProbeRoute } from '../counting/routes.ts';
 import type { PodInterval } from './history.ts';
 import {
   doRequestsAlwaysCoverProbes,

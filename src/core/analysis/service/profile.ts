@@ -8,7 +8,7 @@ import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isSlowNow } from '../comparison/slowdown.ts';
 import { measureRoutedShare } from '../comparison/unanswered.ts';
-import { getVersionUnderTest } from '../metric-state.ts';
+import { getVersionUnderTest } from '../counting/metric-state.ts';
 
 /** With fewer requests on cold pods, a warm-up could go unnoticed. */
 const MIN_COLD_REQUESTS = 30;

@@ -1,9 +1,10 @@
 // Infers from stable's history which probes the app counts, and removes them from that history.
+
+import { isProbeRoute, readRouteFromLabels } from '../../../base/model/http-routes.ts';
 import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from '../counting/new-series.ts';
-import { isProbeRoute, readRouteFromLabels } from '../counting/routes.ts';
 import { listPodCountsPerScrapeInterval, type PodInterval } from './history.ts';
 
 /**

@@ -4,7 +4,7 @@ import type { OpenReading, WarmUp } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { getVersionUnderTest } from '../metric-state.ts';
+import { getVersionUnderTest } from '../counting/metric-state.ts';
 
 /** Every pod gets this long to warm up. After that, a severe slowdown can fail the analysis. */
 const MIN_WARM_UP_MS: Ms = 30_000;

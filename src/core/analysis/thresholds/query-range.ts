@@ -14,7 +14,7 @@ import {
   type RangeSelector,
 } from '../../../base/promql/ranges.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { getVersionUnderTest } from '../metric-state.ts';
+import { getVersionUnderTest } from '../counting/metric-state.ts';
 
 const parseMetricPromql = ({ query, provider, endpoint }: MeasuredSpec): Expression | null =>
   provider === undefined && endpoint === undefined ? parsePromql(query) : null;

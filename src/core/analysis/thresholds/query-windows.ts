@@ -2,9 +2,9 @@
 
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import { computeMinHoldForProviderDelay } from '../../../base/model/provider-delay.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { computeMinHoldForProviderDelay } from '../counting/planned-buckets.ts';
 
 /** A point is stamped with the start of its scrape, but can only be queried after the scrape has finished. */
 const INGESTION_DELAY_MS: Ms = 1_000;

@@ -8,9 +8,8 @@ import type { Target } from '../../../base/model/target.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatNumber, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../base/util/units.ts';
-import { listRequestSeries } from '../../analysis/counting/new-series.ts';
-import { sumCounterIncreases } from '../../analysis/service/stable-failures.ts';
-import { withoutProbesInHistory } from '../../analysis/service/user-history.ts';
+import { listRequestSeries, withoutProbesInHistory } from '../../analysis/history.ts';
+import { sumCounterIncreases } from '../../analysis/samples.ts';
 
 /** The measured rate of requests that reach stable without passing through the route. */
 export interface BypassTraffic {

@@ -5,7 +5,7 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { withoutEvidence } from '../../analysis/metric-state.ts';
+import { withoutEvidence } from '../../analysis/samples.ts';
 import { formatUntilGate } from './gates.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { enterPhase, enterStageByName } from './stage.ts';

@@ -2,7 +2,7 @@
 // this state needs: writes, polls, metric queries, saves and timers.
 
 import type { Reason } from '../../../base/model/reason.ts';
-import type { Rollout } from '../../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
@@ -25,14 +25,7 @@ import { findFailureAfterPromotion } from './phases/verify-stable.ts';
 import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
 import { findBlockedRecheckReason, findDoubtToRecheck, finishRecheck, startRecheck } from './recheck.ts';
 import { recordRolloutEvent } from './record.ts';
-import {
-  enterPhase,
-  enterStage,
-  enterStageByName,
-  findNextStageDefinition,
-  findStageDefinition,
-  isTerminalPhase,
-} from './stage.ts';
+import { enterPhase, enterStage, enterStageByName, findNextStageDefinition, findStageDefinition } from './stage.ts';
 import { advanceStepClock, isBlockedBySuspectMetric, listActiveWaits } from './step-clock.ts';
 import { isZeroWeightStep, wereAllMetricsQueriedInStage } from './step-gate.ts';
 import { updateStepRecord } from './steps.ts';
@@ -285,12 +278,8 @@ const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
 
 /** Adds a warning if traffic bypassed the route, or if a weight after the last step had errors or no analysis. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
-  const {
-    stage,
-    plan,
-    promotion,
-    record: { warnings },
-  } = rollout;
+  const { stage, plan, promotion } = rollout;
+  const { warnings } = rollout.record;
   if (promotion.isUndoing) return rollout;
   if (hasStageFlag(stage, 'awaitsUpdatedStable')) {
     const bypassWarning = describeBypassTraffic(rollout);

@@ -9,18 +9,23 @@ import {
   type TimeBuckets,
 } from '../../../base/model/buckets.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import {
+  findDelayedErrorCountProvider,
+  findDelayedMetricsProviderToAwait,
+} from '../../../base/model/provider-delay.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatDuration, formatTime } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { getFirstAnalysedTimeBucketStart, type MetricUpdate } from '../../analysis/counted.ts';
 import {
-  findDelayedErrorCountProvider,
-  findDelayedMetricsProviderToAwait,
-} from '../../analysis/counting/planned-buckets.ts';
-import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
+  getFirstAnalysedTimeBucketStart,
+  getVersionUnderTest,
+  type MetricUpdate,
+  markMetricWithoutData,
+  type SampleLookup,
+} from '../../analysis/samples.ts';
 
 // A metrics provider that aggregates data in time buckets reports each bucket only well after it has ended. Data that
 // cannot have arrived yet does not count as missing. The weight does not rise until the provider has reported the end

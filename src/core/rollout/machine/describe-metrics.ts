@@ -1,8 +1,8 @@
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { hasOnlyMeanLatency } from '../../analysis/comparison/slowdown.ts';
-import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { hasOnlyMeanLatency } from '../../analysis/figures.ts';
+import { getVersionUnderTest } from '../../analysis/samples.ts';
 import { describeStepLogErrors } from './logs.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 import { toStepMetric } from './steps.ts';

@@ -2,7 +2,7 @@ import { describeCheckKind } from '../../../base/model/checks.ts';
 import type { RolloutCommand } from '../../../base/model/command.ts';
 import { isWaitingForGroup } from '../../../base/model/group.ts';
 import type { JournalEntry } from '../../../base/model/journal.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { isTerminalPhase, type MetricState, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatDuration, formatPodCount, formatWeight } from '../../../base/util/format.ts';
@@ -15,7 +15,7 @@ import { describeStageStart, isStageLoggedAtDebugLevel } from './describe-stages
 import { isDrainConfirmed } from './drain.ts';
 import { describeLoadErrorRates } from './phases/load.ts';
 import { recordRolloutEvent } from './record.ts';
-import { findStageDefinition, isTerminalPhase } from './stage.ts';
+import { findStageDefinition } from './stage.ts';
 import { hasStepPassedWithoutData } from './steps.ts';
 import { isAwaitingApproval } from './waiting.ts';
 
@@ -92,12 +92,8 @@ export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => 
 };
 
 const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
-  const {
-    stage,
-    control: { paused },
-    plan,
-    step,
-  } = rollout;
+  const { stage, plan, step } = rollout;
+  const { paused } = rollout.control;
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
   if (isAwaitingApproval(rollout)) return 'waiting for approval';
   if (isWaitingForGroup(rollout)) return 'waiting for the other Deployments';

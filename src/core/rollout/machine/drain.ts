@@ -1,6 +1,6 @@
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts';
+import { computeScrapedPodShare } from '../../analysis/samples.ts';
 import { getIdleScrapesNeededForDrain, shouldReadDrainCounters } from './drain-counters.ts';
 
 /**

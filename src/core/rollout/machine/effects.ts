@@ -1,10 +1,16 @@
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
-import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../../base/model/rollout.ts';
+import {
+  type Effect,
+  isTerminalPhase,
+  RETRY_NEVER,
+  type Rollout,
+  type WriteIntent,
+} from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { getRecheckDurationMs } from '../../analysis/recheck/doubt.ts';
-import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
+import { getRecheckDurationMs } from '../../analysis/recheck.ts';
+import { computeMinStepDuration } from '../../analysis/timing.ts';
 import { getDrainDeadline } from './drain.ts';
 import { getLogsPeriodStart, getLogsReadDueTime } from './logs.ts';
 import { computeCanaryShareOfLoadTest, shouldSendLoadTestRequests } from './phases/load.ts';
@@ -15,7 +21,7 @@ import { getPollDueTime, needsClusterPoll, selectClusterPollDetailLevel } from '
 import { findDueMetricsQuery, listQueryWakeUpTimes } from './query-schedule.ts';
 import { SAVE_RETRY_MS } from './record.ts';
 import { getAutoscalerResizeDueTime, getReplicasForFullLoad } from './sizing.ts';
-import { findStageDefinition, getStageChangeTime, isTerminalPhase } from './stage.ts';
+import { findStageDefinition, getStageChangeTime } from './stage.ts';
 import { getEarliestAnalysisTime, isStepClockStopped } from './step-gate.ts';
 
 // Decides which effects a rollout needs at the moment: writes, polls, metric queries, saves and timers.
@@ -190,11 +196,8 @@ const scheduleLogsRead = (rollout: Rollout, now: Ms): Rollout => {
  * other event.
  */
 const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
-  const {
-    stage,
-    plan,
-    control: { paused, approval },
-  } = rollout;
+  const { stage, plan } = rollout;
+  const { paused, approval } = rollout.control;
   const { timings, policy } = plan;
   const stageTimeoutMs = findStageDefinition(rollout)?.deadlineMs(plan) ?? 0;
   const changedAt = getStageChangeTime(stage);

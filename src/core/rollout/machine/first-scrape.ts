@@ -2,13 +2,13 @@
 // load, and the two stages that return traffic to the updated stable.
 
 import type { Plan } from '../../../base/model/plan.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../../base/model/provider-delay.ts';
 import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
 import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { assessFirstResponsesAtFullLoad } from '../../analysis/comparison/full-load-responses.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
-import { getVersionUnderTest } from '../../analysis/metric-state.ts';
-import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
+import { getVersionUnderTest } from '../../analysis/samples.ts';
+import { computeMinStepDuration } from '../../analysis/timing.ts';
+import { assessFirstResponsesAtFullLoad } from '../../analysis/verdicts.ts';
 import { MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import {
   describeMissingStableRequests,

@@ -3,7 +3,7 @@
 
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatRate, formatRatio } from '../../../base/util/format.ts';
-import { addRequestCounts, computeFailureRatio } from '../../analysis/comparison/evidence.ts';
+import { addRequestCounts, computeFailureRatio } from '../../analysis/samples.ts';
 
 const MIN_ERROR_RATE_RISE = 0.1;
 const MIN_FAILURES = 20;

@@ -16,7 +16,7 @@ import {
   INITIAL_LOGS_STATE,
   LOG_READ_INTERVAL_MS,
   type LogsContext,
-} from '../../analysis/logs/compare-logs.ts';
+} from '../../analysis/logs.ts';
 
 /** A shorter rest of a step is not read, because the API selects log lines in whole seconds. */
 const MIN_FINAL_READ_MS: Ms = 2_000;
@@ -83,11 +83,8 @@ export const areLogsSuspect = (rollout: Rollout): boolean =>
 /** Returns why the logs keep the current step from ending, or null if they do not. */
 export const findLogsWait = (rollout: Rollout): Extract<Wait, { metric: string }> | null => {
   if (!canLogsAffectRollout(rollout)) return null;
-  const {
-    analysis: { logs },
-    stage,
-    plan,
-  } = rollout;
+  const { stage, plan } = rollout;
+  const { logs } = rollout.analysis;
   const { kind, explanation } = getLogsVerdict(rollout);
   const wait = { metric: LOGS_METRIC_NAME, why: `${LOGS_METRIC_NAME}: ${explanation}` };
   if (kind === 'held') return { kind: 'evidence', ...wait };
@@ -111,11 +108,8 @@ const NOT_COMPARED_VERDICT: MetricVerdict = {
 
 /** Returns the entry of `preset: logs` in the current step's record. The list is empty without that preset. */
 export const listLogsStepMetrics = (rollout: Rollout): readonly StepMetric[] => {
-  const {
-    plan,
-    step,
-    analysis: { logs = INITIAL_LOGS_STATE },
-  } = rollout;
+  const { plan, step } = rollout;
+  const { logs = INITIAL_LOGS_STATE } = rollout.analysis;
   if (plan.analysis.logs === undefined) return [];
   const isCompared = canCompareLogsAtWeight(plan.steps[step] ?? { weight: 0 });
   const { kind, evidenceScore, explanation } = isCompared ? getLogsVerdict(rollout) : NOT_COMPARED_VERDICT;

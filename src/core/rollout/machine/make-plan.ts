@@ -11,6 +11,7 @@ import type {
   Timings,
 } from '../../../base/model/plan.ts';
 import { toReplicaSteps } from '../../../base/model/pod-share.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../../base/model/provider-delay.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import type { AnalysisSpec, Spec, StepSpec } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -25,10 +26,9 @@ import {
   problem,
   type Result,
 } from '../../../base/util/units.ts';
-import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/comparison/verdict.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../analysis/counting/planned-buckets.ts';
-import { computeMetricWeights } from '../../analysis/service/calibration.ts';
-import { computeMinStepDuration } from '../../analysis/thresholds/query-windows.ts';
+import { computeMetricWeights } from '../../analysis/history.ts';
+import { computeMinStepDuration } from '../../analysis/timing.ts';
+import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdicts.ts';
 import { getLoadStageDurationMs } from './phases/load.ts';
 
 /** The facts that pre-flight gathered before the first write, from which the plan is built. */

@@ -5,40 +5,44 @@ import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatCount } from '../../../base/util/format.ts';
-import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { isBaselineStep, withBaselineVerdict } from '../../analysis/comparison/baseline.ts';
-import { countAnalysedSteps, getEvidenceStepIndex } from '../../analysis/comparison/comparing.ts';
-import { analyseMatchStep } from '../../analysis/comparison/match-step.ts';
-import { buildMetricInput } from '../../analysis/comparison/metric-input.ts';
-import { applyPresetChecksToVerdict } from '../../analysis/comparison/preset-verdicts.ts';
+import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { POD_NAME_PATTERN } from '../../analysis/figures.ts';
+import { withoutExpiredRecheckBaselines } from '../../analysis/recheck.ts';
 import {
-  applyUncountedErrorsToVerdict,
-  trackUncountedServerErrors,
-} from '../../analysis/comparison/uncounted-errors.ts';
-import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/comparison/verdict.ts';
-import { POD_NAME_PATTERN } from '../../analysis/comparison/verdict-text.ts';
-import { type MetricUpdate, updateCounterMetric } from '../../analysis/counted.ts';
-import { countObservedCanaryPods, recordObservedContainerInstances } from '../../analysis/counting/counting.ts';
-import { getDirectScrapeInterval } from '../../analysis/counting/direct-scrape.ts';
-import { excludeEarlierCanarySamples } from '../../analysis/counting/earlier-canary.ts';
-import { withoutOtherVersionPods } from '../../analysis/counting/pod-filter.ts';
-import {
+  addMeasurementToTimeline,
+  countObservedCanaryPods,
   describeUnusableSample,
+  excludeEarlierCanarySamples,
   getVersionUnderTest,
+  type MetricUpdate,
   markMetricWithoutData,
+  meetsProratedMinimum,
+  preferShortenedRangeSample,
+  recordObservedContainerInstances,
   type SampleLookup,
-} from '../../analysis/metric-state.ts';
-import { withoutExpiredRecheckBaselines } from '../../analysis/recheck/expiry.ts';
-import { withLearnedDispersion } from '../../analysis/service/dispersion-learning.ts';
-import { withMeasuredServiceProfile } from '../../analysis/service/profile.ts';
-import { meetsProratedMinimum, preferShortenedRangeSample } from '../../analysis/thresholds/query-range.ts';
+  trackUncountedServerErrors,
+  updateCounterMetric,
+  withLearnedDispersion,
+  withMeasuredServiceProfile,
+  withoutOtherVersionPods,
+} from '../../analysis/samples.ts';
+import { getDirectScrapeInterval } from '../../analysis/timing.ts';
 import {
+  analyseMatchStep,
+  analyseMetrics,
   analyseThresholdMetric,
+  applyPresetChecksToVerdict,
+  applyUncountedErrorsToVerdict,
+  buildMetricInput,
   checkValueAgainstThresholds,
+  countAnalysedSteps,
   explainBreachCausedByOldVersion,
-} from '../../analysis/thresholds/threshold.ts';
-import { addMeasurementToTimeline } from '../../analysis/timeline.ts';
-import { getOtherVersion } from '../../analysis/versions.ts';
+  getEvidenceStepIndex,
+  getMetricCalibration,
+  isBaselineStep,
+  type MetricInput,
+  withBaselineVerdict,
+} from '../../analysis/verdicts.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
 
 /** Records the samples of one query in the state of their metrics, and updates the verdicts. */
@@ -242,11 +246,8 @@ const getRetryAfterMs = (samples: readonly Sample[]): Ms =>
 
 /** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
 const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
-  const {
-    plan,
-    analysis: { metrics, suspectedMs },
-    step,
-  } = rollout;
+  const { plan, step } = rollout;
+  const { metrics, suspectedMs } = rollout.analysis;
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;

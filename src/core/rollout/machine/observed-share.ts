@@ -6,8 +6,7 @@ import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatCount, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
-import { computeMeasuredShare } from '../../analysis/counting/measured-share.ts';
-import { computeScrapedPodShare } from '../../analysis/counting/step-traffic.ts';
+import { computeMeasuredShare, computeScrapedPodShare } from '../../analysis/samples.ts';
 
 /**
  * The fewest requests that are enough to reveal a serious fault in a version. If this many were expected and none

@@ -6,8 +6,14 @@ import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { describeOomKill, findCanaryOnlyOomKill, recordOomKills } from '../../analysis/pods/oom-kills.ts';
-import { findPodHealthRollbackReason, INITIAL_PODS_STATE, updatePodHealthEvidence } from '../../analysis/pods/pods.ts';
+import {
+  describeOomKill,
+  findCanaryOnlyOomKill,
+  findPodHealthRollbackReason,
+  INITIAL_PODS_STATE,
+  recordOomKills,
+  updatePodHealthEvidence,
+} from '../../analysis/pods.ts';
 import { CANARY_FAILURE_CODES } from './held-canary.ts';
 
 /**
@@ -81,12 +87,8 @@ export const recordObservedPods = (rollout: Rollout, { health, ...observation }:
  * reads them before the promotion begins.
  */
 export const needsFinalPodPoll = (rollout: Rollout): boolean => {
-  const {
-    analysis: { pods },
-    plan,
-    step,
-    stage,
-  } = rollout;
+  const { plan, step, stage } = rollout;
+  const { pods } = rollout.analysis;
   if (
     pods === undefined ||
     !hasStageFlag(stage, 'holdsStep') ||
@@ -100,10 +102,8 @@ export const needsFinalPodPoll = (rollout: Rollout): boolean => {
 
 /** True if the next poll must also read the pods. */
 export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
-  const {
-    analysis: { pods },
-    stage,
-  } = rollout;
+  const { stage } = rollout;
+  const { pods } = rollout.analysis;
   if (pods === undefined) return false;
   // A rollback reads the pods only after the traffic has returned, so that it is not delayed.
   if (mayOomKillExplainRollback(rollout)) return stage.name === 'drain' && (pods.needsRead || pods.at < stage.since);
@@ -121,21 +121,16 @@ export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
 
 /** Returns a failure if a canary container was OOM-killed and stable's was not. This applies from the pod's start. */
 export const checkOomKill = (rollout: Rollout): Reason | null => {
-  const {
-    analysis: { pods },
-    plan,
-    phase,
-  } = rollout;
+  const { plan, phase } = rollout;
+  const { pods } = rollout.analysis;
   if (pods === undefined || !isPodAnalysisActive(rollout) || plan.analysis.pods !== 'decide') return null;
   const kill = findCanaryOnlyOomKill(pods);
   return kill === null ? null : buildOomKillReason(kill, phase === 'preparing' ? 'canary-not-ready' : 'metric-failed');
 };
 
 export const checkPodAnalysis = (rollout: Rollout): Reason | null => {
-  const {
-    analysis: { pods },
-    plan,
-  } = rollout;
+  const { plan } = rollout;
+  const { pods } = rollout.analysis;
   const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.analysis.pods === 'decide';
   const why = canFailRollout ? findPodHealthRollbackReason(pods, plan.analysis) : null;
   return why === null ? null : { code: 'metric-failed', metric: PODS_METRIC_NAME, text: `${PODS_METRIC_NAME}: ${why}` };

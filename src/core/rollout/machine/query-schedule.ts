@@ -5,8 +5,8 @@ import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { SampleRequest } from '../../../base/model/sample.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { isBaselineStep, usesStableBaseline } from '../../analysis/comparison/baseline.ts';
-import { getMinRateWindowMs } from '../../analysis/thresholds/query-windows.ts';
+import { getMinRateWindowMs } from '../../analysis/timing.ts';
+import { isBaselineStep, usesStableBaseline } from '../../analysis/verdicts.ts';
 import {
   getBypassTrafficQueryDueTime,
   getBypassTrafficQueryRangeStart,

@@ -45,10 +45,8 @@ const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation,
  * be synced. Only a revert, `abort`, an expired `hold` or a halt ends that wait.
  */
 const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
-  const {
-    reason,
-    promotion: { haltReason },
-  } = rollout;
+  const { reason } = rollout;
+  const { haltReason } = rollout.promotion;
   if (observation.progress?.kind === 'done' && (reason === null || !wasUpdatedStableRejected(rollout)))
     return finishPromotion(rollout, now);
   const { stable } = observation;

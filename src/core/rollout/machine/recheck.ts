@@ -1,14 +1,13 @@
 // Starts and ends a recheck, in which the canary's weight is 0 to see whether a symptom follows the weight.
 
 import type { Reason } from '../../../base/model/reason.ts';
-import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
-import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
+import { type Doubt, MAX_OVERLOAD_RETURN_MS, type Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { resetMetricForNewStep, withoutEvidence } from '../../analysis/metric-state.ts';
-import { canRecheck } from '../../analysis/recheck/doubt.ts';
+import { canRecheck } from '../../analysis/recheck.ts';
+import { resetMetricForNewStep, withoutEvidence } from '../../analysis/samples.ts';
 import { findFinishedRecheck } from './phases/recheck.ts';
 import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { enterStageByName } from './stage.ts';

@@ -1,18 +1,17 @@
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../../base/model/rollout.ts';
+import { isTerminalPhase, type OpenPhase, type Rollout, type UnanalysedPeriod } from '../../../base/model/rollout.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { withImageDigests } from '../../../base/stored/earlier-versions.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { withoutRecentScrapes } from '../../analysis/comparison/comparing.ts';
-import { withUncountedGap } from '../../analysis/counting/gap.ts';
+import { withoutRecentScrapes, withUncountedGap } from '../../analysis/samples.ts';
 import { canUndoPromotion } from './commands.ts';
 import { disableKeepingFailedCanary } from './held-canary.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
 import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { extendCheckDeadlines } from './phases/workflows.ts';
-import { createStageState, enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
+import { createStageState, enterPhase, enterStageByName } from './stage.ts';
 
 /**
  * Prepares a saved rollout to run again. No effects are open, and the stage restarts with a new poll of the cluster.

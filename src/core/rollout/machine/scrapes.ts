@@ -4,15 +4,14 @@ import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
-import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
-import { getVersionUnderTest } from '../../analysis/metric-state.ts';
+import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { getVersionUnderTest } from '../../analysis/samples.ts';
 import {
   computeFirstQueryDelay,
   findScrapeRequirement,
   type HoldStep,
   type ScrapeRequirement,
-} from '../../analysis/thresholds/query-windows.ts';
-import { getOtherVersion } from '../../analysis/versions.ts';
+} from '../../analysis/timing.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 
 // A metric query reflects a new weight only once every pod has been scraped since the weight was set. Waiting a fixed

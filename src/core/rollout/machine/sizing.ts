@@ -7,12 +7,10 @@ import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
-import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
+import { MIN_REPLICAS_PATH, type PinnedAutoscaler, type Target } from '../../../base/model/target.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-
-export const MIN_REPLICAS_PATH = '/spec/minReplicas';
 
 /** Returns the spec of the canary's copy of the HorizontalPodAutoscaler, or null if the canary has none. */
 const findCanaryAutoscalerSpec = ({ copiedResources }: Target): UnknownRecord | null => {

@@ -1,13 +1,5 @@
 import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
-import type {
-  Effect,
-  Phase,
-  Rollout,
-  Stage,
-  StageName,
-  StepRecord,
-  TerminalPhase,
-} from '../../../base/model/rollout.ts';
+import type { Effect, Phase, Rollout, Stage, StageName, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -17,7 +9,7 @@ import {
   listAnalysedLatencyBounds,
   NO_COMPARISON_STATE,
   resetMetricForNewStep,
-} from '../../analysis/metric-state.ts';
+} from '../../analysis/samples.ts';
 import { shouldReadDrainCounters } from './drain-counters.ts';
 import { preparingStages } from './phases/preparing.ts';
 import { getCurrentPlannedStep, progressingStages } from './phases/progressing.ts';
@@ -25,21 +17,17 @@ import { fallbackToCanaryStages, promotingStages } from './phases/promoting.ts';
 import { rollbackStages } from './phases/rolling-back.ts';
 import type { StageDefinition } from './phases/stage-definition.ts';
 
-const NO_STAGES: readonly StageDefinition[] = [];
-
 /** The stages of each phase, in order. */
 const STAGES_BY_PHASE: Readonly<Record<Phase, readonly StageDefinition[]>> = {
   preparing: preparingStages,
   progressing: progressingStages,
   promoting: [...promotingStages, ...fallbackToCanaryStages],
   'rolling-back': rollbackStages,
-  promoted: NO_STAGES,
-  'rolled-back': NO_STAGES,
-  halted: NO_STAGES,
-  left: NO_STAGES,
+  promoted: [],
+  'rolled-back': [],
+  halted: [],
+  left: [],
 };
-
-export const isTerminalPhase = (phase: Phase): phase is TerminalPhase => STAGES_BY_PHASE[phase] === NO_STAGES;
 
 export const findStageDefinition = (rollout: Rollout): StageDefinition | null =>
   STAGES_BY_PHASE[rollout.phase].find(({ name }) => name === rollout.stage.name) ?? null;

@@ -2,7 +2,7 @@ import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../base/model/traffic.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { createMetricState, listAnalysedLatencyBounds } from '../../analysis/metric-state.ts';
+import { createMetricState, listAnalysedLatencyBounds } from '../../analysis/samples.ts';
 import { preparingStages } from './phases/preparing.ts';
 import { createStageState, enterStage } from './stage.ts';
 

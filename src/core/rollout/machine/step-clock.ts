@@ -1,11 +1,10 @@
 // Counts how long a step has held its weight, and lists the waits that delay it.
 
-import type { Rollout, Wait } from '../../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout, type Wait } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
-import { isTerminalPhase } from './stage.ts';
 import { hasSuspectMetric, isStepClockStopped, listReasonsStepMustWait, listSuspectMetricWaits } from './step-gate.ts';
 import { isAwaitingApproval } from './waiting.ts';
 
@@ -27,9 +26,7 @@ const listMetricWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
 /** Lists the reasons why the rollout is waiting at the moment, for the log and the reports. */
 export const listActiveWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
   if (isTerminalPhase(rollout.phase)) return [];
-  const {
-    control: { paused, approval },
-  } = rollout;
+  const { paused, approval } = rollout.control;
   const waits = [...listMetricWaits(rollout, now)];
   if (paused !== null) waits.push({ kind: 'paused', ...paused });
   if (approval !== null && isAwaitingApproval(rollout)) waits.push({ kind: 'approval', since: approval.since });

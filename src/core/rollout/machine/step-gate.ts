@@ -7,7 +7,7 @@ import type { MetricState, Rollout, Wait } from '../../../base/model/rollout.ts'
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { getLastRecheckEnd } from '../../analysis/recheck/doubt.ts';
+import { getLastRecheckEnd } from '../../analysis/recheck.ts';
 import {
   describeMissingProviderData,
   getProviderDataReadyTime,

@@ -4,11 +4,9 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { VerificationLevel } from '../../../base/model/traffic.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { formatTime } from '../../../base/util/format.ts';
-import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { addRequestCounts, computeFailureRatio, sanitiseCounts } from '../../analysis/comparison/evidence.ts';
-import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency } from '../../analysis/comparison/slowdown.ts';
-import { getVersionUnderTest } from '../../analysis/metric-state.ts';
-import { getOtherVersion } from '../../analysis/versions.ts';
+import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency } from '../../analysis/figures.ts';
+import { addRequestCounts, computeFailureRatio, getVersionUnderTest, sanitiseCounts } from '../../analysis/samples.ts';
 import { listLogsStepMetrics } from './logs.ts';
 import { computeObservedShare, estimateTrafficShare } from './observed-share.ts';
 

@@ -5,7 +5,7 @@ import type { Reason } from '../../../base/model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../../base/model/rollout.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { isBaselineStep, usesStableBaseline } from '../../analysis/comparison/baseline.ts';
+import { isBaselineStep, usesStableBaseline } from '../../analysis/verdicts.ts';
 
 /**
  * Returns the metrics that compare the canary with stable's requests from before the selector switch. Dry-run metrics

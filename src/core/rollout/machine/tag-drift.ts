@@ -106,12 +106,8 @@ const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests =
  * they are the same build or cannot be compared. Later polls then need not read the nodes again to check them.
  */
 export const recordAnalysedDigests = (rollout: Rollout, observation: Observation): Rollout => {
-  const {
-    analysis: { imageDigests },
-    phase,
-    stage,
-    promotion,
-  } = rollout;
+  const { phase, stage, promotion } = rollout;
+  const { imageDigests } = rollout.analysis;
   const { canary, health, progress } = observation;
   // No digests are recorded until the `canary` stage is done, because until then the user's own canary Deployment has
   // pods of its old version.
@@ -157,11 +153,8 @@ const INCOMPARABLE_REASON_TEXT: Readonly<Record<IncomparableReason, string>> = {
  * reason.
  */
 export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
-  const {
-    stage,
-    observation,
-    record: { warnings },
-  } = rollout;
+  const { stage, observation } = rollout;
+  const { warnings } = rollout.record;
   if (!hasStageFlag(stage, 'awaitsUpdatedStable') || observation === null) return rollout;
   const images = listUnanalysedImages(observation.stable, observation, rollout.analysis.imageDigests);
   const newWarnings: string[] = [];

@@ -1,5 +1,6 @@
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../../../base/model/rollout.ts';
+import { isTerminalPhase } from '../../../base/model/rollout.ts';
 import { findRouterNeedForReadyStablePod, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -8,7 +9,7 @@ import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isUpdatedStableAtFault } from './phases/in-place.ts';
 import { hasHaltedAfterCleanup } from './phases/verify-stable.ts';
 import { isHelmUpgradeInProgress } from './phases/whole-release.ts';
-import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
+import { enterPhase, enterStageByName } from './stage.ts';
 import { updateStepRecord } from './steps.ts';
 
 /**

@@ -18,12 +18,8 @@ export const recordWholeReleaseProgress = (
   notes: readonly string[],
   now: Ms,
 ): Rollout => {
-  const {
-    plan,
-    stage,
-    effects: { revision },
-    record,
-  } = rollout;
+  const { plan, stage, record } = rollout;
+  const { revision } = rollout.effects;
   const updatedRollout: Rollout = updateRollout(rollout, {
     wholeRelease: progress,
     plan: template === undefined ? plan : { ...plan, target: { ...plan.target, template } },

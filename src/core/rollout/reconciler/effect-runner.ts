@@ -1,14 +1,12 @@
 // Runs the effects and the background watches of one Deployment's rollout, and logs its progress.
 
-import type { Effect, Rollout } from '../../../base/model/rollout.ts';
+import { EMPTY_CACHE } from '../../../base/kube/objects/objects.ts';
+import { type Effect, isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
-import { isTerminalPhase } from '../machine/stage.ts';
 import type { ReconcileContext } from './context.ts';
 import { createLoadGenerator } from './load.ts';
-import { EMPTY_CACHE } from './observe.ts';
 import { createProgressLogger } from './progress-log.ts';
-import type { LoopState } from './run-effect.ts';
-import { runEffectSafely } from './run-effect.ts';
+import { type LoopState, runEffectSafely } from './run-effect.ts';
 import { watchCanaryReadyPods } from './watch-canary.ts';
 import { superviseWatchdog } from './watchdog.ts';
 

@@ -1,6 +1,9 @@
 // Handles the first release, when the Deployment does not exist yet. The action creates the Deployment, waits for it,
 // and deletes it again if it does not become ready. No state is saved. A label on the Deployment lets the next run
 // finish the work of a lost runner.
+
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
+import { retryUntilOk, sleepIgnoringCancellation } from '../../../base/calls/retry.ts';
 import type { Finding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import {
@@ -20,6 +23,7 @@ import {
   createListRef,
   createObjectRef,
   DEPLOYMENT,
+  EMPTY_CACHE,
   formatObjectRef,
   getCachedList,
   getCachedObject,
@@ -32,7 +36,7 @@ import {
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
 import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
-import type { FirstRelease, ReleaseSubject } from '../../../base/model/outcome.ts';
+import { type FirstRelease, type JobResult, type ReleaseSubject, toJobResult } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import { buildRejectedRunOutcome } from '../../../base/model/rejection.ts';
 import type { Spec } from '../../../base/model/spec.ts';
@@ -44,10 +48,7 @@ import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { JobDependencies } from './context.ts';
 import { type LockLossCheck, releaseLock, runWhileHoldingLease } from './lease.ts';
-import { EMPTY_CACHE, readObjectsIntoCache } from './observe.ts';
 import { readFailedPodStatesAndLogs } from './pod-notes.ts';
-import { retryUntilOk, sleepIgnoringCancellation } from './retry.ts';
-import { type JobResult, toJobResult } from './run-to-end.ts';
 
 /** A first release that has passed pre-flight. Its Deployment does not exist yet. */
 export interface PreparedFirstRelease {

@@ -108,13 +108,8 @@ export const findMissingJobManifest = (
   { jobs = [] }: Pick<JobCheckContext, 'jobs'>,
   rollout: Rollout,
 ): string | null => {
-  const {
-    plan,
-    step,
-    phase,
-    control,
-    checks: { workflows = [] },
-  } = rollout;
+  const { plan, step, phase, control } = rollout;
+  const { workflows = [] } = rollout.checks;
   if (
     ![phase, control.reopensAs].some(
       (candidatePhase) => candidatePhase === 'preparing' || candidatePhase === 'progressing',

@@ -1,4 +1,6 @@
 // Reads and writes the `last-release` annotation on stable.
+
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
 import { buildAddOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
 import {
   buildLastRollbackFields,
@@ -21,7 +23,6 @@ import type { Target } from '../../../base/model/target.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { ReconcileContext } from './context.ts';
-import { readObjectsIntoCache } from './observe.ts';
 
 const READ_TIMEOUT_MS: Ms = 10_000;
 

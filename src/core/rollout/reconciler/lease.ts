@@ -1,9 +1,9 @@
 // Holds the rollout's lock: renews its Lease, detects its loss, and releases it.
 
+import { retryUntilOk } from '../../../base/calls/retry.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { type Ms, ok, problem } from '../../../base/util/units.ts';
 import type { ReconcileContext } from './context.ts';
-import { retryUntilOk } from './retry.ts';
 
 const RENEW_INTERVAL_MS: Ms = 10_000;
 const RENEW_RETRY_MS: Ms = 2_000;

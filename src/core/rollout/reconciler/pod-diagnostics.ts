@@ -1,3 +1,4 @@
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
 import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects/objects.ts';
 import type { PodNote } from '../../../base/model/outcome.ts';
 import {
@@ -8,10 +9,9 @@ import {
 } from '../../../base/model/pod-diagnostics.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
-import { groupCanaryLogErrors } from '../../analysis/logs/error-groups.ts';
+import { groupCanaryLogErrors } from '../../analysis/logs.ts';
 import type { ReconcileContext } from './context.ts';
 import { listFailedJobCheckPods } from './jobs.ts';
-import { readObjectsIntoCache } from './observe.ts';
 import { listContainerStates, readFailedPodStatesAndLogs, sortPodsWorstFirst } from './pod-notes.ts';
 
 const LOG_LIMITS = { pods: 3, containers: 2, lines: 5_000 } as const;

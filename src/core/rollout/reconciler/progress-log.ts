@@ -1,4 +1,4 @@
-import type { JournalEntry } from '../../../base/model/journal.ts';
+import { HEARTBEAT_INTERVAL_MS, type JournalEntry } from '../../../base/model/journal.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -6,7 +6,6 @@ import type { Ms } from '../../../base/util/units.ts';
 import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';
 import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
 
-export const HEARTBEAT_INTERVAL_MS: Ms = 60_000;
 /**
  * The periodic heartbeat log line is delayed by this much if a step is about to end, because the line that ends the
  * step shows the same numbers.

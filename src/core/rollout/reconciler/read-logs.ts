@@ -9,8 +9,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asString } from '../../../base/util/shape.ts';
 import { type Ms, ok, problem, type Result, type VersionRole } from '../../../base/util/units.ts';
-import { MAX_PODS_PER_READ } from '../../analysis/logs/compare-logs.ts';
-import { computeSinceSeconds, countNewLogErrors, MAX_LINES_PER_READ } from '../../analysis/logs/count-errors.ts';
+import { computeSinceSeconds, countNewLogErrors, MAX_LINES_PER_READ, MAX_PODS_PER_READ } from '../../analysis/logs.ts';
 import type { ReconcileContext } from './context.ts';
 
 const MAX_CONTAINERS_PER_POD = 2;

@@ -1,17 +1,13 @@
 import type { RolloutCommand } from '../../../base/model/command.ts';
 import { listMembers } from '../../../base/model/group.ts';
-import type { Rollout } from '../../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { createMailbox } from '../../../base/util/mailbox.ts';
-import type { MemberEvent } from '../machine/group/decide.ts';
-import { applyMemberEvent } from '../machine/group/decide.ts';
+import { applyMemberEvent, type MemberEvent } from '../machine/group/decide.ts';
 import { combineMembers } from '../machine/group/view.ts';
 import { recordRolloutEvent } from '../machine/record.ts';
-import { isTerminalPhase } from '../machine/stage.ts';
-import type { ReconcileContext } from './context.ts';
-import { getMemberContext } from './context.ts';
-import type { EffectRunner } from './effect-runner.ts';
-import { startEffectRunner } from './effect-runner.ts';
+import { getMemberContext, type ReconcileContext } from './context.ts';
+import { type EffectRunner, startEffectRunner } from './effect-runner.ts';
 import { checkLockAfterSuspension, renewLeaseUntilAborted } from './lease.ts';
 import { withSharedSaves } from './shared-save.ts';
 

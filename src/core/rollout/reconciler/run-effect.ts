@@ -1,6 +1,7 @@
 // Performs the effects that the state machine opens, and turns their results into events.
 
-import type { ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
+import { mergeCaches, type ObjectCache } from '../../../base/kube/objects/objects.ts';
 import { isJobCheck } from '../../../base/model/checks.ts';
 import type { Effect, Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
@@ -15,13 +16,7 @@ import { giveBackFields, shouldGiveBackFields } from './give-back-fields.ts';
 import { pollJobCheck } from './jobs.ts';
 import { isLockStillValid } from './lease.ts';
 import type { LoadGenerator } from './load.ts';
-import {
-  buildClusterPollResult,
-  listObjectsToPoll,
-  mergeCaches,
-  readNodesIfDigestsDiffer,
-  readObjectsIntoCache,
-} from './observe.ts';
+import { buildClusterPollResult, listObjectsToPoll, readNodesIfDigestsDiffer } from './observe.ts';
 import { readLogErrorCounts } from './read-logs.ts';
 import { bindMetricQueries, type RawQueryMode, treatScaledToZeroAsIdle } from './sampling.ts';
 import { runSmokeTests } from './smoke.ts';

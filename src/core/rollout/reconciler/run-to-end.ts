@@ -2,32 +2,21 @@
 
 import type { RequestedCheck } from '../../../base/model/checks.ts';
 import { listMembers } from '../../../base/model/group.ts';
-import type { RunOutcome } from '../../../base/model/outcome.ts';
+import type { JobResult } from '../../../base/model/outcome.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
-import type { PodNote } from '../../../base/ports/reporter.ts';
 import type { LockHolder, StateStore } from '../../../base/ports/state-store.ts';
 import { withMessagesOfAllMembers } from '../machine/group/view.ts';
 import { getFailedCanaryExpiry } from '../machine/held-canary.ts';
 import { hasHaltedAfterCleanup } from '../machine/phases/verify-stable.ts';
-import type { JobDependencies, ReconcileContext } from './context.ts';
-import { getMemberContext } from './context.ts';
+import { getMemberContext, type JobDependencies, type ReconcileContext } from './context.ts';
 import { releaseLock } from './lease.ts';
 import { collectPodReport, type PodReport } from './pod-diagnostics.ts';
 import { runReconcileLoop } from './reconcile.ts';
 import { removeReservations } from './reservations.ts';
 import { removeWatchdog } from './watchdog.ts';
-
-/** How a job ended, with the states and last log lines of the pods that failed. */
-export interface JobResult {
-  readonly outcome: RunOutcome;
-  readonly pods: readonly PodNote[];
-}
-
-/** Wraps the outcome of a job that has no failed pods to report. */
-export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, pods: [] });
 
 /**
  * Runs the rollout until this job's part is over. It reports each milestone, collects the pods' logs if the rollout

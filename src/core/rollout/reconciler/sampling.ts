@@ -12,8 +12,7 @@ import type { Workload } from '../../../base/ports/workload.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
 import { buildScrapeTargetSelectors, hasVectorFallback } from '../../../base/promql/scrape-targets.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { getVersionUnderTest } from '../../analysis/metric-state.ts';
-import { shortenQueryRanges } from '../../analysis/thresholds/query-range.ts';
+import { getVersionUnderTest, shortenQueryRanges } from '../../analysis/samples.ts';
 
 const VERSIONS: readonly VersionRole[] = ['stable', 'canary'];
 

@@ -1,8 +1,11 @@
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
+import { retryUntilOk } from '../../../base/calls/retry.ts';
+import { EMPTY_CACHE } from '../../../base/kube/objects/objects.ts';
 import { buildStateObjectName } from '../../../base/kube/objects/state-name.ts';
 import type { RolloutCommand } from '../../../base/model/command.ts';
 import { getStateOwner, listMembers } from '../../../base/model/group.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { Observation, Rollout } from '../../../base/model/rollout.ts';
+import { isTerminalPhase, type Observation, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import type { Until } from '../../../base/model/spec.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -13,12 +16,9 @@ import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { combineMembers } from '../machine/group/view.ts';
 import type { Failover } from '../machine/phases/failover.ts';
 import { reopenSavedRollout } from '../machine/reopen.ts';
-import { isTerminalPhase } from '../machine/stage.ts';
 import { isStableUnableToTakeTraffic, startFailover } from '../machine/transitions.ts';
 import { getMemberContext, type JobDependencies, type ReconcileContext } from './context.ts';
 import { isLockStillValid, releaseLock } from './lease.ts';
-import { EMPTY_CACHE, readObjectsIntoCache } from './observe.ts';
-import { retryUntilOk } from './retry.ts';
 import { executeWriteIntent } from './write.ts';
 
 /** The time limit for acquiring the lock. A dead run's Lease is watched for its whole duration before it is taken. */

@@ -1,3 +1,4 @@
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
 import { buildJobPodsRef } from '../../../base/kube/objects/check-job.ts';
 import {
   createObjectRef,
@@ -14,7 +15,7 @@ import type { WatchdogHealth, WatchdogPods } from '../../../base/ports/watchdog.
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { buildPatchPointingCanaryServiceAtStable } from './fencing.ts';
-import { listObjectsToPoll, readObjectsIntoCache } from './observe.ts';
+import { listObjectsToPoll } from './observe.ts';
 
 const POLL_INTERVAL_MS: Ms = 30_000;
 const REQUEST_TIMEOUT_MS: Ms = 10_000;

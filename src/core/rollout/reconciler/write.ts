@@ -1,9 +1,11 @@
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
 import { buildTemporaryObjectDeleteRequest } from '../../../base/kube/objects/managed.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
   formatObjectRef,
   isListRef,
+  mergeCaches,
   type ObjectCache,
   type ObjectRef,
   type ReadRef,
@@ -32,7 +34,7 @@ import {
 import { findForeignRouteChange, type WrittenSplits } from './foreign-change.ts';
 import { withLastReleaseAnnotation } from './last-release.ts';
 import { adoptLateCreatedObjects, buildPatchesAdoptingEarlierRunObjects } from './late-objects.ts';
-import { findUnreadRoute, listObjectsToPoll, mergeCaches, readObjectsIntoCache } from './observe.ts';
+import { findUnreadRoute, listObjectsToPoll } from './observe.ts';
 import {
   findObjectBlockingCanaryRouteName,
   listOwnedRouterObjects,

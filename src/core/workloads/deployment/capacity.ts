@@ -1,11 +1,6 @@
 import type { PodSpec } from '../../../base/kube/objects/built-in.ts';
+import { type Deployment, resolveMaxUnavailableAndSurge } from '../../../base/kube/objects/deployment.ts';
 import { getCachedObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { getPodSpec } from '../../../base/kube/objects/pods.ts';
-import type { PeakResources } from '../../../base/model/outcome.ts';
-import type { Plan } from '../../../base/model/plan.ts';
-import type { Target } from '../../../base/model/target.ts';
-import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
-import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
 import {
   addResourceAmounts,
   computePodResources,
@@ -13,8 +8,13 @@ import {
   multiplyResourceAmounts,
   type PodResources,
   type ResourceAmounts,
-} from './read/pod-resources.ts';
-import { type Deployment, resolveMaxUnavailableAndSurge } from './read/shape.ts';
+} from '../../../base/kube/objects/pod-resources.ts';
+import { getPodSpec } from '../../../base/kube/objects/pods.ts';
+import type { PeakResources } from '../../../base/model/outcome.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import type { Target } from '../../../base/model/target.ts';
+import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
+import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
 
 /** The peak number of pods and resources that a rollout needs, including stable's. */
 export interface PeakDemand {

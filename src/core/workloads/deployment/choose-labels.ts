@@ -1,18 +1,23 @@
 // Chooses the labels that separate the canary's pods from stable's, and reports selectors that still overlap.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
+import type { Deployment } from '../../../base/kube/objects/deployment.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { LabelSelector, Labels } from '../../../base/kube/objects/selecting.ts';
-import { getServiceSelector, matchesLabelSelector } from '../../../base/kube/objects/selecting.ts';
+import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
+import {
+  getServiceSelector,
+  type LabelSelector,
+  type Labels,
+  listSelectorKeys,
+  matchesLabelSelector,
+  toLabelSelectorQuery,
+} from '../../../base/kube/objects/selecting.ts';
 import { isMetadataKeyExcludedFromCanary, withoutTrackingMetadata } from '../../../base/kube/objects/tracking.ts';
 import { buildCanaryDeploymentSelector, buildCanaryServiceSelector } from './canary/copy.ts';
-import type { Discovery } from './read/discovery.ts';
-import { isPodBeingDeleted, listDeploymentPods } from './read/discovery.ts';
+import { type Discovery, isPodBeingDeleted } from './read/discovery.ts';
 import type { LabelConstraints, RelabelResult, SelectorOwner } from './read/labels.ts';
 import { buildCanaryServiceName, CANARY_LABEL, findMinimalLabelChanges } from './read/labels.ts';
-import { listSelectorKeys, toLabelSelectorQuery } from './read/selectors.ts';
-import type { Deployment } from './read/shape.ts';
 
 /**
  * The Deployments, Services and pods whose selectors or labels must not overlap with the canary's. An existing object

@@ -3,24 +3,22 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import type { Deployment } from '../../../base/kube/objects/deployment.ts';
 import { buildAnnotationPointer } from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import {
   createObjectRef,
   findControllerOwnerRef,
   getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
+  type KubeObject,
   SCALED_OBJECT,
 } from '../../../base/kube/objects/objects.ts';
 import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../../base/model/target.ts';
-import { asRecord, asString } from '../../../base/util/shape.ts';
-import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
-import type { Discovery } from './read/discovery.ts';
-import { isCreatedByThisRollout } from './read/discovery.ts';
-import type { Deployment } from './read/shape.ts';
-import { omitKeys, toJson, toSanitizedLine } from './read/shape.ts';
-import { MAX_REPLICAS_PATH } from './scaling.ts';
+import { MAX_REPLICAS_PATH, MIN_REPLICAS_PATH } from '../../../base/model/target.ts';
+import { asRecord, asString, omitKeys, toJson } from '../../../base/util/shape.ts';
+import { type Discovery, isCreatedByThisRollout } from './read/discovery.ts';
 
 export interface AutoscalingPlan extends Pick<Target, 'hpa'> {
   readonly autoscaler: PinnedAutoscaler | null;

@@ -2,13 +2,14 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import type { Deployment } from '../../../base/kube/objects/deployment.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { getServiceSelector, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
 import { formatNameSuggestion } from '../../../base/util/name-suggestions.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Discovery, isCreatedByThisRollout, readNamespaceObjectsFromCache } from './read/discovery.ts';
-import { getServiceSelector, serviceSelectsLabels } from './read/selectors.ts';
-import { type Deployment, toSanitizedLine } from './read/shape.ts';
 
 const formatServiceNames = (services: readonly KubeObject[]): string =>
   services

@@ -1,4 +1,10 @@
+import { parseDeployment } from '../../../base/kube/objects/deployment.ts';
 import { createObjectRef, DEPLOYMENT, type Permission } from '../../../base/kube/objects/objects.ts';
+import {
+  hasReleasedVersion,
+  readReplicaSetTemplate,
+  withPodTemplate,
+} from '../../../base/kube/objects/pod-template.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
 import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
 import { buildMetricsServiceCopies } from './canary/metrics-services.ts';
@@ -16,8 +22,6 @@ import { findStableUpdateBlocker, planDeploymentStage } from './plan.ts';
 import { buildPodsRegexByVersion, buildVersionPodListRef } from './pods.ts';
 import { getDeploymentStageProgress } from './progress.ts';
 import { listNamespaceReadsForPreflight } from './read/discovery.ts';
-import { parseDeployment } from './read/shape.ts';
-import { hasReleasedVersion, readReplicaSetTemplate, withPodTemplate } from './read/template.ts';
 import { hasStableRequestedVersion, isVersionAlreadyRolledOut, resolveDeploymentTarget } from './resolve.ts';
 import { describeExternalAutoscalerChanges } from './scaling.ts';
 import { listSameNameWorkloadRefs } from './validate-stable.ts';

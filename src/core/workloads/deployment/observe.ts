@@ -1,6 +1,11 @@
 // Reads the status of stable and of the canary, including the image digests that their pods are running.
 import { asBuiltInKind, type ContainerStatus } from '../../../base/kube/objects/built-in.ts';
 import { findStatusCondition } from '../../../base/kube/objects/conditions.ts';
+import {
+  type Deployment,
+  findDeploymentConditionMessage,
+  isDeploymentRolledOut,
+} from '../../../base/kube/objects/deployment.ts';
 import { getPinnedImageId, isSameImageId } from '../../../base/kube/objects/image-id.ts';
 import {
   createListRef,
@@ -11,11 +16,21 @@ import {
   type ObjectCache,
   toCacheKey,
 } from '../../../base/kube/objects/objects.ts';
+import { getControllerUid } from '../../../base/kube/objects/owned.ts';
+import { describeWorstPodProblem } from '../../../base/kube/objects/pod-problem.ts';
+import {
+  hashPodTemplate,
+  hashTemplateIgnoringRestarts,
+  hasReleasedVersion,
+} from '../../../base/kube/objects/pod-template.ts';
 import { getPodSpec, listContainerStatuses, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import { buildRestartFingerprintsByPod } from '../../../base/kube/objects/restart-fingerprints.ts';
+import { getServiceSelector } from '../../../base/kube/objects/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { VersionStatus } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { asString, toCanonicalJson } from '../../../base/util/shape.ts';
+import { asRecordArray, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import {
   findCurrentReplicaSet,
@@ -28,18 +43,6 @@ import {
   listVersionReplicaSets,
 } from './canary/version-objects.ts';
 import { isPodNameGeneratedFrom, listPodNamePrefixes } from './pods.ts';
-import { getControllerUid } from './read/discovery.ts';
-import { describeWorstPodProblem } from './read/pod-problem.ts';
-import { buildRestartFingerprintsByPod } from './read/restarts.ts';
-import { getServiceSelector } from './read/selectors.ts';
-import {
-  asRecordArray,
-  type Deployment,
-  findDeploymentConditionMessage,
-  isDeploymentRolledOut,
-  toSanitizedLine,
-} from './read/shape.ts';
-import { hashPodTemplate, hashTemplateIgnoringRestarts, hasReleasedVersion } from './read/template.ts';
 
 interface RunningImage {
   readonly id: string;

@@ -1,9 +1,10 @@
 // Plans the API requests for each stage of a Deployment's rollout.
+
+import type { Deployment } from '../../../base/kube/objects/deployment.ts';
 import { hasHashedEnvValues, withEnvValuesRestored } from '../../../base/kube/objects/env-digests.ts';
 import { type FencingGuard, readFencingToken } from '../../../base/kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import type { PatchOperation } from '../../../base/kube/objects/json-patch.ts';
-import { buildAddOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
+import { buildAddOperation, buildTestOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
 import { isOwnedByThisRun, listCopiedResources } from '../../../base/kube/objects/managed.ts';
 import {
   formatObjectRef,
@@ -12,10 +13,17 @@ import {
   type ObjectCache,
   type ObjectRef,
 } from '../../../base/kube/objects/objects.ts';
+import {
+  hashPodTemplate,
+  hashTemplateIgnoringRestarts,
+  hasReleasedVersion,
+  readReplicaSetTemplate,
+} from '../../../base/kube/objects/pod-template.ts';
+import { getServiceSelector } from '../../../base/kube/objects/selecting.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
+import { asRecord, toCanonicalJson, toJson } from '../../../base/util/shape.ts';
 import { assertNever, type Json, ok, problem } from '../../../base/util/units.ts';
 import {
   buildJsonPatchWithLockTest,
@@ -24,7 +32,7 @@ import {
   buildSetReplicasOperations,
   type PlannedRequests,
   planObjectDeletion,
-} from '../requests.ts';
+} from '../base/requests.ts';
 import { planCreationOfCanaryResourceCopies, planDeletionOfCanaryResourceCopies } from './canary/copied-resources.ts';
 import {
   buildCanaryServiceSelector,
@@ -40,14 +48,6 @@ import {
 import { readVersionStatus } from './observe.ts';
 import { buildExistingCanarySelector, planExistingCanaryRestore, planExistingCanaryUpdate } from './pair/pair-plan.ts';
 import { planPreviewCreation, planPreviewRemoval } from './preview/pod.ts';
-import { getServiceSelector } from './read/selectors.ts';
-import { type Deployment, toJson } from './read/shape.ts';
-import {
-  hashPodTemplate,
-  hashTemplateIgnoringRestarts,
-  hasReleasedVersion,
-  readReplicaSetTemplate,
-} from './read/template.ts';
 import {
   planAutoscalerMinimumRaise,
   planAutoscalerOverridePatch,

@@ -1,4 +1,6 @@
 // Builds regular expressions and label selectors for the pods of stable and of the canary.
+
+import type { Deployment } from '../../../base/kube/objects/deployment.ts';
 import {
   createListRef,
   type KubeObject,
@@ -6,6 +8,15 @@ import {
   type ObjectCache,
   POD,
 } from '../../../base/kube/objects/objects.ts';
+import { getControllerUid } from '../../../base/kube/objects/owned.ts';
+import { hasReleasedVersion, withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
+import {
+  type LabelSelector,
+  listSelectorKeys,
+  MATCH_NO_PODS_SELECTOR,
+  matchesLabelSelector,
+  toLabelSelectorQuery,
+} from '../../../base/kube/objects/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { buildCanaryDeploymentSelector } from './canary/copy.ts';
@@ -17,15 +28,6 @@ import {
   listVersionPods,
   listVersionReplicaSets,
 } from './canary/version-objects.ts';
-import { getControllerUid } from './read/discovery.ts';
-import {
-  listSelectorKeys,
-  MATCH_NO_PODS_SELECTOR,
-  matchesLabelSelector,
-  toLabelSelectorQuery,
-} from './read/selectors.ts';
-import type { Deployment, LabelSelector } from './read/shape.ts';
-import { hasReleasedVersion, withReleasedTemplate } from './read/template.ts';
 
 /**
  * The API server truncates a `generateName` prefix to 58 characters, and appends 5 random ones

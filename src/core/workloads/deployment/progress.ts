@@ -1,9 +1,12 @@
+import { type Deployment, findDeploymentConditionMessage } from '../../../base/kube/objects/deployment.ts';
 import { formatObjectRef, type ObjectCache, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
 import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
+import { hasReleasedVersion } from '../../../base/kube/objects/pod-template.ts';
+import { toSanitizedPodError } from '../../../base/kube/objects/untrusted-text.ts';
 import type { StageProgress, VersionStatus, WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { assertNever, type VersionRole } from '../../../base/util/units.ts';
-import { createPendingStageProgress, PROGRESS_DONE } from '../requests.ts';
+import { createPendingStageProgress, PROGRESS_DONE } from '../base/requests.ts';
 import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
 import {
   findVersionDeployment,
@@ -15,8 +18,6 @@ import {
 import { readVersionStatus } from './observe.ts';
 import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
 import { getPreviewPodReadinessProgress } from './preview/pod.ts';
-import { type Deployment, findDeploymentConditionMessage, toSanitizedPodError } from './read/shape.ts';
-import { hasReleasedVersion } from './read/template.ts';
 import { getAutoscalerOverrideProgress } from './scaling.ts';
 
 /** Returns whether the object exists, or null if it was not read. */

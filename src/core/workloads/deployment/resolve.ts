@@ -2,10 +2,12 @@
 // the namespace.
 import { collectFindings, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
+import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/objects/deployment.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
 import { containersRunImages } from '../../../base/kube/objects/pair.ts';
-import type { Labels } from '../../../base/kube/objects/selecting.ts';
+import { arePodTemplatesEqual } from '../../../base/kube/objects/pod-template.ts';
+import { type Labels, matchesLabelSelector } from '../../../base/kube/objects/selecting.ts';
 import type { UnroutedTarget } from '../../../base/model/target.ts';
 import type { Workload, WorkloadRequest } from '../../../base/ports/workload.ts';
 import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';
@@ -21,9 +23,6 @@ import { adoptExistingCanaryDeployment } from './pair/pair.ts';
 import { buildPreviewPodNamesAndLabels, checkPreviewPodConflicts } from './preview/pod.ts';
 import { type Discovery, isCreatedByThisRollout, readNamespaceObjectsFromCache } from './read/discovery.ts';
 import { buildCanaryServiceName } from './read/labels.ts';
-import { matchesLabelSelector } from './read/selectors.ts';
-import { type Deployment, isDeploymentRolledOut } from './read/shape.ts';
-import { arePodTemplatesEqual } from './read/template.ts';
 import { checkSharedServiceAndFindIstioSubsets } from './shared-service.ts';
 import { buildDeploymentMissingFinding, checkStableHealth, checkStableOwnership } from './validate-stable.ts';
 import { tryAssignImages } from './version/images.ts';

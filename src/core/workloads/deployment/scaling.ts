@@ -23,21 +23,18 @@ import {
 } from '../../../base/kube/objects/objects.ts';
 import type { StageProgress } from '../../../base/model/rollout.ts';
 import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
-import { toCanonicalJson } from '../../../base/util/shape.ts';
+import { MAX_REPLICAS_PATH, MIN_REPLICAS_PATH } from '../../../base/model/target.ts';
+import { toCanonicalJson, toJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
-import { MIN_REPLICAS_PATH } from '../../rollout/machine/sizing.ts';
 import {
   buildJsonPatchWithLockTest,
   createPendingStageProgress,
   type PlannedRequests,
   PROGRESS_DONE,
-} from '../requests.ts';
-import { toJson } from './read/shape.ts';
+} from '../base/requests.ts';
 
 type PinnedField = PinnedAutoscaler['fields'][number];
 type PinnedFieldState = PinnedField & { readonly current: Json };
-
-export const MAX_REPLICAS_PATH = '/spec/maxReplicas';
 
 export const listAutoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
   autoscaler === null ? [] : [autoscaler.ref];

@@ -2,19 +2,19 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
+import type { Deployment } from '../../../base/kube/objects/deployment.ts';
 import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
 import { createListRef, findControllerOwnerRef, getCachedList } from '../../../base/kube/objects/objects.ts';
+import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
 import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/objects/pods.ts';
 import { asStringMap, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
+import { canPodReceiveServiceTraffic } from '../../../base/kube/objects/service-ports.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { ServiceSubsets } from '../../../base/model/target.ts';
-import { asRecord, asString } from '../../../base/util/shape.ts';
+import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
 import { canDestinationRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
-import type { Discovery } from './read/discovery.ts';
-import { isCreatedByThisRollout, listDeploymentPods } from './read/discovery.ts';
-import { canPodReceiveServiceTraffic } from './read/ports.ts';
-import type { Deployment } from './read/shape.ts';
-import { asRecordArray, toSanitizedLine } from './read/shape.ts';
+import { type Discovery, isCreatedByThisRollout } from './read/discovery.ts';
 
 const isJobPod = (pod: KubeObject): boolean => findControllerOwnerRef(pod)?.kind === 'Job';
 

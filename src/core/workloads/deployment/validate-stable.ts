@@ -2,6 +2,7 @@
 
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/objects/deployment.ts';
 import {
   createObjectRef,
   findControllerOwnerRef,
@@ -14,13 +15,14 @@ import {
   KNATIVE_SERVICE,
   OTHER_WORKLOADS,
 } from '../../../base/kube/objects/other-workloads.ts';
+import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
+import { arePodsOnlyStarting, describeWorstPodProblem } from '../../../base/kube/objects/pod-problem.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { WorkloadRequest } from '../../../base/ports/workload.ts';
 import { formatNameSuggestion } from '../../../base/util/name-suggestions.ts';
 import { listDeploymentAutoscalers } from './find-autoscaler.ts';
-import { type Discovery, listDeploymentPods } from './read/discovery.ts';
-import { arePodsOnlyStarting, describeWorstPodProblem } from './read/pod-problem.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from './read/selectors.ts';
-import { type Deployment, isDeploymentRolledOut, toSanitizedLine } from './read/shape.ts';
+import type { Discovery } from './read/discovery.ts';
 import { tryAssignImages } from './version/images.ts';
 
 /**

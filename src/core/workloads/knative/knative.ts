@@ -1,10 +1,10 @@
 import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import { buildKnativeServiceRef } from '../../../base/kube/objects/knative.ts';
 import { createObjectRef, type Permission, POD, type WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { asStringMap } from '../../../base/kube/objects/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
-import { asRecord } from '../../../base/util/shape.ts';
-import { asStringMap, omitKeys, toJson } from '../deployment/read/shape.ts';
+import { asRecord, omitKeys, toJson } from '../../../base/util/shape.ts';
 import { planKnativeStage } from './plan.ts';
 import { getKnativeStageProgress, observeKnativeRevisions } from './progress.ts';
 import {

@@ -16,10 +16,9 @@ import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects
 import { formatObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
 import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
-import type { Json } from '../../../base/util/units.ts';
-import { ok, problem } from '../../../base/util/units.ts';
-import { toJson } from '../deployment/read/shape.ts';
-import type { PlannedRequests } from '../requests.ts';
+import { toJson } from '../../../base/util/shape.ts';
+import { type Json, ok, problem } from '../../../base/util/units.ts';
+import type { PlannedRequests } from '../base/requests.ts';
 import { isTrafficPinnedInSpec } from './read.ts';
 
 const buildKnativeServicePatchWithLockTest = (

@@ -1,6 +1,7 @@
 // Reads the status of both Knative revisions, and the progress of each stage.
 
 import { isConditionTrue } from '../../../base/kube/objects/conditions.ts';
+import { listPodSpecContainers } from '../../../base/kube/objects/deployment.ts';
 import {
   buildKnativeServiceRef,
   findConditionOfCurrentGeneration,
@@ -11,16 +12,16 @@ import {
 } from '../../../base/kube/objects/knative.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
 import { formatObjectRef, getCachedObject, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { describeWorstPodProblem } from '../../../base/kube/objects/pod-problem.ts';
+import { hashPodTemplate } from '../../../base/kube/objects/pod-template.ts';
+import { buildRestartFingerprintsByPod } from '../../../base/kube/objects/restart-fingerprints.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { StageProgress, VersionStatus } from '../../../base/model/observation.ts';
 import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { asRecord, asString } from '../../../base/util/shape.ts';
+import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
-import { describeWorstPodProblem } from '../deployment/read/pod-problem.ts';
-import { buildRestartFingerprintsByPod } from '../deployment/read/restarts.ts';
-import { asRecordArray, listPodSpecContainers, toSanitizedLine } from '../deployment/read/shape.ts';
-import { hashPodTemplate } from '../deployment/read/template.ts';
-import { createPendingStageProgress, PROGRESS_DONE } from '../requests.ts';
+import { createPendingStageProgress, PROGRESS_DONE } from '../base/requests.ts';
 import {
   buildRevisionPodListRef,
   describeFailedCondition,

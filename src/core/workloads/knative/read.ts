@@ -20,9 +20,8 @@ import {
   type ReadRef,
 } from '../../../base/kube/objects/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { asRecord } from '../../../base/util/shape.ts';
+import { asRecord, asRecordArray } from '../../../base/util/shape.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
-import { asRecordArray } from '../deployment/read/shape.ts';
 
 /**
  * Knative puts this label on revisions and on every object that it creates for them

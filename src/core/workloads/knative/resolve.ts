@@ -1,5 +1,6 @@
 import { type Finding, type FindingDetails, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { isConditionTrue } from '../../../base/kube/objects/conditions.ts';
+import { listPodSpecContainers } from '../../../base/kube/objects/deployment.ts';
 import {
   findConditionOfCurrentGeneration,
   getKnativeTemplate,
@@ -11,14 +12,12 @@ import {
 import type { KubeObject, ObjectCache, ReadRef } from '../../../base/kube/objects/objects.ts';
 import { createListRef, createObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
 import { containersRunImages } from '../../../base/kube/objects/pair.ts';
+import { withContainerImages } from '../../../base/kube/objects/pod-template.ts';
 import { asStringMap } from '../../../base/kube/objects/selecting.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { UnroutedTarget } from '../../../base/model/target.ts';
 import type { Workload, WorkloadRequest } from '../../../base/ports/workload.ts';
-import type { UnknownRecord } from '../../../base/util/shape.ts';
-import { asRecord, asString } from '../../../base/util/shape.ts';
-import { listPodSpecContainers, toJson } from '../deployment/read/shape.ts';
-import { withContainerImages } from '../deployment/read/template.ts';
+import { asRecord, asString, toJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { assignImagesToContainers, tryAssignImages } from '../deployment/version/images.ts';
 import { describeFailedCondition, findServingRevisionName, KNATIVE_SERVICE_LABEL } from './read.ts';
 

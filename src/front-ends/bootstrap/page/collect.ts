@@ -1,17 +1,13 @@
 // Collects one cluster's snapshot for the status page.
 
 import { formatReportTargetName } from '../../../adapters/github/report-target.ts';
+import { type Deployment, isDeploymentRolledOut, parseDeployment } from '../../../base/kube/objects/deployment.ts';
 import type { RolloutEntry, RunOutcome } from '../../../base/model/outcome.ts';
 import { REASONS } from '../../../base/model/reason.ts';
 import type { ControlSpec } from '../../../base/model/spec.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import {
-  type Deployment,
-  isDeploymentRolledOut,
-  parseDeployment,
-} from '../../../core/workloads/deployment/read/shape.ts';
 import { getClusterReleaseStatus, toReportSubject } from '../../../report/clusters.ts';
 import { inlineTextToPlain } from '../../../report/inline.ts';
 import {

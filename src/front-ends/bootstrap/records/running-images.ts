@@ -1,6 +1,7 @@
 // Reads the images and digests that stable's pods run.
 
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import { type ContainerEntry, listPodSpecContainers, parseDeployment } from '../../../base/kube/objects/deployment.ts';
 import { getPinnedImageId } from '../../../base/kube/objects/image-id.ts';
 import {
   buildKnativeServiceRef,
@@ -15,18 +16,12 @@ import {
   POD,
   REPLICA_SET,
 } from '../../../base/kube/objects/objects.ts';
+import { getControllerUid } from '../../../base/kube/objects/owned.ts';
+import { toLabelSelectorQuery } from '../../../base/kube/objects/selecting.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
-import { asRecord, asString } from '../../../base/util/shape.ts';
-import { findCurrentReplicaSet } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { getControllerUid } from '../../../core/workloads/deployment/read/discovery.ts';
-import { toLabelSelectorQuery } from '../../../core/workloads/deployment/read/selectors.ts';
-import {
-  asRecordArray,
-  type ContainerEntry,
-  listPodSpecContainers,
-  parseDeployment,
-} from '../../../core/workloads/deployment/read/shape.ts';
+import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
+import { findCurrentReplicaSet } from '../../../core/workloads/pods.ts';
 import { createStableWorkloadFinder } from './find-stable.ts';
 
 export interface RunningImage extends ContainerImage {

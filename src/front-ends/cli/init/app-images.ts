@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { getImageRepository, withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getAppImage, listWorkloadImages } from '../../../releases/whole-release/objects/workloads.ts';
+import { getAppImage, listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
 
 const DATA_STORE_IMAGE =
   /\/(?:redis|redis-stack(?:-server)?|valkey|keydb|dragonfly|memcached|postgres(?:ql)?|postgis|mysql|mariadb|mongo(?:db)?|rabbitmq|nats|kafka|zookeeper|etcd|minio|elasticsearch|opensearch)$/;

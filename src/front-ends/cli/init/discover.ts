@@ -5,15 +5,15 @@ import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { findRegistryDigest } from '../../../base/kube/objects/image-id.ts';
 import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
 import { createListRef, DEPLOYMENT, type KubeObject, POD, SERVICE } from '../../../base/kube/objects/objects.ts';
-import { computeCanaryShareOfPods, explainTooFewPodsForFirstWeight } from '../../../base/model/pod-share.ts';
-import { MAX_GROUP_SIZE } from '../../../base/model/whole-release.ts';
-import { ALL_TRAFFIC, ok, problem, type Result } from '../../../base/util/units.ts';
-import { isMetricsOnlyService } from '../../../core/workloads/deployment/read/ports.ts';
+import { isMetricsOnlyService } from '../../../base/kube/objects/service-ports.ts';
 import {
   formatPodLabelSelector,
   listWorkloadImages,
   serviceSelectsWorkload,
-} from '../../../releases/whole-release/objects/workloads.ts';
+} from '../../../base/kube/objects/workloads.ts';
+import { computeCanaryShareOfPods, explainTooFewPodsForFirstWeight } from '../../../base/model/pod-share.ts';
+import { MAX_GROUP_SIZE } from '../../../base/model/whole-release.ts';
+import { ALL_TRAFFIC, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { CliContext } from '../subcommand.ts';
 import { getImageTag, listDistinctImages, seemsToHoldData } from './app-images.ts';
 import { chooseMetrics } from './choose-metrics.ts';

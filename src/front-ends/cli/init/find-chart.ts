@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { isAbsolute, posix, relative, resolve, sep } from 'node:path';
 import { asArray, asRecord, asString } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import { type HelmContext, parseHelmJsonOutput, runHelm } from '../../../releases/whole-release/helm/program.ts';
+import { type HelmContext, parseHelmJsonOutput, runHelm } from '../../../releases/whole-release/helm.ts';
 import type { CliContext } from '../subcommand.ts';
 import { readYamlMap } from '../workflow-steps.ts';
 import { promptForChoice, promptForText } from './choose.ts';

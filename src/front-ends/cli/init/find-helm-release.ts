@@ -6,12 +6,17 @@ import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatWorkflowExpression } from '../../../config/inputs/input-definition.ts';
-import { createHelmClient } from '../../../releases/whole-release/helm/client.ts';
-import { parseHelmCommand } from '../../../releases/whole-release/helm/command.ts';
-import { fetchHelmInputs, toYamlSafeJson } from '../../../releases/whole-release/helm/inputs.ts';
-import { type HelmContext, runHelm } from '../../../releases/whole-release/helm/program.ts';
-import { type HelmRelease, parseHelmRelease } from '../../../releases/whole-release/helm/release.ts';
-import { parseManifestAndRegisterSecrets } from '../../../releases/whole-release/source.ts';
+import {
+  createHelmClient,
+  fetchHelmInputs,
+  type HelmContext,
+  type HelmRelease,
+  parseHelmCommand,
+  parseHelmRelease,
+  runHelm,
+  toYamlSafeJson,
+} from '../../../releases/whole-release/helm.ts';
+import { parseManifestAndRegisterSecrets } from '../../../releases/whole-release/manifests.ts';
 import type { CliContext } from '../subcommand.ts';
 import { findSameObject, listDistinctImages } from './app-images.ts';
 import { type ChartIdentity, findChartArguments, readHelmJson } from './find-chart.ts';

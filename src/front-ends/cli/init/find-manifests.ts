@@ -2,12 +2,15 @@
 import { posix, relative, resolve, sep } from 'node:path';
 import { getImageRepository, stripImageTagAndDigest } from '../../../base/kube/objects/image-name.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { listWorkloadImages, withWorkloadImages } from '../../../base/kube/objects/workloads.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import { readLastAppliedConfig } from '../../../releases/whole-release/objects/apply.ts';
-import { listWorkloadImages, withWorkloadImages } from '../../../releases/whole-release/objects/workloads.ts';
-import { listManifestObjects, loadManifests } from '../../../releases/whole-release/source.ts';
+import {
+  listManifestObjects,
+  loadManifests,
+  readLastAppliedConfig,
+} from '../../../releases/whole-release/manifests.ts';
 import type { CliContext } from '../subcommand.ts';
 import { readYamlMap } from '../workflow-steps.ts';
 import { findSameObject, isBuiltTogether } from './app-images.ts';

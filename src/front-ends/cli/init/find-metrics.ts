@@ -1,11 +1,11 @@
 // Finds a Prometheus that has stable's request metrics, and the preset that matches them.
 
 import { PRESET_NAMES } from '../../../adapters/providers/presets/index.ts';
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
 import { hasErrors } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { createListRef, type KubeObject, SERVICE } from '../../../base/kube/objects/objects.ts';
+import { createListRef, type KubeObject, mergeCaches, SERVICE } from '../../../base/kube/objects/objects.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
-import { mergeCaches, readObjectsIntoCache } from '../../../core/rollout/reconciler/observe.ts';
 import type { PreflightContext } from '../../../preflight/context.ts';
 import { discoverWorkloadAndRoute } from '../../../preflight/needed-permissions.ts';
 import { validateMetrics } from '../../../preflight/validate-metrics.ts';

@@ -6,8 +6,8 @@ import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { ok } from '../../../base/util/units.ts';
 import type { NeededPermissions } from '../../../preflight/needed-permissions.ts';
 import { listAllReleasePermissions, type PermissionsInput } from '../../../releases/commands/permissions.ts';
-import { createObjectRefResolver } from '../../../releases/whole-release/plan/compare.ts';
-import type { ReleaseSource, ResultOrFindings } from '../../../releases/whole-release/source.ts';
+import type { ReleaseSource, ResultOrFindings } from '../../../releases/whole-release/manifests.ts';
+import { createObjectRefResolver } from '../../../releases/whole-release/manifests.ts';
 import type { CliContext } from '../subcommand.ts';
 
 /** If the chart does not render here, for example without the workflow's secrets, the installed revision stands in. */

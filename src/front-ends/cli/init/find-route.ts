@@ -1,8 +1,9 @@
 // Finds the Service and the route with the pre-flight discovery, and prompts the user if there are several.
+
+import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
 import { createListRef, type ObjectCache } from '../../../base/kube/objects/objects.ts';
 import { buildRejectionFromFindings } from '../../../base/model/rejection.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import { readObjectsIntoCache } from '../../../core/rollout/reconciler/observe.ts';
 import { chooseRouteForWorkload, withInferredService } from '../../../preflight/choose-route.ts';
 import type { PreflightContext } from '../../../preflight/context.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';

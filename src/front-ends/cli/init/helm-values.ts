@@ -1,8 +1,8 @@
 // Works out which files gave a Helm release its values. Helm stores only the merged result.
 
+import { withValueAtPath } from '../../../base/kube/objects/workloads.ts';
 import { isRecord, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { findRandomLookingStrings } from '../../../config/text/credentials.ts';
-import { withValueAtPath } from '../../../releases/whole-release/objects/workloads.ts';
 import { findSecretSpans, isNonSecretValue, isSecretName } from './find-secrets.ts';
 import { isSecretHelmValue } from './helm-secrets.ts';
 

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import type { ConfigFile } from '../../../config/file.ts';
-import type { SourceReader } from '../../../releases/whole-release/source-reader.ts';
+import type { SourceReader } from '../../../releases/whole-release/manifests.ts';
 import type { InitInputValues } from './files.ts';
 
 /** The running app, and the means to read its chart or manifests. */

@@ -1,8 +1,7 @@
 // Replaces the credentials in the flags of `init` with references to repository secrets.
 
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import type { InputDefinition } from '../../../config/inputs/input-definition.ts';
-import { formatWorkflowExpression } from '../../../config/inputs/input-definition.ts';
+import { formatWorkflowExpression, type InputDefinition } from '../../../config/inputs/input-definition.ts';
 import { INPUTS } from '../../../config/inputs/inputs.ts';
 import { listInputSecrets } from '../../../config/secrets/secrets.ts';
 import { type InitInputValues, isInputWrittenToFiles, type SecretReference } from './files.ts';

@@ -3,7 +3,7 @@ import type { Plan } from '../../../base/model/plan.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { estimateMinRolloutDuration } from '../../../core/rollout/machine/make-plan.ts';
+import { estimateMinRolloutDuration } from '../../../core/rollout/plan.ts';
 
 const CREDENTIALS_EXPIRY_ADVICE =
   'Use longer-lived credentials (`kubectl create token NAME --duration=…` for a ServiceAccount) or credentials that refresh (an `exec` plugin or a `tokenFile` in the kubeconfig), or shorten the rollout.';

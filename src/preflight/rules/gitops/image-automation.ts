@@ -2,10 +2,10 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, asString } from '../../../base/util/shape.ts';
-import { getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
+import { getDeploymentRef } from '../../../core/workloads/pods.ts';
 import type { CheckContext } from '../define-rule.ts';
 
 const IMAGE_TRIGGERS_ANNOTATION = 'image.openshift.io/triggers';

@@ -18,12 +18,12 @@ import {
   listGitOpsOwnersOfRoutes,
   type ManagingTool,
 } from '../../../base/kube/objects/owner.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import { isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
-import { getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
+import { getDeploymentRef } from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 import { buildGitOpsIgnoreSnippet } from './ignore-snippets.ts';
 import { checkKeelPolicy, checkOpenShiftImageTriggers } from './image-automation.ts';

@@ -10,14 +10,12 @@ import {
   buildCanaryPeerNetworkPolicyRef,
   buildPolicyCopyRef,
   type CoverageTargets,
+  getNetworkPolicyDirections,
   listCanaryOnlyNetworkPolicies,
   listPoliciesMissingCanaryPeer,
   listPoliciesToCopy,
-} from '../../../core/workloads/deployment/canary/copied-policies.ts';
-import {
-  getNetworkPolicyDirections,
   networkPolicySelectsPods,
-} from '../../../core/workloads/deployment/canary/network-policies.ts';
+} from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import {
   describeSingleVersionPolicy,

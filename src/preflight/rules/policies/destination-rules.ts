@@ -3,16 +3,13 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
 import { parseServiceHost } from '../../../base/kube/objects/service-host.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
-import {
-  canDestinationRuleHostMatchService,
-  listSubsetsLosingPods,
-} from '../../../core/workloads/deployment/canary/destination-rules.ts';
-import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import { withReleasedTemplate } from '../../../core/workloads/deployment/read/template.ts';
+import { findVersionDeployment } from '../../../core/workloads/pods.ts';
+import { canDestinationRuleHostMatchService, listSubsetsLosingPods } from '../../../core/workloads/policies.ts';
 import { type CheckContext, findListedObjects, getListedObjects } from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
 import { reportPolicyMismatch } from './mismatch.ts';

@@ -2,10 +2,9 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { getApiGroup, getCachedObject, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/objects/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { asArray, asRecord, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { matchesLabelSelector } from '../../../core/workloads/deployment/read/selectors.ts';
-import { asRecordArray, parseKubeLabelSelector } from '../../../core/workloads/deployment/read/shape.ts';
+import { asArray, asRecord, asRecordArray, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type CheckContext, getListedObjects } from '../define-rule.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';
 

@@ -12,7 +12,7 @@ import {
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { asRecord, asString, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { getServiceRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
+import { getServiceRef } from '../../../core/workloads/pods.ts';
 import type { CheckContext } from '../define-rule.ts';
 import { reportPolicyMismatch } from './mismatch.ts';
 

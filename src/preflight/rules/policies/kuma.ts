@@ -2,9 +2,9 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
+import { asStringMap } from '../../../base/kube/objects/selecting.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
-import { findVersionsMatchingLabelPredicate } from '../../../core/workloads/deployment/canary/coverage.ts';
-import { asStringMap } from '../../../core/workloads/deployment/read/shape.ts';
+import { findVersionsMatchingLabelPredicate } from '../../../core/workloads/policies.ts';
 import { type CheckContext, getListedObjects, type ListedKind } from '../define-rule.ts';
 import { getLabelsAndHostsByVersion, type PolicyKind, reportPolicyMismatch } from './mismatch.ts';
 

@@ -3,14 +3,17 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
+import {
+  type LabelSelector,
+  matchesLabelSelector,
+  parseKubeLabelSelector,
+} from '../../../base/kube/objects/selecting.ts';
 import { asRecord, isRecord } from '../../../base/util/shape.ts';
-import { getPolicySelectorLabels } from '../../../core/workloads/deployment/canary/copied-policies.ts';
 import {
   type Coverage,
   findVersionsMatchingLabelPredicate,
-} from '../../../core/workloads/deployment/canary/coverage.ts';
-import { matchesLabelSelector } from '../../../core/workloads/deployment/read/selectors.ts';
-import { type LabelSelector, parseKubeLabelSelector } from '../../../core/workloads/deployment/read/shape.ts';
+  getPolicySelectorLabels,
+} from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { CONSUL_LISTS, checkConsulConfigEntries } from './consul-config.ts';
 import { checkDestinationRules } from './destination-rules.ts';

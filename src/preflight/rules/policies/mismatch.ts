@@ -15,13 +15,14 @@ import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.
 import { COPIED_KINDS } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import { getServiceRef } from '../../../core/workloads/pods.ts';
 import {
   areSamePolicyExceptSelector,
   buildPolicyCopyRef,
+  type Coverage,
   type CoverageTargets,
-} from '../../../core/workloads/deployment/canary/copied-policies.ts';
-import { type Coverage, getPodLabelsByVersion } from '../../../core/workloads/deployment/canary/coverage.ts';
-import { getServiceRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
+  getPodLabelsByVersion,
+} from '../../../core/workloads/policies.ts';
 
 /**
  * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable

@@ -16,18 +16,17 @@ import type { ConfiguredMetric } from '../../../base/model/metric-spec.ts';
 import type { CopiedKind } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
-import { asArray, asRecord, asString } from '../../../base/util/shape.ts';
-import { findVersionsCoveredByPolicy } from '../../../core/workloads/deployment/canary/copied-policies.ts';
+import { asArray, asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
+import { findVersionDeployment } from '../../../core/workloads/pods.ts';
 import {
   buildMetricsServiceCopyRef,
   findStableOnlyMetricsServices,
+  findVersionsCoveredByPolicy,
   isObjectNameTaken,
   listMonitorsToCopy,
   type MetricsService,
   PROMETHEUS_SCRAPE_ANNOTATION,
-} from '../../../core/workloads/deployment/canary/metrics-services.ts';
-import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
+} from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
 import { getLabelsAndHostsByVersion, isObjectCreatedForCanary } from './mismatch.ts';

@@ -4,9 +4,8 @@ import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
 import type { ResourceKind } from '../../../base/kube/objects/objects.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
-import type { CoverageTargets } from '../../../core/workloads/deployment/canary/copied-policies.ts';
-import { findVersionsMatchingLabelPredicate } from '../../../core/workloads/deployment/canary/coverage.ts';
-import { getCiliumPolicyCoverage } from '../../../core/workloads/deployment/canary/network-policies.ts';
+import type { CoverageTargets } from '../../../core/workloads/policies.ts';
+import { findVersionsMatchingLabelPredicate, getCiliumPolicyCoverage } from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { parseCalicoSelector } from './calico-selector.ts';
 import {

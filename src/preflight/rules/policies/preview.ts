@@ -11,14 +11,13 @@ import {
   type ObjectRef,
   type ResourceKind,
 } from '../../../base/kube/objects/objects.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/objects/selecting.ts';
 import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
-import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { toPreviewPodPolicyRef } from '../../../core/workloads/deployment/canary/copies.ts';
-import { withPreviewPodNamesInPlaceOfCanary } from '../../../core/workloads/deployment/preview/pod.ts';
-import { matchesLabelSelector } from '../../../core/workloads/deployment/read/selectors.ts';
-import { asRecordArray, parseKubeLabelSelector } from '../../../core/workloads/deployment/read/shape.ts';
+import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
+import { withPreviewPodNamesInPlaceOfCanary } from '../../../core/workloads/pods.ts';
+import { toPreviewPodPolicyRef } from '../../../core/workloads/policies.ts';
 import { buildOptionalListPermission, type CheckContext, defineRule, findListedObjects } from '../define-rule.ts';
 import { networkPoliciesCheck } from './copied.ts';
 import { meshPoliciesCheck } from './mesh.ts';

@@ -3,7 +3,7 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS, findCopyableKind } from '../../../base/kube/objects/copied-kinds.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { listPolicyTargetServices } from '../../../core/workloads/deployment/canary/copied-policies.ts';
+import { listPolicyTargetServices } from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { BACKEND_TRAFFIC_POLICY, checkEnvoyGatewayConsistentHash } from './envoy-gateway.ts';
 import { checkGlooUpstreamSettings, listGlooUpstreamReads } from './gloo-upstreams.ts';

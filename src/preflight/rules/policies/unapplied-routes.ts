@@ -3,12 +3,12 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { getCachedObject, type KubeObject, SERVICE } from '../../../base/kube/objects/objects.ts';
+import { getServiceSelector, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
 import { parseServiceHost } from '../../../base/kube/objects/service-host.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
-import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { getServiceSelector, serviceSelectsLabels } from '../../../core/workloads/deployment/read/selectors.ts';
-import { asRecordArray, toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
+import { asArray, asRecord, asRecordArray, asString, type UnknownRecord } from '../../../base/util/shape.ts';
+import { findVersionDeployment } from '../../../core/workloads/pods.ts';
 import { type CheckContext, getListedObjects, type ListedKind } from '../define-rule.ts';
 import { listActiveDestinations } from './destination-rules.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';

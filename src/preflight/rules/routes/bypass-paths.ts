@@ -11,13 +11,13 @@ import {
   type ResourceKind,
   SERVICE,
 } from '../../../base/kube/objects/objects.ts';
+import { serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
+import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../../base/kube/objects/service-ports.ts';
 import { AUTONEG_KEY_PREFIXES } from '../../../base/kube/objects/tracking.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
-import { getPodLabelsByVersion } from '../../../core/workloads/deployment/canary/coverage.ts';
-import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../../core/workloads/deployment/read/ports.ts';
-import { serviceSelectsLabels } from '../../../core/workloads/deployment/read/selectors.ts';
+import { findVersionDeployment } from '../../../core/workloads/pods.ts';
+import { getPodLabelsByVersion } from '../../../core/workloads/policies.ts';
 import { buildOptionalListPermission, type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { checkCanaryIngressesInOtherNamespaces, listClusterWideIngressReads } from './canary-ingresses.ts';
 

@@ -11,8 +11,8 @@ import {
   type KubeObject,
   type ListRef,
 } from '../../../base/kube/objects/objects.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
 import type { CheckContext } from '../define-rule.ts';
 
 /**

@@ -1,16 +1,12 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { formatObjectRef, type KubeObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
+import { asStringMap } from '../../../base/kube/objects/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
-import {
-  findVersionDeployment,
-  getDeploymentRef,
-  listVersionPods,
-} from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { asStringMap } from '../../../core/workloads/deployment/read/shape.ts';
-import { withReleasedTemplate } from '../../../core/workloads/deployment/read/template.ts';
+import { findVersionDeployment, getDeploymentRef, listVersionPods } from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 
 // Checks how Consul would register the canary's pods. Cited files are under control-plane/ in

@@ -1,8 +1,7 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
-import { asRecord, asString } from '../../../base/util/shape.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
-import { MAX_REPLICAS_PATH } from '../../../core/workloads/deployment/scaling.ts';
+import { MAX_REPLICAS_PATH } from '../../../base/model/target.ts';
+import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 
 /**

@@ -7,18 +7,18 @@ import {
   RESOURCE_QUOTA,
   toCacheKey,
 } from '../../../base/kube/objects/objects.ts';
+import type { ResourceAmounts } from '../../../base/kube/objects/pod-resources.ts';
 import { parseResourceQuantity } from '../../../base/kube/objects/quantity.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { formatResourceAmount } from '../../../base/util/format.ts';
-import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
 import {
   computePeakPodsAndResources,
+  findVersionDeployment,
   getCanaryPodSpec,
   type PeakDemand,
-} from '../../../core/workloads/deployment/capacity.ts';
-import type { ResourceAmounts } from '../../../core/workloads/deployment/read/pod-resources.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
+} from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 import { ALL_NODES, ALL_PODS, countSchedulablePods, selectEligibleNodes } from './nodes.ts';
 

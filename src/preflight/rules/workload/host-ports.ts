@@ -1,16 +1,17 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { PodSpec } from '../../../base/kube/objects/built-in.ts';
+import { resolveMaxUnavailableAndSurge } from '../../../base/kube/objects/deployment.ts';
 import { formatObjectRef, getCachedList, type ObjectCache, toCacheKey } from '../../../base/kube/objects/objects.ts';
 import { listContainersAndSidecars, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/objects/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { buildCanaryPodLabels } from '../../../core/workloads/deployment/canary/copy.ts';
-import { findVersionDeployment, getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { computePeakPodsAndResources, getCanaryPodSpec } from '../../../core/workloads/deployment/capacity.ts';
-import { matchesLabelSelector } from '../../../core/workloads/deployment/read/selectors.ts';
 import {
-  parseKubeLabelSelector,
-  resolveMaxUnavailableAndSurge,
-} from '../../../core/workloads/deployment/read/shape.ts';
+  buildCanaryPodLabels,
+  computePeakPodsAndResources,
+  findVersionDeployment,
+  getCanaryPodSpec,
+  getDeploymentRef,
+} from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 import { ALL_NODES, selectEligibleNodes } from './nodes.ts';
 

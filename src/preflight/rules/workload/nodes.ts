@@ -1,15 +1,15 @@
 import { asBuiltInKind, type PodSpec } from '../../../base/kube/objects/built-in.ts';
 import { isReadyConditionTrue } from '../../../base/kube/objects/conditions.ts';
 import { createListRef, type KubeObject, type ListRef, NODE, POD } from '../../../base/kube/objects/objects.ts';
-import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { parseResourceQuantity } from '../../../base/kube/objects/quantity.ts';
 import {
   addResourceAmounts,
   computePodResources,
   multiplyResourceAmounts,
   type ResourceAmounts,
-} from '../../../core/workloads/deployment/read/pod-resources.ts';
-import { asStringMap } from '../../../core/workloads/deployment/read/shape.ts';
+} from '../../../base/kube/objects/pod-resources.ts';
+import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import { parseResourceQuantity } from '../../../base/kube/objects/quantity.ts';
+import { asStringMap } from '../../../base/kube/objects/selecting.ts';
 
 export const ALL_NODES: ListRef = createListRef(NODE, '');
 export const ALL_PODS: ListRef = createListRef(POD, '');

@@ -1,4 +1,5 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
+import { parseDeployment } from '../../../base/kube/objects/deployment.ts';
 import {
   createListRef,
   createObjectRef,
@@ -9,10 +10,9 @@ import {
   type ObjectCache,
   SERVICE,
 } from '../../../base/kube/objects/objects.ts';
+import { serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
-import { serviceSelectsLabels } from '../../../core/workloads/deployment/read/selectors.ts';
-import { parseDeployment } from '../../../core/workloads/deployment/read/shape.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 
 const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;

@@ -1,14 +1,14 @@
 import { asBuiltInKind, type Container } from '../../../base/kube/objects/built-in.ts';
 import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import { isRecord } from '../../../base/util/shape.ts';
-import { buildDryRunCanaryPodRequest } from '../../../core/workloads/deployment/canary/copy.ts';
 import {
+  buildDryRunCanaryPodRequest,
   findVersionDeployment,
   getDeploymentRef,
   getServiceRef,
-} from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
+} from '../../../core/workloads/pods.ts';
 import { defineRule } from '../define-rule.ts';
 
 /**

@@ -1,21 +1,17 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { listChangedPaths } from '../../../base/kube/objects/changed-paths.ts';
+import { type Deployment, listPodSpecContainers } from '../../../base/kube/objects/deployment.ts';
 import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { buildDryRunCanaryPodRequest } from '../../../core/workloads/deployment/canary/copy.ts';
+import { getControllerUid } from '../../../base/kube/objects/owned.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 import {
+  buildDryRunCanaryPodRequest,
   findCurrentReplicaSet,
   findVersionDeployment,
   listVersionPods,
   listVersionReplicaSets,
-} from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { getControllerUid } from '../../../core/workloads/deployment/read/discovery.ts';
-import {
-  asRecordArray,
-  type Deployment,
-  listPodSpecContainers,
-  toSanitizedLine,
-} from '../../../core/workloads/deployment/read/shape.ts';
+} from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 
 /** The parts of a pod that also exist in a pod template, and can therefore be compared with it. */

@@ -1,14 +1,14 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind, type PodSpec } from '../../../base/kube/objects/built-in.ts';
+import type { Deployment } from '../../../base/kube/objects/deployment.ts';
 import { createListRef, formatObjectRef, getCachedList, POD, REPLICA_SET } from '../../../base/kube/objects/objects.ts';
+import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
 import { getPodSpec, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asString } from '../../../base/util/shape.ts';
-import { findVersionDeployment, getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { getCanaryPodSpec } from '../../../core/workloads/deployment/capacity.ts';
-import { listDeploymentPods } from '../../../core/workloads/deployment/read/discovery.ts';
-import { type Deployment, toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
+import { findVersionDeployment, getCanaryPodSpec, getDeploymentRef } from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 import { checkUpdateAvailability } from './update-gap.ts';
 

@@ -3,6 +3,12 @@
 import { isListedInAllowInput } from '../../../base/findings/allow.ts';
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
+import {
+  type Deployment,
+  parseDeployment,
+  resolveMaxUnavailableAndSurge,
+  usesRecreateStrategy,
+} from '../../../base/kube/objects/deployment.ts';
 import { formatObjectRef, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import {
@@ -15,13 +21,7 @@ import {
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
-import { getDeploymentRef } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import {
-  type Deployment,
-  parseDeployment,
-  resolveMaxUnavailableAndSurge,
-  usesRecreateStrategy,
-} from '../../../core/workloads/deployment/read/shape.ts';
+import { getDeploymentRef } from '../../../core/workloads/pods.ts';
 import type { CheckContext } from '../define-rule.ts';
 
 /** The `allow` entry that accepts failed requests during promotion. */

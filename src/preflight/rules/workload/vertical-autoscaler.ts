@@ -1,5 +1,5 @@
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import { asRecord } from '../../../base/util/shape.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
 import { defineRule } from '../define-rule.ts';
 
 interface VpaSpec {

@@ -1,11 +1,11 @@
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
 import { getPodSpec, listObjectItems } from '../../../base/kube/objects/pods.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asString } from '../../../base/util/shape.ts';
-import { findVersionDeployment } from '../../../core/workloads/deployment/canary/version-objects.ts';
-import { toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
-import { withReleasedTemplate } from '../../../core/workloads/deployment/read/template.ts';
+import { findVersionDeployment } from '../../../core/workloads/pods.ts';
 import { defineRule } from '../define-rule.ts';
 
 /**

@@ -1,6 +1,9 @@
+import { parseDeployment } from '../../../base/kube/objects/deployment.ts';
 import { isSameImage } from '../../../base/kube/objects/image-name.ts';
 import { buildAddOperation, buildJsonPatchRequest, getValueAtPointer } from '../../../base/kube/objects/json-patch.ts';
 import type { KubeObject, WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
 import { type ControllerStatus, UNNOTICED_STATUS } from '../../../base/model/controller.ts';
 import { type ControllerRevision, REVISION_ANNOTATION } from '../../../base/model/controller-note.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
@@ -8,7 +11,6 @@ import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../base/ports/external-controller.ts';
 import { asCount, asString } from '../../../base/util/shape.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { asStringMap, parseDeployment, toSanitizedLine } from '../../../core/workloads/deployment/read/shape.ts';
 
 export const getStringAtPointer = (object: KubeObject, pointer: string): string =>
   asString(getValueAtPointer(object, pointer)) ?? '';

@@ -3,9 +3,8 @@ import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { SampleRequest } from '../../../base/model/sample.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { computeFirstQueryDelay } from '../../../core/analysis/thresholds/query-windows.ts';
-import { checkOomKill, checkPodAnalysis } from '../../../core/rollout/machine/pods.ts';
-import { findMetricFailure } from '../../../core/rollout/machine/step-gate.ts';
+import { computeFirstQueryDelay } from '../../../core/analysis/timing.ts';
+import { checkOomKill, checkPodAnalysis, findMetricFailure } from '../../../core/rollout/watch.ts';
 
 /** True if the weight gives both versions a random share of users, so that they can be compared. */
 export const hasSplitTraffic = ({ weight }: Pick<ControllerStep, 'weight'>): boolean =>

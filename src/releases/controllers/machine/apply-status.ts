@@ -11,13 +11,8 @@ import { addWeightChange } from '../../../base/model/timeline.ts';
 import { buildTrafficSplitFromWeight } from '../../../base/model/traffic.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import {
-  createMetricState,
-  listAnalysedLatencyBounds,
-  resetMetricForNewStep,
-} from '../../../core/analysis/metric-state.ts';
-import { createStageState } from '../../../core/rollout/machine/stage.ts';
-import { updateStepRecord } from '../../../core/rollout/machine/steps.ts';
+import { createMetricState, listAnalysedLatencyBounds, resetMetricForNewStep } from '../../../core/analysis/samples.ts';
+import { createStageState, updateStepRecord } from '../../../core/rollout/watch.ts';
 
 const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ControllerStatus['phase'], Phase>> = {
   unnoticed: 'preparing',

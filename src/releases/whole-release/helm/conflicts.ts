@@ -1,12 +1,13 @@
 // Finds the field conflicts that Helm 4's server-side apply would hit. Helm's own dry run misses them because it
 // returns before applying anything.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
 import { describeFieldManager } from '../../../base/kube/objects/field-managers.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Cluster, FieldConflict } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { formatObjectName } from '../plan/compare.ts';
-import { createApiTimeoutSignal } from '../tasks/task.ts';
 import type { HelmCommand } from './command.ts';
 import { buildHelmServerSideApplyRequest, withHelmReleaseMetadata } from './ownership.ts';
 

@@ -6,6 +6,7 @@ import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts'
 import { giveFieldsToOwners, isOwnFieldsEntry } from '../../../base/kube/objects/field-owners.ts';
 import { MANAGED_BY_LABEL } from '../../../base/kube/objects/managed.ts';
 import type { KubeObject, ManagedFieldsEntry, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
 import type { FieldConflict } from '../../../base/ports/cluster.ts';
 import { parseJsonObject } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
@@ -13,7 +14,6 @@ import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
-  getObjectAnnotation,
   withAddedAnnotations,
 } from '../objects/apply.ts';
 import { reduceObjectToFieldNames, threeWayMerge, withoutServerSetFields } from '../objects/merge.ts';

@@ -4,7 +4,7 @@ import { createFinding, type Finding } from '../../../base/findings/finding.ts';
 import type { PrivateFolder, RunOptions } from '../../../base/ports/whole-release.ts';
 import { parseJson } from '../../../base/util/shape.ts';
 import { problem, type Result } from '../../../base/util/units.ts';
-import type { SourceReader } from '../source-reader.ts';
+import type { SourceReader } from '../source/reader.ts';
 import type { HelmCommand } from './command.ts';
 import { formatHelmFlags, HELM_GLOBAL_FLAGS, selectHelmFlags } from './flags.ts';
 

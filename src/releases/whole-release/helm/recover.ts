@@ -1,16 +1,16 @@
 // Recovers a Helm release that a killed process left in a pending status, in which Helm rejects every upgrade. The
 // pending revision is marked as failed, which changes no other object. The usual fix, `helm rollback`, would delete the
 // objects that exist only in that revision.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { hasJobEnded } from '../../../base/kube/objects/job-outcome.ts';
-import { createObjectRef, JOB, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { createObjectRef, getObjectAnnotation, JOB, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { FOLLOWER_KINDS, getWorkloadReadiness } from '../../../base/kube/objects/workloads.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { getObjectAnnotation } from '../objects/apply.ts';
 import { parseKubeObjects } from '../objects/documents.ts';
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
-import { FOLLOWER_KINDS, getWorkloadReadiness } from '../objects/workloads.ts';
-import type { WholeRelease } from '../session.ts';
-import { createApiTimeoutSignal } from '../tasks/task.ts';
+import type { WholeRelease } from '../run/session.ts';
 import { type HelmRevision, isRevisionPending } from './history.ts';
 import {
   buildHelmStorageName,

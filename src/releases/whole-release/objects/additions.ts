@@ -2,13 +2,11 @@
 // changes. So before the canary, such an object gets only the release's additions.
 
 import { ANNOTATION_PREFIX, computeShortHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getApiGroup } from '../../../base/kube/objects/objects.ts';
+import { getApiGroup, getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { withValueAtPath } from '../../../base/kube/objects/workloads.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
-import { asRecord, asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
-import { getObjectAnnotation, withoutAnnotationKeys, withSpecFields } from './apply.ts';
-import { withValueAtPath } from './workloads.ts';
+import { asRecord, asRecordArray, asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
+import { withoutAnnotationKeys, withSpecFields } from './apply.ts';
 
 /** A list or map whose new entries cannot take anything away from stable. */
 interface AdditiveField {

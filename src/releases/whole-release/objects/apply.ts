@@ -4,8 +4,8 @@ import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts'
 import { LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects/field-managers.ts';
 import { toGoEscapedJson } from '../../../base/kube/objects/json-patch.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import type { UnknownRecord } from '../../../base/util/shape.ts';
-import { asRecord, isRecord, parseJson, toCanonicalJson } from '../../../base/util/shape.ts';
+import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
+import { asRecord, isRecord, parseJson, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 import { KUBECTL_APPLY_MANAGER, withoutDroppedFields } from './managed-fields.ts';
 import { computeJsonMergePatch, threeWayMerge, withoutServerSetFields } from './merge.ts';
@@ -13,9 +13,6 @@ import { computeJsonMergePatch, threeWayMerge, withoutServerSetFields } from './
 /** This annotation holds the id of the rollout that created the object before its canary. The promotion removes it. */
 export const CREATED_BY_ANNOTATION = `${ANNOTATION_PREFIX}created-by`;
 export const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
-
-export const getObjectAnnotation = (object: KubeObject | null, key: string): string | undefined =>
-  object?.metadata.annotations?.[key];
 
 export const withAddedAnnotations = (
   object: KubeObject,

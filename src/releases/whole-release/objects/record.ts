@@ -3,12 +3,11 @@
 import { ANNOTATION_PREFIX, computeShortHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import { LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects/field-managers.ts';
 import { parseLastReleaseAnnotation, RELEASE_RECORD_ANNOTATION } from '../../../base/kube/objects/last-release.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../base/kube/objects/restarts.ts';
+import { getWorkloadPodTemplate, listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
 import { type ReleaseRecord, releaseRecordSchema } from '../../../base/model/whole-release.ts';
 import { parseJson, toCanonicalJson } from '../../../base/util/shape.ts';
-import { getObjectAnnotation } from './apply.ts';
-import { getWorkloadPodTemplate, listWorkloadImages } from './workloads.ts';
 
 /**
  * This annotation holds the Helm revision that a run was about to create. If that revision is still pending, the run

@@ -4,9 +4,8 @@ import {
   listReferencedConfigMapsAndSecrets,
 } from '../../../base/kube/objects/config-names.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
-import { getWorkloadPodSpec } from './workloads.ts';
+import { getWorkloadPodSpec } from '../../../base/kube/objects/workloads.ts';
+import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 
 const listStrings = (value: unknown): readonly string[] => {
   if (typeof value === 'string') return [value];

@@ -1,20 +1,25 @@
 // Pure functions that decide which objects of a release must never be deleted, because they may hold user data.
 import { OWN_FIELD_MANAGER } from '../../../base/kube/objects/field-managers.ts';
 import { hasJobEnded } from '../../../base/kube/objects/job-outcome.ts';
-import { getApiGroup, type KubeObject, type ResourceKind } from '../../../base/kube/objects/objects.ts';
+import {
+  getApiGroup,
+  getObjectAnnotation,
+  type KubeObject,
+  type ResourceKind,
+} from '../../../base/kube/objects/objects.ts';
 import { asStringMap } from '../../../base/kube/objects/selecting.ts';
-import { asArray, asRecord, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { networkPolicySelectsPods } from '../../../core/workloads/deployment/canary/network-policies.ts';
-import { getObjectAnnotation, withSpecFields } from './apply.ts';
-import { refersToObject } from './references.ts';
-import { getReplicaCount } from './replicas.ts';
 import {
   getWorkloadPodSpec,
   getWorkloadPodTemplate,
   isJobKind,
   isRollingWorkloadKind,
   serviceSelectsWorkload,
-} from './workloads.ts';
+} from '../../../base/kube/objects/workloads.ts';
+import { asArray, asRecord, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
+import { networkPolicySelectsPods } from '../../../core/workloads/policies.ts';
+import { withSpecFields } from './apply.ts';
+import { refersToObject } from './references.ts';
+import { getReplicaCount } from './replicas.ts';
 
 export const HELM_RESOURCE_POLICY_ANNOTATION = 'helm.sh/resource-policy';
 

@@ -1,18 +1,15 @@
 // Finds the workloads of a release whose `replicas` would undo an autoscaler.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { HORIZONTAL_POD_AUTOSCALER } from '../../../base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { isRollingWorkloadKind } from '../../../base/kube/objects/workloads.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
 import { buildMergePatchRequest, readLastAppliedConfig } from '../objects/apply.ts';
 import { getReplicaCount, withAutoscaledReplicas } from '../objects/replicas.ts';
-import { isRollingWorkloadKind } from '../objects/workloads.ts';
-import type { ResultOrFindings } from '../source.ts';
-import type { PlannedObject } from './compare.ts';
-import { isSameKubeObject } from './compare.ts';
-import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { listLiveObjects } from './planning.ts';
+import type { ResultOrFindings } from '../source/manifests.ts';
+import { isSameKubeObject, type PlannedObject } from './compare.ts';
+import { type DesiredRelease, listLiveObjects, type PlanningContext } from './planning.ts';
 
 const declaresReplicas = (workload: KubeObject | null | undefined): boolean =>
   asRecord(workload?.['spec'])['replicas'] != null;

@@ -17,21 +17,6 @@ import {
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import { collectConfigChanges } from '../../../base/model/config-changes.ts';
-import type { Plan } from '../../../base/model/plan.ts';
-import { listTargetPortMoves } from '../../../base/model/service-ports.ts';
-import type { ImageChange, Manifest, PlannedChart, Spec } from '../../../base/model/spec.ts';
-import type { Target } from '../../../base/model/target.ts';
-import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import type { Cluster } from '../../../base/ports/cluster.ts';
-import { asRecord } from '../../../base/util/shape.ts';
-import type { Json } from '../../../base/util/units.ts';
-import { adaptCopiesToOtherCanaries } from '../../../core/workloads/deployment/canary/group-copies.ts';
-import { toJson } from '../../../core/workloads/deployment/read/shape.ts';
-import { listChangedConfigKeys } from '../../../preflight/config-changes.ts';
-import type { ReadyPreflight } from '../../../preflight/preflight.ts';
-import { findGeneratedSecretName } from '../objects/additions.ts';
-import { withoutServerSetFields } from '../objects/merge.ts';
 import {
   getWorkloadPodTemplate,
   listWorkloadImages,
@@ -39,7 +24,21 @@ import {
   toPinnedImage,
   withPinnedImages,
   withPodTemplateAnnotation,
-} from '../objects/workloads.ts';
+} from '../../../base/kube/objects/workloads.ts';
+import { collectConfigChanges } from '../../../base/model/config-changes.ts';
+import type { Plan } from '../../../base/model/plan.ts';
+import { listTargetPortMoves } from '../../../base/model/service-ports.ts';
+import type { ImageChange, Manifest, PlannedChart, Spec } from '../../../base/model/spec.ts';
+import type { Target } from '../../../base/model/target.ts';
+import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
+import type { Cluster } from '../../../base/ports/cluster.ts';
+import { asRecord, toJson } from '../../../base/util/shape.ts';
+import type { Json } from '../../../base/util/units.ts';
+import { adaptCopiesToOtherCanaries } from '../../../core/workloads/policies.ts';
+import { listChangedConfigKeys } from '../../../preflight/config-changes.ts';
+import type { ReadyPreflight } from '../../../preflight/preflight.ts';
+import { findGeneratedSecretName } from '../objects/additions.ts';
+import { withoutServerSetFields } from '../objects/merge.ts';
 import type { PlanningContext } from './planning.ts';
 import { withEarlyNetworkPolicies } from './prerequisites.ts';
 import type { PlannedCanary, WholeReleasePlan } from './release-plan.ts';

@@ -1,7 +1,7 @@
 // Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
 // earlier revision.
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
-import { createObjectRef, type KubeObject, SECRET } from '../../../base/kube/objects/objects.ts';
+import { createObjectRef, getObjectAnnotation, type KubeObject, SECRET } from '../../../base/kube/objects/objects.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -14,10 +14,10 @@ import { type HelmRevision, isRevisionPending } from '../helm/history.ts';
 import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
 import { formatUnblockReleaseAdvice } from '../helm/recover.ts';
 import type { HelmRelease } from '../helm/release.ts';
-import { CREATED_BY_ANNOTATION, getObjectAnnotation } from '../objects/apply.ts';
+import { CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { hasKeepResourcePolicy, isHookRetainedOnRollback } from '../objects/retention.ts';
-import { listConfigHooks, type ResultOrFindings, withHooksAsMigrations } from '../source.ts';
+import { listConfigHooks, type ResultOrFindings, withHooksAsMigrations } from '../source/manifests.ts';
 import { isSameKubeObject, type ObjectLocator, type PlannedObject, withNameAndNamespace } from './compare.ts';
 import { type HelmRollbackSource, loadHelmRollback } from './helm-rollback.ts';
 import { listChartHookJobs } from './jobs.ts';

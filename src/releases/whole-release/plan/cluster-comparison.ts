@@ -16,7 +16,7 @@ import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { checkRbacPermissions } from '../../../preflight/rbac.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
-import { listLastingHooks, type ResultOrFindings } from '../source.ts';
+import { listLastingHooks, type ResultOrFindings } from '../source/manifests.ts';
 import { findAutoscaledWorkloads, withAutoscaledSize } from './autoscaled.ts';
 import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
 import {

@@ -9,6 +9,7 @@ import {
   type Permission,
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
+import { isJobKind } from '../../../base/kube/objects/workloads.ts';
 import type { CallProblem, ServedKind } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
@@ -16,8 +17,7 @@ import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import { buildCreateObjectRequest, buildMergePatchRequest, withLastAppliedAnnotation } from '../objects/apply.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
-import { isJobKind } from '../objects/workloads.ts';
-import type { ResultOrFindings } from '../source.ts';
+import type { ResultOrFindings } from '../source/manifests.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 
 export interface PlannedObject {

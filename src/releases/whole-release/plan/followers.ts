@@ -9,15 +9,15 @@ import {
   type KubeObject,
   type ResourceKind,
 } from '../../../base/kube/objects/objects.ts';
-import { ok, problem } from '../../../base/util/units.ts';
-import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import {
   FOLLOWER_KINDS,
   listWorkloadImages,
   matchImagesByRepository,
   withWorkloadImages,
-} from '../objects/workloads.ts';
-import { concatResultLists, type ReleaseSource, type ResultOrFindings } from '../source.ts';
+} from '../../../base/kube/objects/workloads.ts';
+import { ok, problem } from '../../../base/util/units.ts';
+import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
+import { concatResultLists, type ReleaseSource, type ResultOrFindings } from '../source/manifests.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 
 const findWorkloadKindByAlias = (word: string): ResourceKind | undefined =>

@@ -3,6 +3,7 @@ import { createFinding, type ReportFinding } from '../../../base/findings/findin
 import { withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
 import { parseLastReleaseAnnotation } from '../../../base/kube/objects/last-release.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
 import type { ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -11,11 +12,15 @@ import { findEarlierLiveRevision, type HelmRevision, haveSameOrigin } from '../h
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { parseReleaseRecord, readReleaseRecord } from '../objects/record.ts';
 import { mayOwnVolumeClaims, withDataPreserved } from '../objects/retention.ts';
-import { listWorkloadImages } from '../objects/workloads.ts';
 import { listNewHooks, restoreRevisionHooks } from '../rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
-import type { InstalledRevision } from '../session.ts';
-import { computeReleaseDigest, type ReleaseSource, type ResultOrFindings, type SourceMigration } from '../source.ts';
+import type { InstalledRevision } from '../run/session.ts';
+import {
+  computeReleaseDigest,
+  type ReleaseSource,
+  type ResultOrFindings,
+  type SourceMigration,
+} from '../source/manifests.ts';
 import {
   createObjectRefResolver,
   dryRunPlannedObjects,

@@ -1,21 +1,20 @@
 // Plans which migrations and hooks a release runs, and in which order.
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { toCacheKey } from '../../../base/kube/objects/objects.ts';
-import type { ConfigCopy } from '../../../base/model/whole-release.ts';
+import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { isJobKind, workloadReadsConfig } from '../../../base/kube/objects/workloads.ts';
 import {
+  type ConfigCopy,
   listJobsAfterPromotion,
   type PlannedMigration,
   type PlannedWholeRelease,
 } from '../../../base/model/whole-release.ts';
 import { asCount, asRecord } from '../../../base/util/shape.ts';
-import { readSyncWave } from '../annotated-jobs.ts';
 import { buildCreateObjectRequest } from '../objects/apply.ts';
 import { isFirstReleaseDue } from '../objects/record.ts';
 import { serializeConfigData } from '../objects/secret-data.ts';
-import { isJobKind, workloadReadsConfig } from '../objects/workloads.ts';
-import type { SourceMigration } from '../source.ts';
+import { readSyncWave } from '../source/annotated-jobs.ts';
+import type { SourceMigration } from '../source/manifests.ts';
 import { type PlannedObject, withNameAndNamespace } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
 

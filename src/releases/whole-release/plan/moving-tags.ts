@@ -4,19 +4,17 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { findRegistryDigest } from '../../../base/kube/objects/image-id.ts';
 import { hasMovingTag, withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { createListRef, POD } from '../../../base/kube/objects/objects.ts';
-import type { ImagePin, PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import { mapInBatches } from '../../../base/util/batches.ts';
-import { asRecord, asString } from '../../../base/util/shape.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
-import { readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
+import { createListRef, type KubeObject, POD } from '../../../base/kube/objects/objects.ts';
 import {
   formatPodLabelSelector,
   getAppImage,
   isRollingWorkloadKind,
   listWorkloadImages,
-} from '../objects/workloads.ts';
+} from '../../../base/kube/objects/workloads.ts';
+import type { ImagePin, PlannedWholeRelease } from '../../../base/model/whole-release.ts';
+import { mapInBatches } from '../../../base/util/batches.ts';
+import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
+import { readRecordToUndo, readReleaseRecord } from '../objects/record.ts';
 import type { PlanningContext } from './planning.ts';
 import type { NamedDeployment, PlannedCanary, WholeReleasePlan } from './release-plan.ts';
 

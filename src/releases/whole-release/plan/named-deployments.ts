@@ -2,9 +2,9 @@
 
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { createObjectRef, DEPLOYMENT, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { workloadReadsConfig } from '../../../base/kube/objects/workloads.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import { computePodTemplateDigest, readRecordToUndo } from '../objects/record.ts';
-import { workloadReadsConfig } from '../objects/workloads.ts';
 import type { PlannedObject } from './compare.ts';
 import { hasStaleConfig } from './other-deployments.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';

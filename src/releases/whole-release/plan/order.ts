@@ -1,16 +1,15 @@
 import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import type { ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { getApiGroup, type KubeObject, type ResourceKind } from '../../../base/kube/objects/objects.ts';
-import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
-import { computePodTemplateDigest } from '../objects/record.ts';
-import { serializeConfigData } from '../objects/secret-data.ts';
+import { getApiGroup, type KubeObject, type ObjectRef, type ResourceKind } from '../../../base/kube/objects/objects.ts';
 import {
   getAppImage,
   isRollingWorkloadKind,
   matchImagesByRepository,
   serviceSelectsWorkload,
   workloadReadsConfig,
-} from '../objects/workloads.ts';
+} from '../../../base/kube/objects/workloads.ts';
+import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
+import { computePodTemplateDigest } from '../objects/record.ts';
+import { serializeConfigData } from '../objects/secret-data.ts';
 import type { PlannedObject } from './compare.ts';
 import { listPortChanges, listRemovedServicePorts } from './service-ports.ts';
 

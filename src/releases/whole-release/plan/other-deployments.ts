@@ -2,22 +2,20 @@
 // record, where a later step for one of them looks them up.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import { listNamedDeployments } from '../../../base/model/group.ts';
-import type { DeploymentVersion, ObjectChange } from '../../../base/model/whole-release.ts';
-import { isMetricsOnlyService } from '../../../core/workloads/deployment/read/ports.ts';
-import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
+import { isMetricsOnlyService } from '../../../base/kube/objects/service-ports.ts';
 import {
   isRollingWorkloadKind,
   serviceSelectsWorkload,
   withPodTemplateAnnotation,
   workloadReadsConfig,
-} from '../objects/workloads.ts';
+} from '../../../base/kube/objects/workloads.ts';
+import { listNamedDeployments } from '../../../base/model/group.ts';
+import type { DeploymentVersion, ObjectChange } from '../../../base/model/whole-release.ts';
+import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
 import { formatObjectNames } from '../tasks/early-objects.ts';
-import type { PlannedObject } from './compare.ts';
-import { isSameKubeObject } from './compare.ts';
+import { isSameKubeObject, type PlannedObject } from './compare.ts';
 import type { PlanningContext } from './planning.ts';
 import type { NamedDeployment, WholeReleasePlan } from './release-plan.ts';
 

@@ -13,9 +13,9 @@ import {
   SECRET,
 } from '../../../base/kube/objects/objects.ts';
 import { toConditionalPermission } from '../../../base/kube/objects/rbac.ts';
+import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/objects/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { mayOwnVolumeClaims } from '../objects/retention.ts';
-import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
 import { VOLUME_CLAIM } from '../tasks/delete.ts';
 import { buildObjectPermission, createObjectRefResolver, type PlannedObject } from './compare.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';

@@ -6,8 +6,8 @@ import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import type { HelmRelease } from '../helm/release.ts';
-import type { WholeRelease } from '../session.ts';
-import type { ReleaseSource, ResultOrFindings } from '../source.ts';
+import type { WholeRelease } from '../run/session.ts';
+import type { ReleaseSource, ResultOrFindings } from '../source/manifests.ts';
 
 export interface PlanningContext {
   readonly wholeRelease: WholeRelease;

@@ -3,17 +3,18 @@
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
 import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { getApiGroup, POD } from '../../../base/kube/objects/objects.ts';
+import { getApiGroup, type KubeObject, type ObjectRef, POD } from '../../../base/kube/objects/objects.ts';
 import { listRequiredConfigReferences } from '../../../base/kube/objects/references.ts';
 import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import {
+  getWorkloadPodTemplate,
+  isRollingWorkloadKind,
+  workloadReadsConfig,
+} from '../../../base/kube/objects/workloads.ts';
 import type { ObjectChange } from '../../../base/model/whole-release.ts';
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
-import {
-  getNetworkPolicyDirections,
-  networkPolicySelectsPods,
-} from '../../../core/workloads/deployment/canary/network-policies.ts';
+import { getNetworkPolicyDirections, networkPolicySelectsPods } from '../../../core/workloads/policies.ts';
 import {
   findGeneratedSecretName,
   hasSamePodSelector,
@@ -21,11 +22,9 @@ import {
   listGeneratedSecretKeys,
   withAdditions,
 } from '../objects/additions.ts';
-import { getWorkloadPodTemplate, isRollingWorkloadKind, workloadReadsConfig } from '../objects/workloads.ts';
-import type { ResultOrFindings } from '../source.ts';
+import type { ResultOrFindings } from '../source/manifests.ts';
 import type { PlannedObject } from './compare.ts';
-import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { listLiveObjects } from './planning.ts';
+import { type DesiredRelease, listLiveObjects, type PlanningContext } from './planning.ts';
 import type { WholeReleasePlan } from './release-plan.ts';
 
 const isNetworkPolicy = ({ ref }: PlannedObject): boolean =>

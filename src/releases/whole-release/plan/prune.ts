@@ -18,14 +18,14 @@ import {
   SECRET,
   SERVICE,
 } from '../../../base/kube/objects/objects.ts';
+import { FOLLOWER_KINDS, getWorkloadPodSpec } from '../../../base/kube/objects/workloads.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import { readLastAppliedConfig } from '../objects/apply.ts';
 import { readReleaseRecord } from '../objects/record.ts';
 import { hasKeepResourcePolicy, isStatelessKind, withNeededObjects } from '../objects/retention.ts';
-import { FOLLOWER_KINDS, getWorkloadPodSpec } from '../objects/workloads.ts';
-import type { ResultOrFindings } from '../source.ts';
+import type { ResultOrFindings } from '../source/manifests.ts';
 import { findReasonToKeepObject } from '../tasks/delete.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';
 import type { PlannedObject } from './compare.ts';

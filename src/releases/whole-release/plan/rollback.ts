@@ -16,6 +16,7 @@ import {
   toCacheKey,
 } from '../../../base/kube/objects/objects.ts';
 import { mergePermissions } from '../../../base/kube/objects/rbac.ts';
+import { workloadReadsConfig } from '../../../base/kube/objects/workloads.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../../base/model/whole-release.ts';
@@ -28,11 +29,10 @@ import { readCreatingRolloutId } from '../objects/apply.ts';
 import { listRollbackRecordNames, readRecordToUndo } from '../objects/record.ts';
 import { refersToObject } from '../objects/references.ts';
 import { withDataPreserved } from '../objects/retention.ts';
-import { workloadReadsConfig } from '../objects/workloads.ts';
 import { readRollbackRecords } from '../rollback/record-store.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { listCreatedRefs, readUndoneWrites, type UndoneRelease } from '../rollback/undone-release.ts';
-import { computeReleaseDigest, type ResultOrFindings } from '../source.ts';
+import { computeReleaseDigest, type ResultOrFindings } from '../source/manifests.ts';
 import { findCreatedObjectsToKeep } from '../tasks/created-objects.ts';
 import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { formatDeleteCommands, formatObjectNames } from '../tasks/early-objects.ts';

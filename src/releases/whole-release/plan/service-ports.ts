@@ -2,15 +2,14 @@
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { getWorkloadPodSpec, serviceSelectsWorkload } from '../../../base/kube/objects/workloads.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
 import { isSameServicePort, listTargetPortMoves, servicePortSchema } from '../../../base/model/service-ports.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
-import { getWorkloadPodSpec, serviceSelectsWorkload } from '../objects/workloads.ts';
+import { asRecord, asRecordArray, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { PlannedObject } from './compare.ts';
 import type { PlannedCanary, WholeReleasePlan } from './release-plan.ts';
 

@@ -1,4 +1,6 @@
 // `helm rollback` runs no upgrade hooks, so it would leave a Role or Secret that is a hook as the release made it.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import type { KubeObject } from '../../../base/kube/objects/objects.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
@@ -8,9 +10,8 @@ import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.t
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { undoObjectChange } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject } from '../plan/compare.ts';
-import type { InstalledRevision, WholeRelease } from '../session.ts';
-import { concatResultLists, type ResultOrFindings } from '../source.ts';
-import { createApiTimeoutSignal } from '../tasks/task.ts';
+import type { InstalledRevision, WholeRelease } from '../run/session.ts';
+import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
 import {
   listEntriesOfObject,
   restoreReplacedObject,

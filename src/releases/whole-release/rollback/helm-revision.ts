@@ -1,5 +1,7 @@
 // A Helm revision has what the chart rendered, not what ran: it lacks hand edits and `image` releases, and its claims
 // may have grown since. So its manifest is corrected before `helm rollback` applies it.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { createFinding } from '../../../base/findings/finding.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
@@ -13,11 +15,10 @@ import { withDataPreserved } from '../objects/retention.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { undoObjectChange } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject, withNameAndNamespace } from '../plan/compare.ts';
-import type { WholeRelease } from '../session.ts';
-import { concatResultLists, type ResultOrFindings } from '../source.ts';
+import type { WholeRelease } from '../run/session.ts';
+import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
 import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { predictStoredObject } from '../tasks/dry-run.ts';
-import { createApiTimeoutSignal } from '../tasks/task.ts';
 import {
   listEntriesOfObject,
   restoreReplacedObject,

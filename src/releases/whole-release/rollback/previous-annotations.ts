@@ -2,15 +2,21 @@
 // into an annotation on the object, as `DIGEST:DATA`. Version 1.0.0 encrypted it with a key in a Secret.
 import { createDecipheriv } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../../base/kube/objects/objects.ts';
+import {
+  createObjectRef,
+  getObjectAnnotation,
+  type KubeObject,
+  type ObjectRef,
+  SECRET,
+} from '../../../base/kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../../base/kube/objects/restarts.ts';
+import { getWorkloadPodTemplate } from '../../../base/kube/objects/workloads.ts';
 import type { ReleaseRecord } from '../../../base/model/whole-release.ts';
 import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord, asString, parseJsonObject, type UnknownRecord } from '../../../base/util/shape.ts';
-import { getObjectAnnotation, readLastAppliedConfig, withSpecFields } from '../objects/apply.ts';
-import { getWorkloadPodTemplate } from '../objects/workloads.ts';
-import { createApiTimeoutSignal } from '../tasks/task.ts';
+import { readLastAppliedConfig, withSpecFields } from '../objects/apply.ts';
 
 const PLAIN_ANNOTATION = `${ANNOTATION_PREFIX}previous`;
 const ENCRYPTED_ANNOTATION = `${ANNOTATION_PREFIX}previous-encrypted`;

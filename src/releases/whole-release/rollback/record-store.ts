@@ -1,6 +1,7 @@
 // Stores the rollback record of a release. Its content is in Secrets, in pieces that fit their size limit. A ConfigMap
 // lists the pieces and owns them, so that deleting a record needs no permission to delete Secrets.
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import {
@@ -16,9 +17,8 @@ import type { RollbackRecordRef } from '../../../base/model/whole-release.ts';
 import type { CallResult } from '../../../base/ports/cluster.ts';
 import { asRecord, asString, parseJson } from '../../../base/util/shape.ts';
 import { buildCreateObjectRequest, buildMergePatchRequest } from '../objects/apply.ts';
-import type { WholeRelease } from '../session.ts';
-import { computeReleaseDigest } from '../source.ts';
-import { createApiTimeoutSignal } from '../tasks/task.ts';
+import type { WholeRelease } from '../run/session.ts';
+import { computeReleaseDigest } from '../source/manifests.ts';
 
 /** The steps of a release that add entries to its record, in the order in which they run. */
 const RECORDED_STEPS = ['prepare', 'promote', 'upgrade', 'finish'] as const;

@@ -2,15 +2,14 @@
 import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
 import { withoutConfigVersion } from '../../../base/kube/objects/restarts.ts';
+import { getWorkloadPodTemplate, isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/objects/workloads.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
-import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
+import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 import { withoutAddedEntries } from '../objects/additions.ts';
 import { readLastAppliedConfig, withSpecFields } from '../objects/apply.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import { isDataHoldingKind } from '../objects/retention.ts';
 import { undoObjectChange } from '../objects/undo.ts';
-import { getWorkloadPodTemplate, isJobOrPod, isRollingWorkloadKind } from '../objects/workloads.ts';
 
 export const groupReplacedObjects = (
   entries: readonly ReplacedObject[],

@@ -1,3 +1,4 @@
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import {
   CONFIG_MAP,
   createListRef,
@@ -6,20 +7,18 @@ import {
   type KubeObject,
   SECRET,
 } from '../../../base/kube/objects/objects.ts';
+import { getWorkloadPodSpec, withWorkloadPodSpec } from '../../../base/kube/objects/workloads.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
-import type { UnknownRecord } from '../../../base/util/shape.ts';
+import { asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { asRecordArray } from '../../../core/workloads/deployment/read/shape.ts';
 import { ADDED_ENTRIES_ANNOTATION, readAddedEntryIds, withoutAddedEntries } from '../objects/additions.ts';
 import { withoutAnnotationKeys } from '../objects/apply.ts';
 import { listRollbackRecordNames } from '../objects/record.ts';
-import { getWorkloadPodSpec, withWorkloadPodSpec } from '../objects/workloads.ts';
 import { deleteObjectIfSafe } from '../tasks/delete.ts';
 import { predictStoredObject } from '../tasks/dry-run.ts';
 import {
-  createApiTimeoutSignal,
   readLiveObject,
   TASK_DONE,
   type Task,

@@ -1,5 +1,7 @@
 // Looks up what the release that a rollback undoes did to one object. Planning and the tasks both use this, so that
 // the version that is analysed is the version that is written.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import {
   createListRef,
   type KubeObject,
@@ -7,18 +9,21 @@ import {
   REPLICA_SET,
   toCacheKey,
 } from '../../../base/kube/objects/objects.ts';
+import { readReplicaSetTemplate } from '../../../base/kube/objects/pod-template.ts';
+import {
+  getWorkloadPodTemplate,
+  listWorkloadImages,
+  withWorkloadImages,
+} from '../../../base/kube/objects/workloads.ts';
 import type { RecordedRelease, ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { CallResult } from '../../../base/ports/cluster.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { readReplicaSetTemplate } from '../../../core/workloads/deployment/read/template.ts';
-import { findPreviousReplicaSet } from '../../../core/workloads/deployment/version/version.ts';
+import { findPreviousReplicaSet } from '../../../core/workloads/new-version.ts';
 import { readLastAppliedConfig, simulateKubectlApply, withSpecFields } from '../objects/apply.ts';
 import { parseReleaseRecord } from '../objects/record.ts';
-import { getWorkloadPodTemplate, listWorkloadImages, withWorkloadImages } from '../objects/workloads.ts';
-import type { WholeRelease } from '../session.ts';
+import type { WholeRelease } from '../run/session.ts';
 import {
-  createApiTimeoutSignal,
   createTaskFailure,
   readLiveObject,
   type TaskContext,

@@ -2,22 +2,19 @@
 
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
 import { createObjectRef, SERVICE } from '../../../base/kube/objects/objects.ts';
-import type { PortChange } from '../../../base/model/service-ports.ts';
 import {
   getTargetPort,
   isSameServicePort,
   listRetargetedPorts,
+  type PortChange,
   servicePortSchema,
 } from '../../../base/model/service-ports.ts';
-import type { UnknownRecord } from '../../../base/util/shape.ts';
-import { asRecord } from '../../../base/util/shape.ts';
-import { asRecordArray, toJson } from '../../../core/workloads/deployment/read/shape.ts';
+import { asRecord, asRecordArray, toJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { buildMergePatchRequest, withSpecFields } from '../objects/apply.ts';
 import { threeWayMerge } from '../objects/merge.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
-import type { Task, TaskContext } from './task.ts';
-import { buildTaskKey, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, type Task, type TaskContext, writeWithConflictRetry } from './task.ts';
 
 export const withRetargetedPorts = (
   service: KubeObject,

@@ -4,15 +4,11 @@
 import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
 import type { ConfigCopy } from '../../../base/model/whole-release.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
-import {
-  buildCreateObjectRequest,
-  buildMergePatchRequest,
-  CREATED_BY_ANNOTATION,
-  getObjectAnnotation,
-} from '../objects/apply.ts';
+import { buildCreateObjectRequest, buildMergePatchRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildConfigMapOrSecretRef } from './config-copies.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';

@@ -6,6 +6,7 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/m
 import {
   CONFIG_MAP,
   createObjectRef,
+  getObjectAnnotation,
   type KubeObject,
   type ObjectRef,
   SECRET,
@@ -18,7 +19,6 @@ import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
-  getObjectAnnotation,
   readLastAppliedConfig,
   simulateKubectlApply,
   withLastAppliedAnnotation,

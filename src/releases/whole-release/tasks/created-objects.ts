@@ -1,4 +1,6 @@
 // Decides which of a release's new objects stay when it is rejected or rolled back, and removes the others.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { hasJobEnded } from '../../../base/kube/objects/job-outcome.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
 import {
@@ -11,13 +13,12 @@ import {
   type ResourceKind,
 } from '../../../base/kube/objects/objects.ts';
 import { getPodPhase } from '../../../base/kube/objects/pods.ts';
+import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/objects/workloads.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { selectObjectsToKeep } from '../objects/retention.ts';
-import { FOLLOWER_KINDS, isJobKind } from '../objects/workloads.ts';
 import { isSameKubeObject } from '../plan/compare.ts';
-import type { WholeRelease } from '../session.ts';
+import type { WholeRelease } from '../run/session.ts';
 import type { LiveObject } from './keep.ts';
-import { createApiTimeoutSignal } from './task.ts';
 
 /** The kinds in which other clients refer to a release's objects. */
 const USER_KINDS: readonly ResourceKind[] = [

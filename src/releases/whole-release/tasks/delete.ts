@@ -1,5 +1,7 @@
 // Deletes objects for a release with the `helm`, `apply` or `migrations` input. Every such deletion by the action goes
 // through this file, which keeps any of the user's objects that may hold data.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { buildDeleteRequest } from '../../../base/kube/objects/managed.ts';
 import {
   createListRef,
@@ -9,6 +11,7 @@ import {
   type ResourceKind,
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
+import { isJobOrPod } from '../../../base/kube/objects/workloads.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import {
   hasActiveJobs,
@@ -17,11 +20,10 @@ import {
   isStatefulSetThatDeletesItsPvcs,
   mayOwnVolumeClaims,
 } from '../objects/retention.ts';
-import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
-import type { WholeRelease } from '../session.ts';
+import type { WholeRelease } from '../run/session.ts';
 import { readMigrationRunState } from './job-state.ts';
-import { createApiTimeoutSignal, type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
+import { type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
 
 export const VOLUME_CLAIM: ResourceKind = {
   apiVersion: 'v1',

@@ -1,8 +1,8 @@
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { buildCreateObjectRequest, buildMergePatchRequest } from '../objects/apply.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
-import { createApiTimeoutSignal } from './task.ts';
 
 /**
  * Returns an object as the API server would store it, with its defaults and with `500m` for `0.5`. If the dry run is

@@ -1,5 +1,11 @@
 // Creates the new objects that the canary needs before it starts, or adopts those that a rejected release has left.
-import { getApiGroup, type KubeObject, type ObjectRef, type WriteRequest } from '../../../base/kube/objects/objects.ts';
+import {
+  getApiGroup,
+  getObjectAnnotation,
+  type KubeObject,
+  type ObjectRef,
+  type WriteRequest,
+} from '../../../base/kube/objects/objects.ts';
 import type { ObjectChange } from '../../../base/model/whole-release.ts';
 import {
   buildWriteRequestAsHelmFieldManager,
@@ -12,7 +18,6 @@ import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
-  getObjectAnnotation,
   readCreatingRolloutId,
   withAddedAnnotations,
   withCreatedByAnnotation,

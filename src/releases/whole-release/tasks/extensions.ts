@@ -1,7 +1,8 @@
 // Gives an existing object the release's additions before the canary starts.
 
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { createObjectRef, SECRET } from '../../../base/kube/objects/objects.ts';
+import { createObjectRef, getObjectAnnotation, SECRET } from '../../../base/kube/objects/objects.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
@@ -12,21 +13,17 @@ import {
   readAddedEntryIds,
   withAdditions,
 } from '../objects/additions.ts';
-import {
-  buildMergePatchRequest,
-  getObjectAnnotation,
-  withAddedAnnotations,
-  withoutAnnotationKeys,
-} from '../objects/apply.ts';
+import { buildMergePatchRequest, withAddedAnnotations, withoutAnnotationKeys } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { loadNextVersion } from './next-version.ts';
-import type { Task, TaskContext, TaskResult } from './task.ts';
 import {
   buildTaskKey,
-  createApiTimeoutSignal,
   createTaskFailure,
   readLiveObject,
   TASK_DONE,
+  type Task,
+  type TaskContext,
+  type TaskResult,
   toTaskErrorResult,
   writeWithConflictRetry,
 } from './task.ts';

@@ -1,12 +1,15 @@
 // Gives the fields that a whole release wrote to their earlier owners, or to Helm or kubectl, so that no server-side
 // apply hits a field conflict.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/objects/field-owners.ts';
 import type { KubeObject, ManagedFieldsEntry, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import { createObjectRef, SERVICE, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { isJobOrPod } from '../../../base/kube/objects/workloads.ts';
 import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
-import { updateManagedFields } from '../../../core/rollout/reconciler/give-back-fields.ts';
+import { updateManagedFields } from '../../../core/rollout/run.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
 import {
@@ -17,12 +20,10 @@ import {
 } from '../helm/ownership.ts';
 import { readCreatingRolloutId } from '../objects/apply.ts';
 import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
-import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
 import {
-  createApiTimeoutSignal,
   createTaskFailure,
   TASK_DONE,
   type Task,

@@ -1,3 +1,4 @@
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
@@ -11,14 +12,13 @@ import { buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.t
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
 import { isHookRetainedOnRollback } from '../objects/retention.ts';
 import { formatObjectName, isSameKubeObject } from '../plan/compare.ts';
-import type { InstalledRevision } from '../session.ts';
+import type { InstalledRevision } from '../run/session.ts';
 import { findCreatedObjectsToKeep } from './created-objects.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { correctWorkloadsAfterRollback, readAutoscaledWorkloads } from './helm-workloads.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
 import { correctRevision } from './release-files.ts';
 import {
-  createApiTimeoutSignal,
   createTaskFailure,
   TASK_DONE,
   type TaskContext,

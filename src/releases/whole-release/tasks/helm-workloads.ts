@@ -1,14 +1,13 @@
 // Keeps Helm from undoing an autoscaler's work, and from restoring the wrong build under a moving tag.
 
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { type KubeObject, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { isRollingWorkloadKind, withPinnedImages } from '../../../base/kube/objects/workloads.ts';
 import type { GeneratedDocument, ImagePin } from '../../../base/model/whole-release.ts';
 import { ok } from '../../../base/util/units.ts';
 import { buildDocumentId } from '../helm/generated.ts';
 import { toYamlSafeJson } from '../helm/inputs.ts';
 import { buildMergePatchRequest } from '../objects/apply.ts';
 import { withAutoscaledReplicas } from '../objects/replicas.ts';
-import { isRollingWorkloadKind, withPinnedImages } from '../objects/workloads.ts';
 import { handFieldsOverToHelm } from './hand-over.ts';
 import type { LiveObject } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';

@@ -1,13 +1,22 @@
 // Runs the `helm upgrade` or `helm rollback` that actually deploys a release, and handles its result.
 import { withEnvValuesHashed } from '../../../base/kube/objects/env-digests.ts';
 import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import {
+  getObjectAnnotation,
+  type KubeObject,
+  type ObjectRef,
+  toCacheKey,
+} from '../../../base/kube/objects/objects.ts';
+import { hashTemplateIgnoringRestarts } from '../../../base/kube/objects/pod-template.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
-import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
+import {
+  getWorkloadPodTemplate,
+  listWorkloadImages,
+  withPodTemplateAnnotation,
+} from '../../../base/kube/objects/workloads.ts';
+import { isHelmPlannedLast, type PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
-import { hashTemplateIgnoringRestarts } from '../../../core/workloads/deployment/read/template.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { DEFAULT_HELM_TIMEOUT_MS, ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
 import { restoreSavedDocumentsInHelmRelease } from '../helm/generated.ts';
@@ -15,12 +24,10 @@ import type { HelmRevision } from '../helm/history.ts';
 import type { RenderedManifests } from '../helm/post-renderer.ts';
 import type { AsyncHelmResult } from '../helm/program.ts';
 import { isRevisionStartedByThisAction, recoverOwnPendingRevision } from '../helm/recover.ts';
-import { getObjectAnnotation } from '../objects/apply.ts';
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
-import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation } from '../objects/workloads.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
 import { loadUndoneRelease } from '../rollback/undone-release.ts';
-import { listManifestObjects, type ReleaseSource } from '../source.ts';
+import { listManifestObjects, type ReleaseSource } from '../source/manifests.ts';
 import { formatObjectNames } from './early-objects.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
 import { annotateStableAndRunHelm, loadRevisionContent, rollBackHelmRelease } from './helm-rollback.ts';

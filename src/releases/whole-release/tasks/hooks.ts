@@ -1,6 +1,10 @@
 // Updates a Helm hook that is no Job or Pod in place. Helm would delete it and create it again, but stable is still
 // serving: its tokens name their ServiceAccount's UID, and it needs the rules that a Role is about to lose.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
+import { isJobOrPod } from '../../../base/kube/objects/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import {
   ADDED_ENTRIES_ANNOTATION,
@@ -11,19 +15,16 @@ import {
 import {
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
-  getObjectAnnotation,
   MIGRATION_ANNOTATION,
   withAddedAnnotations,
   withoutAnnotationKeys,
 } from '../objects/apply.ts';
 import { holdsDataOfOthers, isStatelessKind } from '../objects/retention.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
-import { isJobOrPod } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { deleteObjectIfSafe } from './delete.ts';
 import {
   buildTaskKey,
-  createApiTimeoutSignal,
   type Task,
   type TaskContext,
   type TaskResult,

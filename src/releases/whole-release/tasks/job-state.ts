@@ -1,14 +1,15 @@
 // Reads the progress of a Job or Pod that runs as a migration or a Helm hook.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
 import { describeWhyPodIsPending, getJobOutcome } from '../../../base/kube/objects/job-outcome.ts';
 import { createListRef, type KubeObject, POD } from '../../../base/kube/objects/objects.ts';
 import { getPodPhase } from '../../../base/kube/objects/pods.ts';
+import { isJobKind, isJobOrPod } from '../../../base/kube/objects/workloads.ts';
 import type { JobOutcome } from '../../../base/model/checks.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord } from '../../../base/util/shape.ts';
-import { isJobKind, isJobOrPod } from '../objects/workloads.ts';
-import type { WholeRelease } from '../session.ts';
-import { createApiTimeoutSignal } from './task.ts';
+import type { WholeRelease } from '../run/session.ts';
 
 export interface RunState extends Pick<JobOutcome, 'state' | 'why'> {
   /** True unless the Job or Pod has ended, or is known to be stuck before its first container starts. */

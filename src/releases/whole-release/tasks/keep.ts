@@ -1,20 +1,17 @@
 // `helm rollback` deletes every object that the target revision lacks, unless the live object has the `keep` resource
 // policy (`update` in Helm's pkg/kube/client.go). Objects that must survive therefore get that policy while Helm runs.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import {
-  buildMergePatchRequest,
-  getObjectAnnotation,
-  withAddedAnnotations,
-  withoutAnnotationKeys,
-} from '../objects/apply.ts';
+import { buildMergePatchRequest, withAddedAnnotations, withoutAnnotationKeys } from '../objects/apply.ts';
 import { HELM_RESOURCE_POLICY_ANNOTATION } from '../objects/retention.ts';
 import { createObjectRefResolver, isSameKubeObject } from '../plan/compare.ts';
 import {
   buildTaskKey,
-  createApiTimeoutSignal,
   type Task,
   type TaskContext,
   type TaskInput,

@@ -1,8 +1,17 @@
 // Runs a migration Job or a Helm hook exactly once. A running migration is never stopped.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { findStatusCondition } from '../../../base/kube/objects/conditions.ts';
 import { withReferencesToConfigCopies } from '../../../base/kube/objects/config-names.ts';
 import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
+import {
+  getWorkloadPodSpec,
+  isJobKind,
+  isJobOrPod,
+  withWorkloadPodSpec,
+} from '../../../base/kube/objects/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
@@ -12,13 +21,11 @@ import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
-  getObjectAnnotation,
   MIGRATION_ANNOTATION,
   withAddedAnnotations,
 } from '../objects/apply.ts';
-import { getWorkloadPodSpec, isJobKind, isJobOrPod, withWorkloadPodSpec } from '../objects/workloads.ts';
 import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
-import type { SourceMigration } from '../source.ts';
+import type { SourceMigration } from '../source/manifests.ts';
 import { deleteObjectIfSafe } from './delete.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { updateHookInPlace, withHookContent } from './hooks.ts';
@@ -28,7 +35,6 @@ import { findReasonToKeepHook } from './kept-hooks.ts';
 import { loadReleaseObject, loadReleaseSource } from './release-files.ts';
 import {
   buildTaskKey,
-  createApiTimeoutSignal,
   createTaskFailure,
   readLiveObject,
   TASK_DONE,

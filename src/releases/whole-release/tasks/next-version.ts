@@ -1,11 +1,11 @@
 // Works out what a release makes of one live object. Its tasks write this, and its rollback record predicts it.
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import { withPinnedImages } from '../../../base/kube/objects/workloads.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { simulateKubectlApply, withLastAppliedAnnotation } from '../objects/apply.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
 import { withAutoscaledReplicas } from '../objects/replicas.ts';
 import { withDataPreserved } from '../objects/retention.ts';
-import { withPinnedImages } from '../objects/workloads.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { loadUndoneRelease, readUndoneWrites } from '../rollback/undone-release.ts';
 import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';

@@ -1,5 +1,6 @@
 // Tasks that apply, restart or prune one object of the release.
 
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { RELEASE_RECORD_ANNOTATION } from '../../../base/kube/objects/last-release.ts';
 import {
   createListRef,
@@ -9,6 +10,11 @@ import {
   type WriteRequest,
 } from '../../../base/kube/objects/objects.ts';
 import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
+import {
+  getWorkloadPodTemplate,
+  withPodTemplateAnnotation,
+  withWorkloadImages,
+} from '../../../base/kube/objects/workloads.ts';
 import type { ObjectChange, ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -19,7 +25,6 @@ import {
   withSpecFields,
 } from '../objects/apply.ts';
 import { holdsDataOfOthers } from '../objects/retention.ts';
-import { getWorkloadPodTemplate, withPodTemplateAnnotation, withWorkloadImages } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { isObjectPrunable } from '../plan/prune.ts';
 import { listCreatedRefs, loadUndoneRelease } from '../rollback/undone-release.ts';
@@ -28,7 +33,6 @@ import { loadNextVersion } from './next-version.ts';
 import { describeMissingChartOrManifests, loadChartOrManifestsMatchingPlan } from './release-files.ts';
 import {
   buildTaskKey,
-  createApiTimeoutSignal,
   createTaskFailure,
   type Task,
   type TaskContext,

@@ -1,22 +1,19 @@
 // The task that waits for a workload of the release to become ready.
 
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { describeWhyPodIsPending } from '../../../base/kube/objects/job-outcome.ts';
 import { createListRef, type KubeObject, type ObjectRef, POD } from '../../../base/kube/objects/objects.ts';
 import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
+import {
+  formatPodLabelSelector,
+  getWorkloadReadiness,
+  listWorkloadImages,
+} from '../../../base/kube/objects/workloads.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asRecord } from '../../../base/util/shape.ts';
-import { formatPodLabelSelector, getWorkloadReadiness, listWorkloadImages } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
-import {
-  buildTaskKey,
-  createApiTimeoutSignal,
-  createTaskFailure,
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-} from './task.ts';
+import { buildTaskKey, createTaskFailure, readLiveObject, TASK_DONE, type Task, type TaskContext } from './task.ts';
 
 /** A new pod that cannot start fails the task only after this long. */
 const STARTUP_GRACE_MS = 60_000;

@@ -1,23 +1,24 @@
 // Takes back what a release wrote before its verdict, once it is rejected. Whatever must stay is reported.
+
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { hashTemplateIgnoringRestarts } from '../../../base/kube/objects/pod-template.ts';
+import { getWorkloadPodTemplate, listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { hashTemplateIgnoringRestarts } from '../../../core/workloads/deployment/read/template.ts';
 import { readStoredHelmRevision } from '../helm/storage.ts';
 import { ADDED_ENTRIES_ANNOTATION, withoutAddedEntries } from '../objects/additions.ts';
 import {
   buildCreateObjectRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
-  getObjectAnnotation,
   readCreatingRolloutId,
   readLastAppliedConfig,
 } from '../objects/apply.ts';
 import { holdsDataOfOthers, withDataPreserved } from '../objects/retention.ts';
-import { getWorkloadPodTemplate, listWorkloadImages } from '../objects/workloads.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
 import { listEntriesOfObject, restoreReplacedObject } from '../rollback/replaced.ts';
@@ -29,7 +30,6 @@ import { listEarlyHooks, withoutHookMarks } from './hooks.ts';
 import type { LiveObject } from './keep.ts';
 import {
   buildTaskKey,
-  createApiTimeoutSignal,
   readLiveObject,
   TASK_DONE,
   type Task,

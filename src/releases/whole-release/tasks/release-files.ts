@@ -14,14 +14,14 @@ import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import { restoreRevisionHooks } from '../rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
 import { loadUndoneRelease } from '../rollback/undone-release.ts';
-import type { ResultOrFindings } from '../source.ts';
 import {
   hasSameReleaseDigest,
   listConfigHooks,
   listManifestObjects,
   type ReleaseSource,
+  type ResultOrFindings,
   withHooksAsMigrations,
-} from '../source.ts';
+} from '../source/manifests.ts';
 import {
   createTaskFailure,
   readLiveObject,

@@ -6,7 +6,7 @@ import {
   parseLastReleaseAnnotation,
   RELEASE_RECORD_ANNOTATION,
 } from '../../../base/kube/objects/last-release.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
 import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
 import {
   isRollbackPlan,
@@ -16,7 +16,7 @@ import {
   type RollbackRecordRef,
 } from '../../../base/model/whole-release.ts';
 import { ok } from '../../../base/util/units.ts';
-import { buildMergePatchRequest, getObjectAnnotation, withAddedAnnotations } from '../objects/apply.ts';
+import { buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
 import {
   computePodTemplateDigest,
   computeVersionDigest,
@@ -25,13 +25,14 @@ import {
   readReleaseRecord,
 } from '../objects/record.ts';
 import { buildRollbackRecordRef, hasRecordedStep, toRollbackRecordRef } from '../rollback/record-store.ts';
-import type { TaskInput, TaskResult } from './task.ts';
 import {
   buildTaskKey,
   readLiveObject,
   TASK_DONE,
   type Task,
   type TaskContext,
+  type TaskInput,
+  type TaskResult,
   writeWithConflictRetry,
 } from './task.ts';
 

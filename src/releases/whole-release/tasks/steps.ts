@@ -2,16 +2,16 @@
 // `helm`, `apply`, `followers` or `migrations` input.
 import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
 import type { ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/objects/workloads.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
-import type {
-  ConfigCopy,
-  ObjectChange,
-  PlannedMigration,
-  WholeReleaseProgress,
-  WholeReleaseStep,
+import {
+  type ConfigCopy,
+  isHelmPlannedLast,
+  type ObjectChange,
+  type PlannedMigration,
+  type WholeReleaseProgress,
+  type WholeReleaseStep,
 } from '../../../base/model/whole-release.ts';
-import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
-import { isJobOrPod, isRollingWorkloadKind } from '../objects/workloads.ts';
 import { buildDeleteUnusedRecordsTask, listSaveReplacedObjectsTasks } from '../rollback/save.ts';
 import {
   listChangeWrites,

@@ -1,5 +1,6 @@
 // Defines the tasks, such as running a migration or `helm upgrade`, that make up a release of a chart or manifests. A
 // task reads before it writes, so any run can safely repeat it.
+import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
@@ -8,7 +9,7 @@ import type { PlannedWholeRelease, WholeReleaseProgress } from '../../../base/mo
 import type { CallProblem } from '../../../base/ports/cluster.ts';
 import { type Json, type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatObjectName } from '../plan/compare.ts';
-import type { WholeRelease } from '../session.ts';
+import type { WholeRelease } from '../run/session.ts';
 
 export interface TaskContext {
   readonly wholeRelease: WholeRelease;
@@ -54,8 +55,6 @@ export const createTaskFailure = (code: ReasonCode, text: string): Extract<TaskR
   kind: 'failed',
   reason: { code, text, metric: null },
 });
-
-export const createApiTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_000);
 
 export const buildTaskKey = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Tools } from '../../../../src/base/ports/whole-release.ts';
 import { createSecretMasker } from '../../../../src/config/secrets/masker.ts';
-import { loadManifests } from '../../../../src/releases/whole-release/source.ts';
+import { loadManifests } from '../../../../src/releases/whole-release/source/manifests.ts';
 
 const MANIFESTS = `
 apiVersion: v1

@@ -6,7 +6,7 @@ import {
   withoutDuplicateScrapes,
 } from '../../../../src/core/analysis/comparison/baseline.ts';
 import { computeEvidenceScore } from '../../../../src/core/analysis/comparison/evidence.ts';
-import { createSequentialTestState, NO_REQUEST_COUNTS } from '../../../../src/core/analysis/metric-state.ts';
+import { createSequentialTestState, NO_REQUEST_COUNTS } from '../../../../src/core/analysis/counting/metric-state.ts';
 import { createRandomStream } from '../../../sandbox/random.ts';
 import { buildRouterTarget } from '../../adapters/routers/routes.ts';
 

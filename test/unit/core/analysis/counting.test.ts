@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { recordObservedContainerInstances } from '../../../../src/core/analysis/counting/counting.ts';
-import { createMetricState } from '../../../../src/core/analysis/metric-state.ts';
+import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
 import {
   buildPodBucketSample,
   buildPodCounterSample,

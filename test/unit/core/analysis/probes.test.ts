@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { collectFindings } from '../../../../src/base/findings/finding.ts';
 import { listPodProbes } from '../../../../src/base/kube/objects/pod-probes.ts';
+import { detectRouteLabels, isProbeRoute } from '../../../../src/base/model/http-routes.ts';
 import type { ScrapeReading } from '../../../../src/base/model/readings.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';
 import { checkMultiWorkerCounters } from '../../../../src/core/analysis/counting/no-counter.ts';
 import { withoutProbeRequests } from '../../../../src/core/analysis/counting/probes.ts';
-import { detectRouteLabels, isProbeRoute } from '../../../../src/core/analysis/counting/routes.ts';
 
 const SIGNALS: Signals = {
   ...{ disabledChecks: [], statusLabel: 'code', podLabel: 'pod', routeLabels: [], routes: [], scrapes: 'not-counted' },

@@ -8,7 +8,7 @@ import {
   recordObservedContainerInstances,
   sumScrapedRequestsAndFailures,
 } from '../../../../src/core/analysis/counting/counting.ts';
-import { createMetricState } from '../../../../src/core/analysis/metric-state.ts';
+import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
 
 export type CounterPoints = Series['points'];
 

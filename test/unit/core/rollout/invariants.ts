@@ -1,9 +1,9 @@
 import type { Effect, Rollout } from '../../../../src/base/model/rollout.ts';
+import { isTerminalPhase } from '../../../../src/base/model/rollout.ts';
 import type { RolloutEvent } from '../../../../src/base/model/rollout-events.ts';
 import { applyRolloutEvent } from '../../../../src/core/rollout/machine/decide.ts';
 import { getCurrentPlannedStep } from '../../../../src/core/rollout/machine/phases/progressing.ts';
 import { recordRolloutEvent } from '../../../../src/core/rollout/machine/record.ts';
-import { isTerminalPhase } from '../../../../src/core/rollout/machine/stage.ts';
 import { hasSuspectMetric } from '../../../../src/core/rollout/machine/step-gate.ts';
 import type { WalkResult, WalkTraceEntry } from './walk.ts';
 import type { SimulatedFaults } from './world.ts';

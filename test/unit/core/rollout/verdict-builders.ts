@@ -1,6 +1,7 @@
 import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
 import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../../src/base/model/rollout.ts';
+import { getOtherVersion } from '../../../../src/base/util/units.ts';
 import { markStepStartInTotals } from '../../../../src/core/analysis/comparison/counted-requests.ts';
 import { addRequestCounts, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';
 import {
@@ -11,8 +12,7 @@ import {
   getMetricCalibration,
   type MetricInput,
 } from '../../../../src/core/analysis/comparison/verdict.ts';
-import { createSequentialTestState } from '../../../../src/core/analysis/metric-state.ts';
-import { getOtherVersion } from '../../../../src/core/analysis/versions.ts';
+import { createSequentialTestState } from '../../../../src/core/analysis/counting/metric-state.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from './plan.ts';
 
 /** The failures and requests of both versions in one poll. */

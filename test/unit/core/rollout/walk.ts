@@ -1,12 +1,12 @@
 import type { CommandName, RolloutCommand } from '../../../../src/base/model/command.ts';
 import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Effect, Phase, Rollout } from '../../../../src/base/model/rollout.ts';
+import { isTerminalPhase } from '../../../../src/base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../../src/base/model/rollout-events.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Ms } from '../../../../src/base/util/units.ts';
 import { applyRolloutEvent } from '../../../../src/core/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../../src/core/rollout/machine/reopen.ts';
-import { isTerminalPhase } from '../../../../src/core/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../../src/core/rollout/machine/start.ts';
 import {
   advanceSimulatedTime,

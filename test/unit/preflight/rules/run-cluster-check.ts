@@ -5,6 +5,7 @@ import {
   getApiGroup,
   type KubeObject,
   type ListRef,
+  mergeCaches,
   type ObjectCache,
   type ObjectRef,
   toCacheKey,
@@ -13,7 +14,6 @@ import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Spec } from '../../../../src/base/model/spec.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import type { ClusterCheck } from '../../../../src/base/ports/rule.ts';
-import { mergeCaches } from '../../../../src/core/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../../src/core/workloads/index.ts';
 import { selectServedRouteKinds } from '../../../../src/preflight/path-kinds.ts';
 import type { CheckContext } from '../../../../src/preflight/rules/define-rule.ts';

@@ -5,6 +5,7 @@ import {
 } from '../../../../src/base/kube/objects/config-names.ts';
 import { LAST_APPLIED_ANNOTATION } from '../../../../src/base/kube/objects/field-managers.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { getWorkloadReadiness } from '../../../../src/base/kube/objects/workloads.ts';
 import { withLastAppliedAnnotation } from '../../../../src/releases/whole-release/objects/apply.ts';
 import { parseKubeObjects } from '../../../../src/releases/whole-release/objects/documents.ts';
 import {
@@ -12,7 +13,6 @@ import {
   simulateHelmUpgrade,
   threeWayMerge,
 } from '../../../../src/releases/whole-release/objects/merge.ts';
-import { getWorkloadReadiness } from '../../../../src/releases/whole-release/objects/workloads.ts';
 
 const buildObject = (kind: string, fields: object, apiVersion = 'apps/v1'): KubeObject => ({
   apiVersion,

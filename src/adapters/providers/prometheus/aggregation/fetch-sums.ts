@@ -1,8 +1,8 @@
 // Fetches a large service's counters as sums for each scrape target, with the timestamps of its scrapes.
 
+import { OTHER_ROUTES } from '../../../../base/model/http-routes.ts';
 import type { LabelledSeries } from '../../../../base/promql/selectors.ts';
 import { ok, type Result } from '../../../../base/util/units.ts';
-import { OTHER_ROUTES } from '../../../../core/analysis/counting/routes.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,

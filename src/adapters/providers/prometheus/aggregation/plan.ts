@@ -1,6 +1,14 @@
 // Decides whether Prometheus sums a metric's series, and which labels and routes the sums keep.
 
 import {
+  detectRouteLabels,
+  isProbeRoute,
+  MAX_NAMED_ROUTES,
+  MAX_ROUTE_LENGTH,
+  OTHER_ROUTES,
+  readRouteFromLabels,
+} from '../../../../base/model/http-routes.ts';
+import {
   addSelectorMatchers,
   compileSelector,
   type LabelledSeries,
@@ -8,14 +16,6 @@ import {
 } from '../../../../base/promql/selectors.ts';
 import { isStatusCodeOrClass, isStatusLabel } from '../../../../base/promql/statuses.ts';
 import { type Ms, ok, type Result } from '../../../../base/util/units.ts';
-import {
-  detectRouteLabels,
-  isProbeRoute,
-  MAX_NAMED_ROUTES,
-  MAX_ROUTE_LENGTH,
-  OTHER_ROUTES,
-  readRouteFromLabels,
-} from '../../../../core/analysis/counting/routes.ts';
 import {
   type CounterOrLatencyQuery,
   type CounterSource,

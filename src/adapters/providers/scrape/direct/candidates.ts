@@ -1,7 +1,6 @@
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
-import type { KubeObject, ResourceKind } from '../../../../base/kube/objects/objects.ts';
-import { createListRef, SERVICE } from '../../../../base/kube/objects/objects.ts';
+import { createListRef, type KubeObject, type ResourceKind, SERVICE } from '../../../../base/kube/objects/objects.ts';
 import { listPodPorts } from '../../../../base/kube/objects/pod-ports.ts';
 import {
   matchesLabelSelector,
@@ -10,8 +9,7 @@ import {
 } from '../../../../base/kube/objects/selecting.ts';
 import type { Cluster } from '../../../../base/ports/cluster.ts';
 import { asArray, asRecord, asString } from '../../../../base/util/shape.ts';
-import type { PodMetricsEndpoint, ScrapeEndpointSpec } from '../endpoint.ts';
-import { resolvePodMetricsEndpoint } from '../endpoint.ts';
+import { type PodMetricsEndpoint, resolvePodMetricsEndpoint, type ScrapeEndpointSpec } from '../endpoint.ts';
 
 /**
  * A possible metrics endpoint of the pods. `declaredBy` names the annotation, PodMonitor, ServiceMonitor or port name

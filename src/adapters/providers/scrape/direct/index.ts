@@ -6,10 +6,8 @@ import { throttleCounterQueries } from '../../combined.ts';
 import { withMissingLabelDetection } from '../../prometheus/lost-labels.ts';
 import type { CounterQuery } from '../counters.ts';
 import { isCounterQuery } from '../index.ts';
-import type { MergeSamples } from './merge.ts';
-import { createSampleMerger } from './merge.ts';
-import type { DirectScrapeOptions } from './probe.ts';
-import { chooseDirectScrapeMetrics } from './probe.ts';
+import { createSampleMerger, type MergeSamples } from './merge.ts';
+import { chooseDirectScrapeMetrics, type DirectScrapeOptions } from './probe.ts';
 import { isCounterSample } from './series-pairing.ts';
 
 const SETUP_TIMEOUT_MS: Ms = 5_000;

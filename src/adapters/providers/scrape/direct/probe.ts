@@ -1,23 +1,18 @@
 // Decides which metrics can be scraped directly, by comparing a trial scrape of stable with Prometheus.
 
 import { isReadyConditionTrue } from '../../../../base/kube/objects/conditions.ts';
-import type { Sample, Series } from '../../../../base/model/sample.ts';
-import { parseSeriesLabels } from '../../../../base/model/sample.ts';
+import { parseSeriesLabels, type Sample, type Series } from '../../../../base/model/sample.ts';
 import type { Clock } from '../../../../base/ports/clock.ts';
 import type { Cluster } from '../../../../base/ports/cluster.ts';
 import type { DirectScrapeTrial, MetricsProvider } from '../../../../base/ports/metrics-provider.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import type { CounterQuery } from '../counters.ts';
-import { createCachingSelectorCompiler, createScrapedCounterTracker } from '../counters.ts';
+import { type CounterQuery, createCachingSelectorCompiler, createScrapedCounterTracker } from '../counters.ts';
 import type { PodMetricsEndpoint } from '../endpoint.ts';
 import { createAppPodScraper } from '../index.ts';
-import type { PodReader } from '../read-pod.ts';
-import { createPodMetricsReader } from '../read-pod.ts';
+import { createPodMetricsReader, type PodReader } from '../read-pod.ts';
 import { doesScrapeMatchPrometheus, getLastSeriesPoint, listRequestCountSeries } from './agreement.ts';
-import type { MetricsEndpointCandidate } from './candidates.ts';
-import { DECLARED_BY_PORT_NAME, findMetricsEndpointCandidates } from './candidates.ts';
-import type { CounterSample } from './series-pairing.ts';
-import { isCounterSample } from './series-pairing.ts';
+import { DECLARED_BY_PORT_NAME, findMetricsEndpointCandidates, type MetricsEndpointCandidate } from './candidates.ts';
+import { type CounterSample, isCounterSample } from './series-pairing.ts';
 
 const AGGREGATED_REASON = 'they have so many series that Prometheus sums them';
 

@@ -7,8 +7,7 @@ import {
 } from '../../../../base/kube/objects/json-patch.ts';
 import type { ServiceHost } from '../../../../base/kube/objects/service-host.ts';
 import { isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
-import type { Json } from '../../../../base/util/units.ts';
-import { ok, problem, type Result } from '../../../../base/util/units.ts';
+import { type Json, ok, problem, type Result } from '../../../../base/util/units.ts';
 import type { Backend, BackendRole, RouteAdapter, RouteRule, ServiceNames } from './adapter.ts';
 import { parseBackendWeight } from './rules.ts';
 

@@ -1,12 +1,11 @@
 // The state machine of a group, composed from that of one rollout. It is just as pure.
 
-import type { Rollout } from '../../../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../../base/model/rollout-events.ts';
 import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { findCommandRejection, isCommandRecorded } from '../commands.ts';
 import { applyRolloutEvent, handleRolloutEvent, makeNextStateTransition, withWaitsAndEffects } from '../decide.ts';
-import { isTerminalPhase } from '../stage.ts';
 import { isWaitingForLead, makeNextGroupTransition } from './transitions.ts';
 import { combineMembers } from './view.ts';
 

@@ -7,7 +7,7 @@
 
 import { prefixWithDeployment } from '../../../../base/model/group.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
-import type { Rollout } from '../../../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../../base/util/units.ts';
@@ -15,7 +15,6 @@ import { canUndoPromotion, isMovedPortUnderTraffic } from '../commands.ts';
 import { makeNextStateTransition } from '../decide.ts';
 import { withFailedCanaryKept } from '../held-canary.ts';
 import { undoPromotion } from '../read-stable.ts';
-import { isTerminalPhase } from '../stage.ts';
 import { dropCancellableEffects, enterTerminalPhase, startRollback } from '../transitions.ts';
 import { getSection, SECTIONS } from './sections.ts';
 

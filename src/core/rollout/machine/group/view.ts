@@ -5,9 +5,8 @@ import {
   prefixFindingWithDeployment,
   prefixWithDeployment,
 } from '../../../../base/model/group.ts';
-import type { Rollout } from '../../../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../../../base/model/rollout.ts';
 import { updateRollout } from '../../../../base/model/update-rollout.ts';
-import { isTerminalPhase } from '../stage.ts';
 import { isAwaitingApproval } from '../waiting.ts';
 
 /** A group is open while any member is, and halted if any member is. */

@@ -9,8 +9,8 @@ import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import { formatDuration } from '../../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
-import { analyseLoadTestRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/comparison/load.ts';
-import { formatFailureRates } from '../../../analysis/comparison/verdict-text.ts';
+import { formatFailureRates } from '../../../analysis/figures.ts';
+import { analyseLoadTestRound, INITIAL_LOAD_STATE, sumLoadCounts } from '../../../analysis/load.ts';
 import { defineStage, type StageDefinition } from './stage-definition.ts';
 
 /** The canary must return at least this many successful responses to generated requests before it can pass. */
@@ -103,11 +103,8 @@ const appendErrorDetail = (text: string, error: string | null): string =>
  * without `load`.
  */
 export const describeLoadTestWait = (rollout: Rollout, dueAt: Ms, now: Ms): string | null => {
-  const {
-    plan,
-    stage,
-    checks: { load = INITIAL_LOAD_STATE },
-  } = rollout;
+  const { plan, stage } = rollout;
+  const { load = INITIAL_LOAD_STATE } = rollout.checks;
   if (!shouldSendLoadTestRequests(rollout)) return null;
   const firstAnalysisWait = describeFirstLoadAnalysisWait(rollout);
   if (firstAnalysisWait !== null || plan.analysis.mode === 'dry-run') return firstAnalysisWait;
@@ -118,12 +115,8 @@ export const describeLoadTestWait = (rollout: Rollout, dueAt: Ms, now: Ms): stri
 };
 
 export const checkLoadTestFailure = (rollout: Rollout, now: Ms): Reason | null => {
-  const {
-    plan,
-    stage,
-    step,
-    checks: { load = INITIAL_LOAD_STATE },
-  } = rollout;
+  const { plan, stage, step } = rollout;
+  const { load = INITIAL_LOAD_STATE } = rollout.checks;
   if (!shouldSendLoadTestRequests(rollout) || plan.analysis.mode === 'dry-run') return null;
   if (load.failure !== null) {
     const metric = formatLoadMetricName(load.failure.signal);

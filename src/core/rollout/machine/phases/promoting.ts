@@ -1,4 +1,5 @@
 import type { Plan } from '../../../../base/model/plan.ts';
+import { getMaxMetricsBucketWaitPerStep } from '../../../../base/model/provider-delay.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import {
   doesHelmRunLast,
@@ -7,8 +8,7 @@ import {
 } from '../../../../base/model/serving.ts';
 import type { Traffic } from '../../../../base/model/traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../../analysis/counting/planned-buckets.ts';
-import { computeMinStepDuration } from '../../../analysis/thresholds/query-windows.ts';
+import { computeMinStepDuration } from '../../../analysis/timing.ts';
 import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';

@@ -1,7 +1,7 @@
 import type { Recheck } from '../../../../base/model/recheck.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import { findRecheckOutcome, getRecheckTimeoutMs } from '../../../analysis/recheck/outcome.ts';
+import { findRecheckOutcome, getRecheckTimeoutMs } from '../../../analysis/recheck.ts';
 import { buildDesiredTraffic, defineStage, describeWeightVerificationWait } from './stage-definition.ts';
 
 /** Returns the running recheck with its outcome, or null while it must go on. */

@@ -69,10 +69,8 @@ export const withDueChecksMarkedAsRequested = (rollout: Rollout, now: Ms): Rollo
     (plannedCheck) => findRequestedCheck(rollout, plannedCheck) === null,
   );
   if (dueChecks.length === 0) return rollout;
-  const {
-    step,
-    checks: { workflows: before = [] },
-  } = rollout;
+  const { step } = rollout;
+  const { workflows: before = [] } = rollout.checks;
   const newChecks = dueChecks.map(
     ({ file }): RequestedCheck => ({
       file,

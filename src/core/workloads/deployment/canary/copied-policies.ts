@@ -3,18 +3,24 @@ import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kind
 import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
 import { createObjectRef, type KubeObject, type ObjectRef } from '../../../../base/kube/objects/objects.ts';
 import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import { asStringMap, matchesLabelSelector, parseKubeLabelSelector } from '../../../../base/kube/objects/selecting.ts';
 import type { CopiedKind } from '../../../../base/model/spec.ts';
-import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
-import { matchesLabelSelector } from '../read/selectors.ts';
-import { asStringMap, omitKeys, parseKubeLabelSelector } from '../read/shape.ts';
+import {
+  asArray,
+  asRecord,
+  isRecord,
+  omitKeys,
+  toCanonicalJson,
+  type UnknownRecord,
+} from '../../../../base/util/shape.ts';
 import { type Coverage, findVersionsMatchingLabelPredicate, type LabelsByVersion } from './coverage.ts';
 import { getDestinationRuleCoverage, type ServiceNamesByVersion } from './destination-rules.ts';
-import type { RulesInDirection } from './network-policies.ts';
 import {
   buildCanaryCiliumRules,
   findRulesMissingCanaryPeer,
   getCiliumPolicyCoverage,
   networkPolicySelectsPods,
+  type RulesInDirection,
 } from './network-policies.ts';
 
 export const isAttachedPolicyKind = (kind: CopiedKind): boolean =>

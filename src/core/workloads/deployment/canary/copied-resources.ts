@@ -10,10 +10,11 @@ import {
   SERVICE,
   type WriteRequest,
 } from '../../../../base/kube/objects/objects.ts';
+import { asStringMap } from '../../../../base/kube/objects/selecting.ts';
 import { keepScrapeAnnotations, withoutTrackingMetadata } from '../../../../base/kube/objects/tracking.ts';
 import type { StageProgress } from '../../../../base/model/rollout.ts';
 import type { CopiedResource, Target } from '../../../../base/model/target.ts';
-import { asRecord } from '../../../../base/util/shape.ts';
+import { asRecord, omitKeys, toJson } from '../../../../base/util/shape.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
 import {
   buildNotLockedError,
@@ -22,8 +23,7 @@ import {
   type PlannedRequests,
   PROGRESS_DONE,
   planObjectDeletion,
-} from '../../requests.ts';
-import { asStringMap, omitKeys, toJson } from '../read/shape.ts';
+} from '../../base/requests.ts';
 import { buildClusterIpServiceSpec } from './copy.ts';
 
 /** The maximum total size of all copied objects, which are saved in the rollout's state. */

@@ -1,6 +1,7 @@
 // Builds the canary's copies of the policies and monitors that cover only stable.
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
+import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
 import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
 import {
   createListRef,
@@ -11,15 +12,15 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../../../../base/kube/objects/objects.ts';
+import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
+import { asStringMap } from '../../../../base/kube/objects/selecting.ts';
 import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../../base/kube/objects/tracking.ts';
 import type { CopiedKind } from '../../../../base/model/spec.ts';
 import type { CopiedResource, UnroutedTarget } from '../../../../base/model/target.ts';
 import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
-import { asArray, asRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
+import { asArray, asRecord, omitKeys, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { withPreviewPodNamesInPlaceOfCanary } from '../preview/pod.ts';
 import { isCreatedByThisRollout } from '../read/discovery.ts';
-import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
-import { withReleasedTemplate } from '../read/template.ts';
 import {
   buildAttachedPolicyCopy,
   buildCanaryPeerNetworkPolicyRef,

@@ -2,6 +2,7 @@
 
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import { withReferencesToConfigCopies } from '../../../../base/kube/objects/config-names.ts';
+import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
 import {
   type FencingGuard,
   getFencingTokenField,
@@ -15,7 +16,8 @@ import {
   SERVICE,
   type WriteRequest,
 } from '../../../../base/kube/objects/objects.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import { withContainerImages, withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
+import { asStringMap, type LabelSelector, type Labels } from '../../../../base/kube/objects/selecting.ts';
 import {
   buildAnnotationsForCanaryObject,
   buildLabelsForCanaryObject,
@@ -23,11 +25,9 @@ import {
 } from '../../../../base/kube/objects/tracking.ts';
 import { listCanaryServicePorts } from '../../../../base/model/service-ports.ts';
 import type { Target } from '../../../../base/model/target.ts';
-import { asArray, asRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
+import { asArray, asRecord, omitKeys, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import { buildCanaryLabelSelector } from '../read/labels.ts';
-import { asStringMap, type Deployment, type LabelSelector, omitKeys, toJson } from '../read/shape.ts';
-import { withContainerImages, withReleasedTemplate } from '../read/template.ts';
 
 /** Kubernetes allows longer pod names, but the name is also the pod's hostname, which is limited to 63 characters. */
 const MAX_POD_NAME_LENGTH = 63;

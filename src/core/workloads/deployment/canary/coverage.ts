@@ -1,7 +1,7 @@
 import type { ObjectCache } from '../../../../base/kube/objects/objects.ts';
+import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
 import type { Labels } from '../../../../base/kube/objects/selecting.ts';
 import type { Target } from '../../../../base/model/target.ts';
-import { withReleasedTemplate } from '../read/template.ts';
 import { buildCanaryPodLabels } from './copy.ts';
 import { findVersionDeployment } from './version-objects.ts';
 

@@ -1,8 +1,7 @@
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import { asStringMap, type Labels } from '../../../../base/kube/objects/selecting.ts';
 import { parseServiceHost, replaceServiceInHost } from '../../../../base/kube/objects/service-host.ts';
-import { asRecord, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
-import { asRecordArray, asStringMap, omitKeys } from '../read/shape.ts';
+import { asRecord, asRecordArray, asString, omitKeys, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Coverage, LabelsByVersion } from './coverage.ts';
 
 /** The names of the stable and canary Services. Both are in the rollout's namespace. */

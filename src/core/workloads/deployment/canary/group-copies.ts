@@ -2,12 +2,10 @@
 // one.
 
 import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectCache } from '../../../../base/kube/objects/objects.ts';
-import { toCacheKey } from '../../../../base/kube/objects/objects.ts';
+import { type KubeObject, type ObjectCache, toCacheKey } from '../../../../base/kube/objects/objects.ts';
+import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
 import type { CopiedResource, Target } from '../../../../base/model/target.ts';
-import { asRecord } from '../../../../base/util/shape.ts';
-import { toJson } from '../read/shape.ts';
-import { withReleasedTemplate } from '../read/template.ts';
+import { asRecord, toJson } from '../../../../base/util/shape.ts';
 import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
 import { buildCanaryNetworkPolicySpec } from './network-policies.ts';
 import { findVersionDeployment } from './version-objects.ts';

@@ -1,6 +1,7 @@
 // Finds the metrics Services through which Prometheus scrapes only stable, and copies them for the canary.
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import { COPIED_RESOURCE_KINDS, findCopyableKind, MONITOR_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
+import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
 import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/objects/managed.ts';
 import {
@@ -12,25 +13,30 @@ import {
   type ObjectRef,
   SERVICE,
 } from '../../../../base/kube/objects/objects.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
+import {
+  asStringMap,
+  type Labels,
+  matchesLabelSelector,
+  parseKubeLabelSelector,
+  serviceSelectsLabels,
+} from '../../../../base/kube/objects/selecting.ts';
 import { buildLabelsForCanaryObject, keepScrapeAnnotations } from '../../../../base/kube/objects/tracking.ts';
 import type { CopiedKind } from '../../../../base/model/spec.ts';
 import type { CopiedResource, Target } from '../../../../base/model/target.ts';
 import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
-import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
+import {
+  asRecord,
+  asRecordArray,
+  asString,
+  omitKeys,
+  toCanonicalJson,
+  toJson,
+  type UnknownRecord,
+} from '../../../../base/util/shape.ts';
 import { buildExistingCanarySelector } from '../pair/pair-plan.ts';
 import { readNamespaceObjectsFromCache } from '../read/discovery.ts';
 import { buildCanaryServiceName } from '../read/labels.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
-import {
-  asRecordArray,
-  asStringMap,
-  type Deployment,
-  omitKeys,
-  parseKubeLabelSelector,
-  toJson,
-} from '../read/shape.ts';
-import { withReleasedTemplate } from '../read/template.ts';
 import { findVersionsCoveredByPolicy } from './copied-policies.ts';
 import { buildCopiedResource, canCopiedResourcesFitInSavedState, MAX_COPY_NAME_LENGTH } from './copies.ts';
 import {

@@ -1,9 +1,19 @@
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
-import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
-import { matchesLabelSelector } from '../read/selectors.ts';
-import { asRecordArray, type LabelSelector, parseKubeLabelSelector } from '../read/shape.ts';
+import {
+  type LabelSelector,
+  type Labels,
+  matchesLabelSelector,
+  parseKubeLabelSelector,
+} from '../../../../base/kube/objects/selecting.ts';
+import {
+  asArray,
+  asRecord,
+  asRecordArray,
+  isRecord,
+  toCanonicalJson,
+  type UnknownRecord,
+} from '../../../../base/util/shape.ts';
 import { type Coverage, findVersionsMatchingLabelPredicate, type LabelsByVersion } from './coverage.ts';
 
 const stripCiliumSourcePrefix = (key: string): string => key.replace(/^(?:k8s|any)[:.]/, '');

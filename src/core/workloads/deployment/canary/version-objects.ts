@@ -1,5 +1,6 @@
 // Looks up the Kubernetes objects of stable and of the canary in the object cache.
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
+import { type Deployment, parseDeployment } from '../../../../base/kube/objects/deployment.ts';
 import {
   createListRef,
   createObjectRef,
@@ -17,13 +18,16 @@ import {
   SERVICE,
   toCacheKey,
 } from '../../../../base/kube/objects/objects.ts';
+import { listDeploymentPods, listOwnedReplicaSets } from '../../../../base/kube/objects/owned.ts';
+import {
+  arePodTemplatesEqual,
+  hasReleasedVersion,
+  readReplicaSetTemplate,
+} from '../../../../base/kube/objects/pod-template.ts';
 import { listPreviewObjectRefs } from '../../../../base/kube/objects/preview-objects.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { VersionRole } from '../../../../base/util/units.ts';
-import { listDeploymentPods, listOwnedReplicaSets } from '../read/discovery.ts';
 import { MAX_CANARY_DEPLOYMENT_NAME_LENGTH } from '../read/labels.ts';
-import { type Deployment, parseDeployment } from '../read/shape.ts';
-import { arePodTemplatesEqual, hasReleasedVersion, readReplicaSetTemplate } from '../read/template.ts';
 import { listAutoscalerReads } from '../scaling.ts';
 import { listCopiedAutoscalerReads } from './copied-resources.ts';
 

@@ -1,5 +1,10 @@
 // Plans the patches that update a user-owned canary Deployment to the new version, and that restore it afterwards.
 
+import {
+  type ContainerEntry,
+  type Deployment,
+  isDeploymentRolledOut,
+} from '../../../../base/kube/objects/deployment.ts';
 import { type FencingGuard, readFencingToken } from '../../../../base/kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../../../base/kube/objects/image-name.ts';
 import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
@@ -18,9 +23,8 @@ import {
   createPendingStageProgress,
   type PlannedRequests,
   PROGRESS_DONE,
-} from '../../requests.ts';
+} from '../../base/requests.ts';
 import { findVersionDeployment, getDeploymentRef } from '../canary/version-objects.ts';
-import { type ContainerEntry, type Deployment, isDeploymentRolledOut } from '../read/shape.ts';
 
 type PatchOperationsResult = Result<readonly PatchOperation[], string>;
 

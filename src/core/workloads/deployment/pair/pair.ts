@@ -3,6 +3,7 @@
 
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
+import { type Deployment, isDeploymentRolledOut } from '../../../../base/kube/objects/deployment.ts';
 import {
   ANNOTATION_PREFIX,
   createRolloutFencingTokens,
@@ -10,15 +11,15 @@ import {
 } from '../../../../base/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/objects/managed.ts';
 import { findControllerOwnerRef, type KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { listDeploymentPods } from '../../../../base/kube/objects/owned.ts';
 import { containersRunImages } from '../../../../base/kube/objects/pair.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import { type Labels, matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
+import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
 import type { ExistingCanary } from '../../../../base/model/target.ts';
 import { findClosestName, formatNameList } from '../../../../base/util/name-suggestions.ts';
-import { asRecord } from '../../../../base/util/shape.ts';
-import { type Discovery, isCreatedByThisRollout, isPodBeingDeleted, listDeploymentPods } from '../read/discovery.ts';
+import { asRecord, omitKeys } from '../../../../base/util/shape.ts';
+import { type Discovery, isCreatedByThisRollout, isPodBeingDeleted } from '../read/discovery.ts';
 import { buildCanaryServiceName, MAX_LABEL_VALUE_LENGTH } from '../read/labels.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
-import { type Deployment, isDeploymentRolledOut, omitKeys, toSanitizedLine } from '../read/shape.ts';
 import type { ReleasedVersion } from '../version/version.ts';
 import { buildExistingCanarySelector } from './pair-plan.ts';
 

@@ -1,4 +1,5 @@
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
+import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
 import { type FencingGuard, truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
 import { isOwnedByThisRun } from '../../../../base/kube/objects/managed.ts';
 import {
@@ -11,7 +12,7 @@ import {
   SERVICE,
 } from '../../../../base/kube/objects/objects.ts';
 import { listPreviewObjectRefs } from '../../../../base/kube/objects/preview-objects.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import { type Labels, matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
 import type { StageProgress } from '../../../../base/model/rollout.ts';
 import type { PreviewPod, Target } from '../../../../base/model/target.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
@@ -22,7 +23,7 @@ import {
   type PlannedRequests,
   PROGRESS_DONE,
   planObjectDeletion,
-} from '../../requests.ts';
+} from '../../base/requests.ts';
 import {
   buildCanaryPodLabels,
   buildCanaryServiceSelector,
@@ -33,8 +34,6 @@ import { findVersionDeployment, getServiceRef } from '../canary/version-objects.
 import { readVersionStatus } from '../observe.ts';
 import { type Discovery, isCreatedByThisRollout } from '../read/discovery.ts';
 import { MAX_CANARY_DEPLOYMENT_NAME_LENGTH, MAX_LABEL_VALUE_LENGTH } from '../read/labels.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
-import type { Deployment } from '../read/shape.ts';
 
 /**
  * `preview-` is a prefix rather than a suffix, so that users' queries for `checkout-.*` or `checkout-canary-.*` do not

@@ -1,4 +1,5 @@
 import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
+import { type Deployment, parseDeployment } from '../../../../base/kube/objects/deployment.ts';
 import { createRolloutFencingTokens } from '../../../../base/kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/objects/managed.ts';
 import {
@@ -19,9 +20,9 @@ import {
   SCALED_OBJECT,
   SERVICE,
 } from '../../../../base/kube/objects/objects.ts';
+import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
 import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
 import { buildCanaryDeploymentName } from './labels.ts';
-import { type Deployment, parseDeployment } from './shape.ts';
 
 /** The objects in the namespace from which pre-flight finds stable, its Service and its autoscalers. */
 export interface Discovery {
@@ -74,27 +75,6 @@ export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequ
     labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
     (labels[rollbackPatch.key] ?? annotations?.[rollbackPatch.key]) === rollbackPatch.value
   );
-};
-
-/** Returns the UID of the object's controlling owner, or null if it has none. */
-export const getControllerUid = (object: KubeObject): string | null => findControllerOwnerRef(object)?.uid ?? null;
-
-export const listOwnedReplicaSets = (
-  deployment: Deployment,
-  replicaSets: readonly KubeObject[],
-): readonly KubeObject[] =>
-  replicaSets.filter((replicaSet) => deployment.uid !== '' && getControllerUid(replicaSet) === deployment.uid);
-
-/** Lists the pods that belong to a Deployment's ReplicaSets. */
-export const listDeploymentPods = (
-  deployment: Deployment,
-  replicaSets: readonly KubeObject[],
-  pods: readonly KubeObject[],
-): readonly KubeObject[] => {
-  const replicaSetUids = new Set(
-    listOwnedReplicaSets(deployment, replicaSets).map(({ metadata }) => metadata.uid ?? ''),
-  );
-  return pods.filter((pod) => replicaSetUids.has(getControllerUid(pod) ?? '-'));
 };
 
 /**

@@ -1,8 +1,7 @@
 import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import type { LabelSelector, Labels } from '../../../../base/kube/objects/selecting.ts';
+import { listSelectorKeys, matchesLabelSelector } from '../../../../base/kube/objects/selecting.ts';
 import { INSTANCE_LABEL, withoutTrackingMetadata } from '../../../../base/kube/objects/tracking.ts';
-import { listSelectorKeys, matchesLabelSelector } from './selectors.ts';
-import type { LabelSelector } from './shape.ts';
 
 /** The maximum length of a label value, and also of a Service name. */
 export const MAX_LABEL_VALUE_LENGTH = 63;

@@ -1,6 +1,7 @@
 // Warns about likely mistakes in the released images.
 
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
+import type { ContainerEntry, Deployment } from '../../../../base/kube/objects/deployment.ts';
 import {
   getImageRepository,
   hasMovingTag,
@@ -11,7 +12,6 @@ import { serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import { formatNameList } from '../../../../base/util/name-suggestions.ts';
 import type { Discovery } from '../read/discovery.ts';
-import type { ContainerEntry, Deployment } from '../read/shape.ts';
 import { hasContainerPorts } from '../shared-service.ts';
 import { checkContainersMissingReleasedImage } from './images.ts';
 

@@ -1,5 +1,6 @@
 // Reads the new version from a manifest, and reports fields that conflict with the cluster or are not released.
 import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
+import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
 import {
   buildAddOperation,
   buildJsonPatchRequest,
@@ -14,13 +15,13 @@ import {
 } from '../../../../base/kube/objects/objects.ts';
 import { POD_FIELDS_BY_PARENT } from '../../../../base/kube/objects/pod-fields.ts';
 import { withLiveRestartMarkers } from '../../../../base/kube/objects/restarts.ts';
+import { asStringMap } from '../../../../base/kube/objects/selecting.ts';
 import { listPathsDifferingFromManifest } from '../../../../base/kube/objects/written-paths.ts';
 import type { FilePosition, Manifest } from '../../../../base/model/spec.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../../../base/ports/workload.ts';
-import { asRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
+import { asRecord, omitKeys, toCanonicalJson, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import { readNamespaceObjectsFromCache } from '../read/discovery.ts';
-import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
 
 type ManifestWrite = ReturnType<Workload['planManifestWrite']>;
 

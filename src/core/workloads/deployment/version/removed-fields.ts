@@ -1,15 +1,14 @@
 // Reports the ports and fields that stable's pods have and the new pod template lacks.
 
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
+import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
 import { serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
+import { canPodReceiveServiceTraffic, listRemovedTargetPorts } from '../../../../base/kube/objects/service-ports.ts';
+import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
 import { formatNameList } from '../../../../base/util/name-suggestions.ts';
-import type { UnknownRecord } from '../../../../base/util/shape.ts';
-import { asRecord } from '../../../../base/util/shape.ts';
+import { asRecord, asRecordArray, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';
-import { canPodReceiveServiceTraffic, listRemovedTargetPorts } from '../read/ports.ts';
-import type { Deployment } from '../read/shape.ts';
-import { asRecordArray, toSanitizedLine } from '../read/shape.ts';
 
 const getDeploymentPodSpec = ({ template }: Deployment): UnknownRecord => asRecord(template['spec']);
 

@@ -1,19 +1,24 @@
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
+import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
 import { parseLastReleaseAnnotation } from '../../../../base/kube/objects/last-release.ts';
 import { hashManifestTemplate } from '../../../../base/kube/objects/manifest.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
+import {
+  areTemplatesSameVersion,
+  readReplicaSetTemplate,
+  withPodTemplate,
+} from '../../../../base/kube/objects/pod-template.ts';
 import { withoutConfigVersion, withoutRestartMarkers } from '../../../../base/kube/objects/restarts.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
-import { asRecord } from '../../../../base/util/shape.ts';
+import { asRecord, toJson } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import { getReplicaSetRevision } from '../canary/version-objects.ts';
 import { formatLabelPairs, listMissingSelectorLabels } from '../find-service.ts';
-import { type Discovery, getControllerUid } from '../read/discovery.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
-import { type Deployment, toJson } from '../read/shape.ts';
-import { areTemplatesSameVersion, readReplicaSetTemplate, withPodTemplate } from '../read/template.ts';
+import type { Discovery } from '../read/discovery.ts';
 import { checkReleasedImages } from './image-warnings.ts';
 import { assignImagesToContainers, checkContainersMissingReleasedImage } from './images.ts';
 import { type ManifestVersion, resolveManifestTemplate } from './manifest.ts';

@@ -4,12 +4,12 @@
 import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import { createListRef, getCachedList, type KubeObject, type ListRef } from '../../../../base/kube/objects/objects.ts';
+import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
+import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
 import type { ControllerCheck } from '../../../../base/model/controller.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
-import { asCount, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
-import { getControllerUid } from '../../../../core/workloads/deployment/read/discovery.ts';
-import { asRecordArray, toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';
+import { asCount, asRecordArray, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { createOutcomeReason, getStringAtPointer, sanitizeControllerMessage } from '../shared.ts';
 import { POD_TEMPLATE_HASH_LABEL } from './replica-sets.ts';
 

@@ -1,6 +1,7 @@
 // The adapter for Argo Rollouts. Its commands mirror argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
 
 import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
+import { parseDeployment } from '../../../../base/kube/objects/deployment.ts';
 import {
   buildAddOperation,
   buildJsonPatchRequest,
@@ -15,6 +16,7 @@ import {
   type KubeObject,
   type WriteRequest,
 } from '../../../../base/kube/objects/objects.ts';
+import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
 import type {
   ControllerSnapshot,
   ControllerVersion,
@@ -22,7 +24,6 @@ import type {
 } from '../../../../base/ports/external-controller.ts';
 import { asRecord, asString } from '../../../../base/util/shape.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
-import { parseDeployment, toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';
 import { buildBooleanSpecFieldPatch, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
 import { getAnalysisRunListRef } from './analysis-runs.ts';
 import {

@@ -2,6 +2,7 @@
 // manifests/yamls/rollout.yaml (image rollout:v0.6.2). Its commands follow the upstream version, argoproj/argo-rollouts
 // 0.6.0, pkg/kubectl-argo-rollouts/cmd and rollout/canary.go.
 
+import { parseDeployment } from '../../../../base/kube/objects/deployment.ts';
 import {
   buildAddOperation,
   buildRemoveOperation,
@@ -10,7 +11,6 @@ import {
 import type { KubeObject, WriteRequest } from '../../../../base/kube/objects/objects.ts';
 import type { ExternalController } from '../../../../base/ports/external-controller.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
-import { parseDeployment } from '../../../../core/workloads/deployment/read/shape.ts';
 import { buildBooleanSpecFieldPatch, getCountAtPointer, getStringAtPointer } from '../shared.ts';
 import { buildRolloutStatusPatch, createArgoRolloutsController } from './argo.ts';
 import { getCurrentPodHash } from './replica-sets.ts';

@@ -13,12 +13,11 @@ import {
   type ObjectRef,
   REPLICA_SET,
 } from '../../../../base/kube/objects/objects.ts';
-import { parseKubeLabelSelector } from '../../../../base/kube/objects/selecting.ts';
+import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
+import { parseKubeLabelSelector, toLabelSelectorQuery } from '../../../../base/kube/objects/selecting.ts';
 import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { isRecord } from '../../../../base/util/shape.ts';
-import { getControllerUid } from '../../../../core/workloads/deployment/read/discovery.ts';
-import { toLabelSelectorQuery } from '../../../../core/workloads/deployment/read/selectors.ts';
 import { getCountAtPointer, getRevisionAnnotation, getStringAtPointer, podTemplateMatchesRevision } from '../shared.ts';
 
 export const POD_TEMPLATE_HASH_LABEL = 'rollouts-pod-template-hash';

@@ -2,15 +2,15 @@
 // utils/rollout/rolloututil.go and rollout/canary.go.
 
 import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
+import { parseDeployment } from '../../../../base/kube/objects/deployment.ts';
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import { getCachedObject, type KubeObject } from '../../../../base/kube/objects/objects.ts';
 import { type ControllerStatus, UNNOTICED_STATUS } from '../../../../base/model/controller.ts';
 import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
-import { asCount, asRecord, asString, isRecord } from '../../../../base/util/shape.ts';
+import { asCount, asRecord, asRecordArray, asString, isRecord } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../../base/util/units.ts';
-import { asRecordArray, parseDeployment } from '../../../../core/workloads/deployment/read/shape.ts';
 import {
   buildSupersededStatus,
   createOutcomeReason,

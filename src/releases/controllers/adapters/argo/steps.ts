@@ -4,9 +4,8 @@
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
 import type { ControllerStep } from '../../../../base/model/controller.ts';
-import { asCount, asRecord, isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
+import { asCount, asRecord, asRecordArray, isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../../base/util/units.ts';
-import { asRecordArray } from '../../../../core/workloads/deployment/read/shape.ts';
 import { getCountAtPointer, parseGoDuration } from '../shared.ts';
 
 export const CANARY_STRATEGY_PATH = '/spec/strategy/canary';

@@ -3,10 +3,17 @@
 
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
 import type { ControllerStep } from '../../../../base/model/controller.ts';
-import { asArray, asCount, asRecord, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
+import {
+  asArray,
+  asCount,
+  asRecord,
+  asRecordArray,
+  asString,
+  type UnknownRecord,
+} from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../../base/util/units.ts';
-import { asRecordArray, toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';
 import { getCountAtPointer, getStringAtPointer, isTrueAtPointer, parseGoDuration } from '../shared.ts';
 
 export const getAnalysisSpec = (canary: KubeObject): UnknownRecord =>

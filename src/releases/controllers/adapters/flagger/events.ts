@@ -2,12 +2,12 @@
 
 import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
 import { createListRef, getCachedList, type KubeObject, type ListRef } from '../../../../base/kube/objects/objects.ts';
+import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
 import type { ControllerCheck } from '../../../../base/model/controller.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
-import { asRecord, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
+import { asRecord, asRecordArray, asString, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import { asRecordArray, toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';
 import { createOutcomeReason, sanitizeControllerMessage } from '../shared.ts';
 import { getAnalysisSpec, listWebhookNames } from './analysis.ts';
 

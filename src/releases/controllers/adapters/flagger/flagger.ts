@@ -8,9 +8,9 @@ import {
   buildTestOperation,
 } from '../../../../base/kube/objects/json-patch.ts';
 import { formatObjectRef, getCachedObject, type WriteRequest } from '../../../../base/kube/objects/objects.ts';
+import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../../base/ports/external-controller.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
-import { toSanitizedLine } from '../../../../core/workloads/deployment/read/shape.ts';
 import { buildBooleanSpecFieldPatch, getCountAtPointer, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
 import {
   buildFlaggerSteps,

@@ -2,6 +2,7 @@
 // fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go, spec.go and util.go.
 
 import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
+import { isDeploymentRolledOut, parseDeployment } from '../../../../base/kube/objects/deployment.ts';
 import { listFieldManagers, toManagedFieldPath } from '../../../../base/kube/objects/field-managers.ts';
 import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
 import { createObjectRef, DEPLOYMENT, getCachedObject, type ObjectRef } from '../../../../base/kube/objects/objects.ts';
@@ -10,7 +11,6 @@ import type { ControllerRevision } from '../../../../base/model/controller-note.
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC } from '../../../../base/util/units.ts';
-import { isDeploymentRolledOut, parseDeployment } from '../../../../core/workloads/deployment/read/shape.ts';
 import {
   buildSupersededStatus,
   createOutcomeReason,

@@ -7,7 +7,7 @@ import {
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
-import { NO_PENDING_SHARE } from '../../../../../src/core/analysis/metric-state.ts';
+import { NO_PENDING_SHARE } from '../../../../../src/core/analysis/counting/metric-state.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
 import { reopenSavedRollout } from '../../../../../src/core/rollout/machine/reopen.ts';
 import { CHECKOUT_STATE_BOUNDS, roundTripRollout, SAVED_STATE_HOLDER } from '../../../adapters/state/store-fixture.ts';

@@ -1,6 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  EMPTY_CACHE,
+  type KubeObject,
+} from '../../../../../src/base/kube/objects/objects.ts';
 import type { StageName, VersionStatus, WorkloadStage, WriteIntent } from '../../../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
@@ -8,7 +13,6 @@ import type { StateWriteResult } from '../../../../../src/base/ports/state-store
 import { ok } from '../../../../../src/base/util/units.ts';
 import { reopenSavedRollout } from '../../../../../src/core/rollout/machine/reopen.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
-import { EMPTY_CACHE } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { runReconcileLoop } from '../../../../../src/core/rollout/reconciler/reconcile.ts';
 import { executeWriteIntent } from '../../../../../src/core/rollout/reconciler/write.ts';
 import { createFakeCluster, type FakeCluster } from '../../../../fakes/cluster.ts';

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { readObjectsIntoCache } from '../../../../../src/base/calls/read-objects.ts';
 import { hasErrors } from '../../../../../src/base/findings/finding.ts';
+import { mergeCaches } from '../../../../../src/base/kube/objects/objects.ts';
 import type { LatencySpec } from '../../../../../src/base/model/metric-spec.ts';
 import { createMailbox } from '../../../../../src/base/util/mailbox.ts';
 import {
@@ -8,7 +10,6 @@ import {
   buildTakeOwnershipPatch,
   isRollbackDisabled,
 } from '../../../../../src/core/rollout/reconciler/fencing.ts';
-import { mergeCaches, readObjectsIntoCache } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { bindMetricQueries } from '../../../../../src/core/rollout/reconciler/sampling.ts';
 import {
   checkMissingRoutes,

@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest';
-import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
-import { EMPTY_CACHE, readNodesIfDigestsDiffer } from '../../../../../src/core/rollout/reconciler/observe.ts';
+import {
+  createListRef,
+  EMPTY_CACHE,
+  type KubeObject,
+  NODE,
+  toCacheKey,
+} from '../../../../../src/base/kube/objects/objects.ts';
+import { readNodesIfDigestsDiffer } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { createFakeCluster } from '../../../../fakes/cluster.ts';
 import { buildTestObservation, buildTestRollout } from '../../../../fakes/rollout.ts';
 import { createUnabortedSignal } from './adapters.ts';

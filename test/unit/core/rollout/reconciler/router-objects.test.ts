@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { formatWatchdogRole } from '../../../../../src/adapters/watchdog/role.ts';
+import { readObjectsIntoCache } from '../../../../../src/base/calls/read-objects.ts';
 import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import { getCachedObject, type KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import { EMPTY_CACHE, getCachedObject, type KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
 import type { WriteIntent } from '../../../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
@@ -9,11 +10,7 @@ import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router
 import { asRecord } from '../../../../../src/base/util/shape.ts';
 import { ok, problem } from '../../../../../src/base/util/units.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
-import {
-  EMPTY_CACHE,
-  listObjectsToPoll,
-  readObjectsIntoCache,
-} from '../../../../../src/core/rollout/reconciler/observe.ts';
+import { listObjectsToPoll } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { checkRouterObjectNamesFree } from '../../../../../src/core/rollout/reconciler/router-objects.ts';
 import { executeWriteIntent } from '../../../../../src/core/rollout/reconciler/write.ts';
 import { buildPlannedWrites, dryRunPlannedWrites } from '../../../../../src/preflight/dry-run.ts';

@@ -1,13 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { createJobWatchdog } from '../../../../../src/adapters/watchdog/index.ts';
-import { CONFIG_MAP, createObjectRef, type KubeObject, SERVICE } from '../../../../../src/base/kube/objects/objects.ts';
+import {
+  CONFIG_MAP,
+  createObjectRef,
+  EMPTY_CACHE,
+  type KubeObject,
+  SERVICE,
+} from '../../../../../src/base/kube/objects/objects.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { RolloutChanges } from '../../../../../src/base/model/update-rollout.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { Clock } from '../../../../../src/base/ports/clock.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
 import type { ReconcileContext } from '../../../../../src/core/rollout/reconciler/context.ts';
-import { EMPTY_CACHE } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import {
   readWatchdogStartupProgress,
   removeWatchdog,

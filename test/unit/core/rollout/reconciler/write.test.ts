@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { readObjectsIntoCache } from '../../../../../src/base/calls/read-objects.ts';
 import type { ObjectCache } from '../../../../../src/base/kube/objects/objects.ts';
+import { EMPTY_CACHE } from '../../../../../src/base/kube/objects/objects.ts';
 import type { WriteIntent } from '../../../../../src/base/model/rollout.ts';
 import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
 import { withoutFencingTokenTests } from '../../../../../src/core/rollout/reconciler/fencing.ts';
-import { EMPTY_CACHE, readObjectsIntoCache } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { executeWriteIntent } from '../../../../../src/core/rollout/reconciler/write.ts';
 import { createFakeCluster, type FakeCluster } from '../../../../fakes/cluster.ts';
 import {

@@ -1,11 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { parseDeployment } from '../../../../../src/base/kube/objects/deployment.ts';
 import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
-import {
-  matchesLabelSelector,
-  serviceSelectsLabels,
-} from '../../../../../src/core/workloads/deployment/read/selectors.ts';
-import { parseDeployment } from '../../../../../src/core/workloads/deployment/read/shape.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../src/base/kube/objects/selecting.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import { chooseCaseCount } from '../../../../case-sampling.ts';
 import { parseLabelSelector } from '../../../../sandbox/cluster/selectors.ts';

@@ -1,7 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { createListRef, type KubeObject, NODE, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import {
+  createListRef,
+  type KubeObject,
+  mergeCaches,
+  NODE,
+  toCacheKey,
+} from '../../../../../src/base/kube/objects/objects.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
-import { mergeCaches } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import {
   buildCacheForTarget,

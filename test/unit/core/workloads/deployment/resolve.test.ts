@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DEPLOYMENT, type KubeObject, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
-import { mergeCaches } from '../../../../../src/core/rollout/reconciler/observe.ts';
+import { DEPLOYMENT, type KubeObject, mergeCaches, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import {
   buildCacheFromObjects,

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { parseDeployment } from '../../../../../src/base/kube/objects/deployment.ts';
 import {
   createListRef,
   type KubeObject,
+  mergeCaches,
   POD,
   REPLICA_SET,
   toCacheKey,
 } from '../../../../../src/base/kube/objects/objects.ts';
-import { mergeCaches } from '../../../../../src/core/rollout/reconciler/observe.ts';
-import { parseDeployment } from '../../../../../src/core/workloads/deployment/read/shape.ts';
 import { checkTargetGroupReadinessGates } from '../../../../../src/preflight/rules/workload/strategy.ts';
 import {
   buildCacheForTarget,

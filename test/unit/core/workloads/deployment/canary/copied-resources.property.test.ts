@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/objects/copied-kinds.ts';
+import { parseDeployment } from '../../../../../../src/base/kube/objects/deployment.ts';
 import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../../src/base/kube/objects/objects.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../../../../src/base/kube/objects/selecting.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../../../../src/base/model/spec.ts';
-import { matchesLabelSelector } from '../../../../../../src/core/workloads/deployment/read/selectors.ts';
-import { parseDeployment, parseKubeLabelSelector } from '../../../../../../src/core/workloads/deployment/read/shape.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
 import {
   buildCacheForTarget,

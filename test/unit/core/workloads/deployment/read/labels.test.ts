@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import type { LabelSelector } from '../../../../../../src/base/kube/objects/selecting.ts';
 import {
   buildCanaryDeploymentName,
   buildCanaryLabelValue,
   buildCanaryServiceName,
   findMinimalLabelChanges,
 } from '../../../../../../src/core/workloads/deployment/read/labels.ts';
-import type { LabelSelector } from '../../../../../../src/core/workloads/deployment/read/shape.ts';
 import type { LabelMap } from '../world.ts';
 
 const buildSelector = (matchLabels: LabelMap): LabelSelector => ({ matchLabels, matchExpressions: [] });

@@ -1,12 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { parseDeployment } from '../../../../../../src/base/kube/objects/deployment.ts';
 import type { KubeObject } from '../../../../../../src/base/kube/objects/objects.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../../src/base/kube/objects/selecting.ts';
 import type { Json } from '../../../../../../src/base/util/units.ts';
-import {
-  matchesLabelSelector,
-  serviceSelectsLabels,
-} from '../../../../../../src/core/workloads/deployment/read/selectors.ts';
-import { parseDeployment } from '../../../../../../src/core/workloads/deployment/read/shape.ts';
 import { buildTestManifest } from '../../../../../fakes/manifest.ts';
 import {
   buildCacheForTarget,

@@ -1,0 +1,152 @@
+import type { PendingShareCounts } from '../../../base/model/metric.ts';
+import type { MetricSpec } from '../../../base/model/metric-spec.ts';
+import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import type { Sample } from '../../../base/model/sample.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+import { NO_EVIDENCE } from '../comparison/evidence.ts';
+import { getMetricCalibration } from '../comparison/verdict.ts';
+
+export const NO_REQUEST_COUNTS: RequestCounts = { requests: 0, failures: 0 };
+export const NO_PENDING_SHARE: PendingShareCounts = { stable: 0, canary: 0, scrapes: 0 };
+const ZERO_COUNTS_BY_VERSION: Readonly<Record<VersionRole, RequestCounts>> = {
+  stable: NO_REQUEST_COUNTS,
+  canary: NO_REQUEST_COUNTS,
+};
+
+/**
+ * Creates a metric's initial state, with one sequential test for each entry of `bounds`. A null bound counts failed
+ * requests, and a threshold metric has no bounds.
+ */
+export const createMetricState = (name: string, bounds: readonly (number | null)[]): MetricState => ({
+  name,
+  nextQueryAt: 0,
+  streams: bounds.map((bound) => createSequentialTestState(bound)),
+  failuresByPod: {},
+  suspectedResets: [],
+  versionUnderTest: 'canary',
+  dryRunFailure: null,
+  step: ZERO_COUNTS_BY_VERSION,
+  total: ZERO_COUNTS_BY_VERSION,
+  share: { stable: 0, canary: 0 },
+  shareScrapes: 0,
+  shareMs: { stable: 0, canary: 0 },
+  pendingShare: NO_PENDING_SHARE,
+  idleScrapes: 0,
+  sampledAt: null,
+  value: { stable: null, canary: null },
+  measurements: 0,
+  failedInStep: 0,
+  failedInRollout: 0,
+  noDataSince: null,
+  noDataReason: null,
+  verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
+  cursors: {},
+  restartFingerprints: {},
+});
+
+export const createSequentialTestState = (bound: number | null): EvidenceStream => ({
+  bound,
+  pending: { stable: null, canary: null },
+  total: ZERO_COUNTS_BY_VERSION,
+  evidence: NO_EVIDENCE,
+});
+
+/** Clears the evidence of one error or latency test. The request totals and the learned burst size are kept. */
+const resetSequentialTestEvidence = ({ bound, total, overdispersion }: EvidenceStream): EvidenceStream => ({
+  ...createSequentialTestState(bound),
+  total,
+  ...(overdispersion !== undefined && { overdispersion: { ...overdispersion, failures: 0, bursts: 0 } }),
+});
+
+/**
+ * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and so has a
+ * latency metric without buckets, whose means are compared. A threshold metric has none.
+ */
+export const listAnalysedLatencyBounds = (
+  spec: MetricSpec,
+  analysis: Rollout['plan']['analysis'],
+): readonly (number | null)[] => {
+  if (spec.kind === 'measured') return [];
+  const { latencyBounds } = getMetricCalibration(analysis, spec.name);
+  return spec.kind === 'counted' || latencyBounds.length === 0 ? [null] : latencyBounds;
+};
+
+/**
+ * Clears the previous step's counts and measurements when the weight changes. The evidence is kept, because it is about
+ * the version and not the step.
+ */
+export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState => ({
+  ...metric,
+  nextQueryAt: now,
+  step: ZERO_COUNTS_BY_VERSION,
+  share: { stable: 0, canary: 0 },
+  shareScrapes: 0,
+  shareMs: { stable: 0, canary: 0 },
+  pendingShare: NO_PENDING_SHARE,
+  shareMeasurement: undefined,
+  idleScrapes: 0,
+  value: { stable: null, canary: null },
+  measurements: 0,
+  failedInStep: 0,
+  noDataSince: null,
+  noDataReason: null,
+  verdict: { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' },
+});
+
+/**
+ * Empty values for the metric state that is derived from comparing the versions, such as responses by route and latency
+ * profiles.
+ */
+export const NO_COMPARISON_STATE = {
+  recent: undefined,
+  responses: undefined,
+  traffic: undefined,
+  degraded: undefined,
+  latency: undefined,
+  warmUp: undefined,
+} as const;
+
+/** Clears a metric's evidence, because a version's behaviour before a fix or an update does not apply afterwards. */
+export const withoutEvidence = (metric: MetricState): MetricState => ({
+  ...metric,
+  failedInRollout: 0,
+  streams: metric.streams.map(resetSequentialTestEvidence),
+  ...NO_COMPARISON_STATE,
+});
+
+/**
+ * Returns the version that the analysis tests. This is the canary until stable is updated. From then on it is stable,
+ * and the canary is the known good reference.
+ */
+export const getVersionUnderTest = (rollout: Rollout): VersionRole =>
+  rollout.phase === 'promoting' && rollout.promotion.committedAt !== null ? 'stable' : 'canary';
+
+/**
+ * Missing data can arrive with any scrape, so it is polled again after half a scrape interval, limited to between 0.5s
+ * and 2s.
+ */
+const getNoDataRetryMs = ({ plan }: Rollout): Ms => Math.min(2_000, Math.max(500, plan.timings.minWindowMs / 8));
+
+export type SampleLookup = (version: VersionRole) => Sample | undefined;
+
+/** Records that a metric has no data, and schedules an early retry because the rollout is waiting for it. */
+export const markMetricWithoutData = (rollout: Rollout, metric: MetricState, reason: string, now: Ms): MetricState => ({
+  ...metric,
+  nextQueryAt: Math.min(metric.nextQueryAt, now + getNoDataRetryMs(rollout)),
+  noDataSince: metric.noDataSince ?? now,
+  noDataReason: reason,
+});
+
+/** Describes why a sample cannot be used, or returns null if it can. */
+export const describeUnusableSample = (sample: Sample | undefined, version: VersionRole): string | null => {
+  if (sample === undefined) return `no query result for the ${version}`;
+  if (sample.kind === 'error') return sample.message;
+  if (sample.kind !== 'no-data') return null;
+  const descriptions = {
+    empty: 'no data',
+    nan: 'NaN',
+    stale: 'only stale data',
+    several: 'several series instead of one',
+  };
+  return `${descriptions[sample.why]} from the ${version}`;
+};

@@ -1,0 +1,22 @@
+import type { MetricState } from '../../../base/model/metric.ts';
+import { withoutRecentScrapes } from '../comparison/comparing.ts';
+import { finaliseOpenDispersionWindows } from '../service/overdispersion.ts';
+import { NO_PENDING_SHARE } from './metric-state.ts';
+
+/** Makes a metric's provisional counts final, and drops what only the running job needs. */
+export const prepareMetricForSaving = (current: MetricState): MetricState => {
+  const metric = withoutRecentScrapes(current);
+  const streams = metric.streams.map(({ overdispersion, ...stream }) =>
+    overdispersion === undefined
+      ? stream
+      : { ...stream, overdispersion: finaliseOpenDispersionWindows(overdispersion) },
+  );
+  return {
+    ...metric,
+    streams,
+    cursors: {},
+    restartFingerprints: {},
+    suspectedResets: [],
+    pendingShare: NO_PENDING_SHARE,
+  };
+};

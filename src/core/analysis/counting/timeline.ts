@@ -1,0 +1,53 @@
+// Records a metric's values over time, for the report's charts.
+
+import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
+import { LATENCY_SUM_KEY, type ScrapeReading, toRouteCountKey } from '../../../base/model/readings.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { addToTimeline, type MetricTimeline } from '../../../base/model/timeline.ts';
+import type { Ms, VersionRole } from '../../../base/util/units.ts';
+
+/** Prometheus's default scrape interval: https://prometheus.io/docs/prometheus/latest/configuration/configuration/ */
+const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 60_000;
+const LATENCY_SUM_PREFIX = toRouteCountKey(LATENCY_SUM_KEY, '');
+
+/** This runs for every scrape of every pod, so it does not parse each key as `sumCountsOverHttpRoutes` does. */
+const sumLatency = ({ counts }: ScrapeReading): number => {
+  let sum = 0;
+  for (const key in counts) if (key.startsWith(LATENCY_SUM_PREFIX)) sum += counts[key] ?? 0;
+  return sum;
+};
+
+export const addScrapesToTimeline = (
+  { plan }: Rollout,
+  spec: MetricSpec,
+  { timeline }: MetricState,
+  version: VersionRole,
+  readings: readonly ScrapeReading[],
+): MetricTimeline => {
+  // The first increase after a scrape outage spans the whole outage, which must remain a gap in the chart.
+  const maxIntervalMs =
+    spec.provider?.bucketMs ?? Math.max(DEFAULT_SCRAPE_INTERVAL_MS, 2 * plan.timings.counterIntervalMs);
+  const periods = readings.map((reading) => ({
+    from: Math.min(reading.to - 1, Math.max(reading.from, reading.to - maxIntervalMs)),
+    to: reading.to,
+    count: reading.requests,
+    failures: reading.failures[0] ?? 0,
+    sum: sumLatency(reading),
+  }));
+  return addToTimeline(timeline, version, periods);
+};
+
+/** Records a `query` metric's values for the time since its previous measurement, but for at most two intervals. */
+export const addMeasurementToTimeline = (
+  { intervalMs: everyMs, provider }: MeasuredSpec,
+  { timeline, sampledAt }: MetricState,
+  values: MetricState['value'],
+  now: Ms,
+): MetricTimeline => {
+  const intervalMs = Math.max(everyMs, provider?.bucketMs ?? 0);
+  const isConsecutive = sampledAt !== null && now - sampledAt <= 2 * intervalMs;
+  const from = isConsecutive ? Math.min(sampledAt, now - 1) : now - intervalMs;
+  const toPeriods = (sum: number | null) => (sum === null ? [] : [{ from, to: now, count: 1, failures: 0, sum }]);
+  const withCanary = addToTimeline(timeline, 'canary', toPeriods(values.canary));
+  return addToTimeline(withCanary, 'stable', toPeriods(values.stable));
+};

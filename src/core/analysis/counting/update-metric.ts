@@ -1,0 +1,436 @@
+import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
+import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
+import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Sample } from '../../../base/model/sample.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
+import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { isVersionWithoutUsers, withoutDuplicateScrapes } from '../comparison/baseline.ts';
+import {
+  compareCanaryAndStableScrapes,
+  getEvidenceStepIndex,
+  type ScrapedReadings,
+  withoutProvisionalEvidence,
+} from '../comparison/comparing.ts';
+import { markStepStartInTotals } from '../comparison/counted-requests.ts';
+import { addRequestCounts } from '../comparison/evidence.ts';
+import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
+import { trackSharedDegradation } from '../recheck/overload.ts';
+import {
+  addReferenceCountsToDispersionEstimate,
+  createDispersionState,
+  type PodScrapeCounts,
+  recordFailureBurstsOfTestedVersion,
+} from '../service/overdispersion.ts';
+import {
+  type CountingOptions,
+  countVersionRequests,
+  type PollCounts,
+  sumScrapedRequestsAndFailures,
+} from './counting.ts';
+import { countScrapesPerPod } from './direct-scrape.ts';
+import { closeUncountedGap } from './gap.ts';
+import type { CountingGap } from './increments.ts';
+import { mayCanaryHaveNoRequests } from './low-traffic.ts';
+import { updateShareMeasurement } from './measured-share.ts';
+import {
+  describeUnusableSample,
+  getVersionUnderTest,
+  markMetricWithoutData,
+  type SampleLookup,
+  withoutEvidence,
+} from './metric-state.ts';
+import { buildNewSeriesOptions, buildUpdatedStableSeriesOptions, withAppPodNames } from './new-series.ts';
+import { findNonCounterSelectorKey } from './no-counter.ts';
+import { wereUsersSubtracted } from './probes.ts';
+import { findStableUpdateWindow } from './stable-update.ts';
+import { countStepTraffic } from './step-traffic.ts';
+import { addScrapesToTimeline } from './timeline.ts';
+import { recordRequestsForTrafficShare, updateObservedTrafficShare } from './traffic-share.ts';
+
+const MAX_TRACKED_PODS = 50;
+/** Pod names are truncated to this length, because they come from an untrusted metric label. */
+const MAX_POD_NAME_LENGTH = 253;
+
+export interface MetricUpdate {
+  readonly metric: MetricState;
+  /** The pods whose counters decreased although they did not restart. */
+  readonly podsWithDrop: readonly string[];
+}
+
+/**
+ * Applies one poll to a metric that uses the sequential test. The raw counters of both versions are turned into counts
+ * and evidence.
+ */
+export const updateCounterMetric = (
+  rollout: Rollout,
+  before: MetricState,
+  spec: EvidenceSpec,
+  getSample: SampleLookup,
+  now: Ms,
+): MetricUpdate => {
+  const versionUnderTest = getVersionUnderTest(rollout);
+  // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
+  // caused the rollback.
+  const baseState = rollout.phase === 'rolling-back' ? before : withoutProvisionalEvidence(before);
+  // Evidence about the canary does not apply to the updated stable.
+  const current =
+    before.versionUnderTest === versionUnderTest ? baseState : { ...withoutEvidence(before), versionUnderTest };
+  const step = getEvidenceStepIndex(rollout, versionUnderTest);
+  const metric = { ...current, streams: current.streams.map((stream) => markStepStartInTotals(stream, step)) };
+  const poll = {
+    spec,
+    since: {
+      canary: getCountingStartTime(rollout, before, 'canary'),
+      stable: getCountingStartTime(rollout, before, 'stable'),
+    },
+    now,
+    getSample: filterVersionSamples(rollout, before, spec, getSample),
+  };
+  const canary = updateVersionCounts(rollout, metric, 'canary', poll);
+  const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
+  const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
+  const withObservedShare = updateObservedTrafficShare(measured, [canary.gap, stable.gap]);
+  const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
+  const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
+  const noDataReason = versionUnderTest === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
+  const podsWithDrop = [...canary.podsWithDrop, ...stable.podsWithDrop];
+  if (noDataReason !== null)
+    return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithDrop };
+  return { metric: { ...updatedMetric, noDataSince: null, noDataReason: null, sampledAt: now }, podsWithDrop };
+};
+
+interface Poll {
+  readonly spec: EvidenceSpec;
+  readonly getSample: SampleLookup;
+  readonly since: Readonly<Record<VersionRole, Ms>>;
+  readonly now: Ms;
+}
+
+/** Returns each version's sample, reduced to the series that belong to that version. */
+const filterVersionSamples = (
+  rollout: Rollout,
+  metric: MetricState,
+  spec: EvidenceSpec,
+  getSample: SampleLookup,
+): SampleLookup => {
+  const [canary, stable] = [getSample('canary'), getSample('stable')].map(
+    (sample) => sample && withAppPodNames(withoutDuplicateScrapes(rollout.plan.target, sample), spec.signals),
+  );
+  // Until this canary has had a request, stale series belong to an earlier canary.
+  const isEmpty = canary?.kind === 'no-data' && ['empty', 'stale'].includes(canary.why) && spec.onNoData !== 'fail';
+  const isAwaitingFirstRequest = isEmpty && mayCanaryHaveNoRequests(rollout, metric);
+  const canarySample = isAwaitingFirstRequest ? { ...NO_REQUESTS, metric: spec.name } : canary;
+  return (version) => (version === 'stable' ? stable : canarySample);
+};
+
+const NO_REQUESTS = { version: 'canary', kind: 'counters', requests: [], failures: [] } as const;
+const NOT_SCRAPED = { readings: [], targets: 0, podsWithDrop: [], counts: null } as const;
+
+/**
+ * Returns the time from which scrapes are analysed. A scrape that was stored just before the current step began, but
+ * fetched afterwards, is included. Steps at weight 0 are excluded, because their requests are mirrored or come from an
+ * A/B test's cohort.
+ */
+const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
+  const first =
+    getVersionUnderTest(rollout) === 'canary' ? rollout.record.steps.find(({ weight }) => weight > 0) : undefined;
+  return Math.min(since, first?.startedAt ?? since);
+};
+
+/**
+ * Returns the time from which a new series counts towards the totals. They also cover a period without a job, and a
+ * canary pod whose first scrape came between the last query and the current stage.
+ */
+const getTotalsStartTime = (
+  { uncountedSince, sampledAt, total }: MetricState,
+  version: VersionRole,
+  stepSince: Ms,
+): Ms => {
+  const hasCountedCanary = version === 'canary' && total.canary.requests > 0;
+  return uncountedSince?.[version] ?? (hasCountedCanary ? Math.min(stepSince, sampledAt ?? stepSince) : stepSince);
+};
+
+const buildCountingOptions = (
+  rollout: Rollout,
+  metric: MetricState,
+  version: VersionRole,
+  { spec, getSample, since: { [version]: stepSince }, now }: Poll,
+): CountingOptions => {
+  const since = getTotalsStartTime(metric, version, stepSince);
+  const { plan, observation } = rollout;
+  const { smoke } = rollout.checks;
+  const { signals } = spec;
+  const isScrapedCanary = version === 'canary' && spec.provider === undefined;
+  const areStepsOver = rollout.promotion.committedAt !== null || rollout.phase === 'rolling-back';
+  const mayHaveHadWeightZero = rollout.analysis.rechecks !== undefined || (version === 'stable' && areStepsOver);
+  return {
+    version: version,
+    bounds: metric.streams.map(({ bound }) => bound),
+    since,
+    stepSince,
+    scrapeMs: plan.timings.counterIntervalMs,
+    ignoreFirstMs: plan.analysis.ignoreFirstMs,
+    // A workload that manages its own versions, such as a Knative Service, may scale to zero and back between two
+    // requests.
+    newPodsSince: getWorkloadKind(plan.target).updatesStable ? undefined : (metric.sampledAt ?? undefined),
+    ...(isScrapedCanary && buildNewSeriesOptions(rollout, metric, { stable: getSample('stable'), since, signals })),
+    ...(version === 'stable' && buildUpdatedStableSeriesOptions(rollout, metric, { since, signals })),
+    ...(spec.provider === undefined && { analysedSince: getAnalysisStartTime(rollout, stepSince) }),
+    signals,
+    smokeRequests: isScrapedCanary && smoke !== undefined ? { at: smoke.at, requests: plan.smoke ?? [] } : undefined,
+    stableUpdate: findStableUpdateWindow(rollout, metric, version),
+    mayRouterResetCounters: signals?.podLabel === null && mayHaveHadWeightZero,
+    podStatus: observation?.[version] ?? null,
+    podStatusAt: observation?.at ?? 0,
+    ...buildTimeBucketCountingOptions(rollout, metric, version),
+    now,
+  };
+};
+
+/**
+ * True if a router's series are missing for a version whose weight has been taken away. Envoy Gateway deletes them at
+ * weight 0. If the router itself is no longer scraped, the other version still reports the missing data.
+ */
+const hasRouterDeletedIdleSeries = (rollout: Rollout, version: VersionRole, { spec, getSample }: Poll): boolean => {
+  const sample = getSample(version);
+  if (spec.signals?.podLabel !== null || sample?.kind !== 'no-data' || !['empty', 'stale'].includes(sample.why))
+    return false;
+  const { traffic, promotion, stage } = rollout;
+  if (version === 'stable') return traffic.desired.canary === ALL_TRAFFIC;
+  return traffic.desired.canary === 0 && (promotion.committedAt !== null || hasStageFlag(stage, 'isRecheck'));
+};
+
+const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
+  sample.kind === 'buckets' &&
+  streams.some(({ bound }) => bound !== null && !sample.buckets.some((bucket) => bucket.bound === bound));
+
+interface VersionUpdate extends MetricUpdate, ScrapedReadings {
+  /** Why the version has no usable data, or null if it has. */
+  readonly why: string | null;
+  readonly gap: CountingGap;
+  readonly counts: PollCounts | null;
+}
+
+const updateVersionCounts = (
+  rollout: Rollout,
+  metric: MetricState,
+  version: VersionRole,
+  poll: Poll,
+): VersionUpdate => {
+  const sample = poll.getSample(version);
+  if (isVersionWithoutUsers(rollout, poll.spec, version))
+    return { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users'), why: null, gap: 'none' };
+  if (
+    hasRouterDeletedIdleSeries(rollout, version, poll) ||
+    (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
+  )
+    return { ...NOT_SCRAPED, metric, why: null, gap: 'none' };
+  const noDataReason =
+    describeUnusableSample(sample, version) ??
+    describeMissingCounters(poll.spec, version, sample) ??
+    describeFallingCounters(rollout, metric, version, sample);
+  if (noDataReason !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
+    return { ...NOT_SCRAPED, metric, why: noDataReason ?? '', gap: 'open' };
+  const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(rollout, metric, version, poll));
+  const { verifiedAt } = rollout.stage;
+  const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
+  const scrapes = countScrapesPerPod(
+    verifiedReadings,
+    sample.hasDirectScrape === true ? rollout.plan.timings.counterIntervalMs : null,
+  );
+  // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
+  const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
+  const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysed: [] } : pollCounts;
+  const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
+  const samples = [poll.getSample('canary'), poll.getSample('stable')];
+  let next = pollCounts.gap === 'open' ? counted : closeUncountedGap(counted, version, samples);
+  if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
+    next = { ...next, hasOtherBuckets: true };
+  return {
+    why: null,
+    counts: pollCounts,
+    podsWithDrop: pollCounts.podsWithDrop,
+    gap: pollCounts.gap,
+    readings: pollCounts.analysed,
+    targets: pollCounts.pods,
+    metric: {
+      ...next,
+      ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.pods, scrapes),
+      timeline: addScrapesToTimeline(rollout, poll.spec, next, version, pollCounts.readings),
+    },
+  };
+};
+
+const learnBurstSize = (
+  { plan }: Rollout,
+  metric: MetricState,
+  version: VersionRole,
+  { analysed }: PollCounts,
+): MetricState => {
+  const calibration = getMetricCalibration(plan.analysis, metric.name);
+  if (calibration.learnsDispersion !== true) return metric;
+  const recordCounts =
+    version === metric.versionUnderTest ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
+  const listPodCounts = (index: number): readonly PodScrapeCounts[] =>
+    analysed.map(({ pod, to, requests, failures }) => ({
+      pod: pod ?? '',
+      at: to,
+      requests,
+      failures: Math.min(requests, failures[index] ?? 0),
+    }));
+  const streams = metric.streams.map((stream, index) => ({
+    ...stream,
+    overdispersion: recordCounts(
+      stream.overdispersion ?? createDispersionState(calibration),
+      listPodCounts(index),
+      plan.timings.counterIntervalMs,
+    ),
+  }));
+  return { ...metric, streams };
+};
+
+/**
+ * Describes the problem if a metric's series keep decreasing, and so are not counters. Returns null if stable had a
+ * metric history, because the pre-flight checks have then already checked the series. Also returns null from the
+ * promotion on, because a sum over stable's pods drops whenever a pod is replaced.
+ */
+const describeFallingCounters = (
+  { phase, plan }: Rollout,
+  { name }: MetricState,
+  version: VersionRole,
+  sample: Sample | undefined,
+): string | null => {
+  if (phase !== 'progressing' || getMetricCalibration(plan.analysis, name).history !== null) return null;
+  const key = findNonCounterSelectorKey(sample);
+  if (key === null) return null;
+  return `\`${key}\` does not select counters. ${version === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
+};
+
+/**
+ * Explains which counters or buckets a sample lacks, or returns null. A histogram must have the user's `bound`, but its
+ * other bounds may differ between the versions.
+ */
+const describeMissingCounters = (
+  spec: EvidenceSpec,
+  version: VersionRole,
+  sample: Sample | undefined,
+): string | null => {
+  if (spec.kind === 'counted') {
+    if (sample?.kind !== 'counters') return `no counters from the ${version}`;
+    return sample.requests.length === 0 ? `no data from the ${version}` : null;
+  }
+  if (sample?.kind !== 'buckets') return `no histogram buckets from the ${version}`;
+  const bounds = sample.buckets.map(({ bound }) => bound);
+  if (!bounds.includes(Number.POSITIVE_INFINITY)) return `no bucket with le="+Inf" from the ${version}`;
+  if (spec.bound !== null && !bounds.includes(spec.bound))
+    return `no bucket with le="${spec.bound}" from the ${version}`;
+  const hasMeanLatency = (sample.sums ?? []).length > 0;
+  return bounds.some(Number.isFinite) || hasMeanLatency ? null : `only the +Inf bucket from the ${version}`;
+};
+
+const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: PollCounts): MetricState => ({
+  ...metric,
+  cursors: pollCounts.cursors,
+  suspectedResets: pollCounts.suspectedResets,
+  restartFingerprints: pollCounts.restartFingerprints,
+  routes: pollCounts.routes,
+  ...(pollCounts.directScrapeSums && { directScrapeSums: pollCounts.directScrapeSums }),
+  streams: metric.streams.map((stream, index) => ({
+    ...stream,
+    total: {
+      ...stream.total,
+      [version]: addRequestCounts(stream.total[version], sumScrapedRequestsAndFailures(pollCounts.analysed, index)),
+    },
+  })),
+  step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.step) },
+  total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.totals) },
+  ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
+  ...(pollCounts.podsWithDrop.length > 0 && { isPartial: true }),
+  ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasSubtractedUsers: true }),
+  ...(version === 'canary' &&
+    pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),
+  ...(version === 'canary' && { failuresByPod: mergeFailuresByPod(metric.failuresByPod, pollCounts.failuresByPod) }),
+  ...(version === 'canary' && pollCounts.scrapedUntil !== null && { scrapedUntil: pollCounts.scrapedUntil }),
+});
+
+const accumulateRouteCounts = (
+  { counts }: MetricState,
+  version: VersionRole,
+  readings: readonly ScrapeReading[],
+): Pick<MetricState, 'counts'> => {
+  const before = counts ?? { stable: {}, canary: {} };
+  return {
+    counts: { ...before, [version]: addRouteCounts([before[version], ...readings.map((reading) => reading.counts)]) },
+  };
+};
+
+const mergeFailuresByPod = (
+  previous: MetricState['failuresByPod'],
+  additional: MetricState['failuresByPod'],
+): MetricState['failuresByPod'] => {
+  const merged = new Map(Object.entries(previous));
+  for (const [name, failures] of Object.entries(additional)) {
+    const pod = name.slice(0, MAX_POD_NAME_LENGTH);
+    merged.set(pod, (merged.get(pod) ?? 0) + failures);
+  }
+  return Object.fromEntries([...merged].slice(0, MAX_TRACKED_PODS));
+};
+
+/**
+ * Returns the time from which a step's requests are counted. A resumed rollout never counts from before its last
+ * sample, so that no request is counted twice. If the step's weight is still in place, counting continues exactly at
+ * that sample, so that no request is skipped.
+ */
+const getCountingStartTime = (
+  rollout: Rollout,
+  { cursors, sampledAt, uncountedSince }: MetricState,
+  version: VersionRole,
+): Ms => {
+  const resumedFrom = uncountedSince?.[version] ?? (Object.keys(cursors).length === 0 ? sampledAt : null);
+  const isResumed = resumedFrom !== null;
+  const countsFromStepStart =
+    hasStageFlag(rollout.stage, 'holdsStep') || (isResumed && isStepWeightStillApplied(rollout));
+  const since = countsFromStepStart ? getStepStartTime(rollout) : rollout.stage.since;
+  return isResumed ? Math.max(since, resumedFrom) : since;
+};
+
+const isStepWeightStillApplied = ({ phase, stage }: Rollout): boolean =>
+  phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
+
+const getStepStartTime = (rollout: Rollout): Ms => rollout.record.steps.at(-1)?.startedAt ?? rollout.stage.since;
+
+/**
+ * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is not the
+ * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped if it may
+ * contain mirrored requests, an A/B test's requests, or requests to stable's old version.
+ */
+export const getFirstAnalysedTimeBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
+  const { stage } = rollout;
+  const { steps } = rollout.record;
+  if (getVersionUnderTest(rollout) === 'stable') return getNextTimeBucketBoundary(provider, stage.since);
+  const first = steps.find(({ weight }) => weight > 0) ?? steps.at(-1);
+  const since = first?.startedAt ?? stage.since;
+  return first === steps[0] ? since : getNextTimeBucketBoundary(provider, since);
+};
+
+/**
+ * Returns the counting options that differ for a metrics provider with time buckets. Returns no overrides for other
+ * providers.
+ */
+const buildTimeBucketCountingOptions = (
+  rollout: Rollout,
+  { name, bucketsReadUntil }: MetricState,
+  version: VersionRole,
+): Partial<CountingOptions> => {
+  const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.provider;
+  if (provider === undefined) return {};
+  const since = Math.max(getFirstAnalysedTimeBucketStart(rollout, provider), bucketsReadUntil?.[version] ?? 0);
+  return {
+    since,
+    stepSince: Math.max(since, rollout.record.steps.at(-1)?.startedAt ?? 0),
+    scrapeMs: provider.bucketMs,
+    ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.analysis.ignoreFirstMs),
+    newPodsSince: undefined,
+  };
+};

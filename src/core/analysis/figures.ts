@@ -1,0 +1,12 @@
+// The figures that the log and the reports show about an analysis. No verdict depends on this file.
+export {
+  compareMeanLatency,
+  findReportableSlowdown,
+  getMsPerHistogramUnit,
+  hasOnlyMeanLatency,
+  RELEVANT_SLOWDOWN,
+} from './comparison/slowdown.ts';
+export { countServedAndExpectedRequests } from './comparison/unanswered.ts';
+export { formatFailureRates, OTHER_BUCKETS_NOTE, POD_NAME_PATTERN } from './comparison/verdict-text.ts';
+export { hasUncountedCanaryGap } from './counting/gap.ts';
+export { hasTooManyFalsePositives } from './forecast/backtest.ts';

@@ -1,0 +1,15 @@
+// Learns from stable's history before a rollout: calibration, probes, traffic and the forecast for `plan`.
+export { listRequestSeries } from './counting/new-series.ts';
+export { checkMultiWorkerCounters, findNonCounterSelectorKey } from './counting/no-counter.ts';
+export { buildPlanForecast } from './forecast/forecast.ts';
+export { calibrateMetric, computeMetricWeights } from './service/calibration.ts';
+export { inferHiddenProbes } from './service/hidden-probes.ts';
+export { listPodCountsPerScrapeInterval } from './service/history.ts';
+export { sumRequestCounts } from './service/overdispersion-estimate.ts';
+export { checkForNearlyAllRequestsFailing } from './service/stable-failures.ts';
+export { checkTrafficIsSufficient, computeHistoricalRequestRate } from './service/traffic-estimate.ts';
+export {
+  detectWhetherScrapesAreCounted,
+  selectProbesCountedByApp,
+  withoutProbesInHistory,
+} from './service/user-history.ts';

@@ -1,0 +1,8 @@
+// Compares the restarts, failing probes and OOM kills of both versions.
+export { describeOomKill, findCanaryOnlyOomKill, recordOomKills } from './pods/oom-kills.ts';
+export {
+  describePodFailures,
+  findPodHealthRollbackReason,
+  INITIAL_PODS_STATE,
+  updatePodHealthEvidence,
+} from './pods/pods.ts';

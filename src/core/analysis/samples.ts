@@ -1,0 +1,29 @@
+// Turns a metrics provider's samples into the state of each metric: requests, failures and the canary's share.
+export { withoutRecentScrapes } from './comparison/comparing.ts';
+export { addRequestCounts, computeFailureRatio, sanitiseCounts } from './comparison/evidence.ts';
+export { trackUncountedServerErrors } from './comparison/uncounted-errors.ts';
+export { countObservedCanaryPods, recordObservedContainerInstances } from './counting/counting.ts';
+export { excludeEarlierCanarySamples } from './counting/earlier-canary.ts';
+export { withUncountedGap } from './counting/gap.ts';
+export { computeMeasuredShare } from './counting/measured-share.ts';
+export {
+  createMetricState,
+  createSequentialTestState,
+  describeUnusableSample,
+  getVersionUnderTest,
+  listAnalysedLatencyBounds,
+  markMetricWithoutData,
+  NO_COMPARISON_STATE,
+  resetMetricForNewStep,
+  type SampleLookup,
+  withoutEvidence,
+} from './counting/metric-state.ts';
+export { withoutOtherVersionPods } from './counting/pod-filter.ts';
+export { prepareMetricForSaving } from './counting/saving.ts';
+export { computeScrapedPodShare } from './counting/step-traffic.ts';
+export { addMeasurementToTimeline } from './counting/timeline.ts';
+export { getFirstAnalysedTimeBucketStart, type MetricUpdate, updateCounterMetric } from './counting/update-metric.ts';
+export { withLearnedDispersion } from './service/dispersion-learning.ts';
+export { withMeasuredServiceProfile } from './service/profile.ts';
+export { sumCounterIncreases } from './service/stable-failures.ts';
+export { meetsProratedMinimum, preferShortenedRangeSample, shortenQueryRanges } from './thresholds/query-range.ts';

@@ -1,0 +1,22 @@
+// Turns the state of the metrics into verdicts on the canary.
+export { isBaselineStep, usesStableBaseline, withBaselineVerdict } from './comparison/baseline.ts';
+export { countAnalysedSteps, getEvidenceStepIndex } from './comparison/comparing.ts';
+export { UPPER_BOUND_MULTIPLES } from './comparison/evidence.ts';
+export { assessFirstResponsesAtFullLoad } from './comparison/full-load-responses.ts';
+export { analyseMatchStep } from './comparison/match-step.ts';
+export { buildMetricInput } from './comparison/metric-input.ts';
+export { applyPresetChecksToVerdict } from './comparison/preset-verdicts.ts';
+export { applyUncountedErrorsToVerdict } from './comparison/uncounted-errors.ts';
+export {
+  analyseMetrics,
+  type EvidenceSpec,
+  getMetricCalibration,
+  type MetricInput,
+  MIN_FAILURES_FOR_ROLLBACK,
+  ODDS_THRESHOLDS,
+} from './comparison/verdict.ts';
+export {
+  analyseThresholdMetric,
+  checkValueAgainstThresholds,
+  explainBreachCausedByOldVersion,
+} from './thresholds/threshold.ts';

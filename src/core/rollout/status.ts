@@ -1,0 +1,18 @@
+// Answers questions about a rollout for reports and commands, without any I/O.
+export { formatAllTrafficPhrase, formatPlanAllTrafficPhrase } from './machine/bypass-traffic.ts';
+export {
+  canUndoPromotion,
+  findCommandRejection,
+  formatCommandRejection,
+  isAtUserDeployStep,
+} from './machine/commands.ts';
+export { describeAllMetrics } from './machine/describe-metrics.ts';
+export { findCanaryStartError } from './machine/describe-pods.ts';
+export { findUntilGateProblem, formatUntilGate, isAtUntilGate } from './machine/gates.ts';
+export { getFailedCanaryExpiry } from './machine/held-canary.ts';
+export { isStableDeployedByUser } from './machine/phases/in-place.ts';
+export { hasHaltedAfterCleanup, wasStableChangedAfterPromotion } from './machine/phases/verify-stable.ts';
+export { reopenSavedRollout } from './machine/reopen.ts';
+export { hasStepPassedWithoutData } from './machine/steps.ts';
+export { isStableUnableToTakeTraffic } from './machine/transitions.ts';
+export { isAwaitingApproval } from './machine/waiting.ts';

@@ -1,0 +1,34 @@
+// Says which policies and monitors cover the canary's pods, and which of them a rollout copies.
+export {
+  areSamePolicyExceptSelector,
+  buildCanaryPeerNetworkPolicyRef,
+  buildPolicyCopyRef,
+  type CoverageTargets,
+  findVersionsCoveredByPolicy,
+  getPolicySelectorLabels,
+  listCanaryOnlyNetworkPolicies,
+  listPoliciesMissingCanaryPeer,
+  listPoliciesToCopy,
+  listPolicyTargetServices,
+} from './deployment/canary/copied-policies.ts';
+export { toPreviewPodPolicyRef } from './deployment/canary/copies.ts';
+export {
+  type Coverage,
+  findVersionsMatchingLabelPredicate,
+  getPodLabelsByVersion,
+} from './deployment/canary/coverage.ts';
+export { canDestinationRuleHostMatchService, listSubsetsLosingPods } from './deployment/canary/destination-rules.ts';
+export { adaptCopiesToOtherCanaries } from './deployment/canary/group-copies.ts';
+export {
+  buildMetricsServiceCopyRef,
+  findStableOnlyMetricsServices,
+  isObjectNameTaken,
+  listMonitorsToCopy,
+  type MetricsService,
+  PROMETHEUS_SCRAPE_ANNOTATION,
+} from './deployment/canary/metrics-services.ts';
+export {
+  getCiliumPolicyCoverage,
+  getNetworkPolicyDirections,
+  networkPolicySelectsPods,
+} from './deployment/canary/network-policies.ts';

@@ -1,0 +1,117 @@
+// Runs a release that needs no canary: a first install, or changes that do not affect stable's pods. No state is saved.
+// If the run is killed, the next run applies the remaining differences.
+
+import { sleepIgnoringCancellation } from '../../../base/calls/retry.ts';
+import type { Reason } from '../../../base/model/reason.ts';
+import {
+  NO_WHOLE_RELEASE_PROGRESS,
+  type WholeReleaseProgress,
+  type WholeReleaseStep,
+} from '../../../base/model/whole-release.ts';
+import type { Ms } from '../../../base/util/units.ts';
+import type { LockLossCheck } from '../../../core/rollout/run.ts';
+import { buildWriteReleaseRecordTask } from '../tasks/release-record.ts';
+import { listTasksForReleasePhase } from '../tasks/steps.ts';
+import { runTasksUntilBlocked, type Task, type TaskContext } from '../tasks/task.ts';
+import { appendUnfinishedTasksToFailureReason } from './driver.ts';
+
+export interface DirectReleaseOptions {
+  readonly cancelled: AbortSignal;
+  readonly lockLoss: LockLossCheck;
+  readonly timeoutMs: Ms;
+  readonly warn: (text: string) => void;
+}
+
+const POLL_INTERVAL_MS: Ms = 1_000;
+const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
+
+interface PhaseResult {
+  /** Why the phase stopped, or null if it completed. */
+  readonly reason: Reason | null;
+  readonly progress: WholeReleaseProgress;
+}
+
+/** Runs the tasks of one phase of a release without a canary, such as `prepare` or `promote`. */
+const runReleaseTasksUntilDone = async (
+  context: TaskContext,
+  tasks: readonly Task[],
+  options: DirectReleaseOptions,
+  giveUpAt: Ms,
+): Promise<PhaseResult> => {
+  const { clock } = context.wholeRelease;
+  let progress: WholeReleaseProgress = NO_WHOLE_RELEASE_PROGRESS;
+  let lastResponseAt = clock.now();
+  const isCancelled = (): boolean => options.cancelled.aborted;
+  const stop = (code: Reason['code'], text: string, remainingTasks: readonly Task[] = []): PhaseResult => ({
+    reason: appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks),
+    progress,
+  });
+  for (;;) {
+    const lockLossMessage = await options.lockLoss();
+    if (lockLossMessage !== null) return stop('lock-lost', lockLossMessage);
+    const { result, remainingTasks, ...taskRun } = await runTasksUntilBlocked(
+      context,
+      tasks,
+      progress,
+      () => !isCancelled(),
+    );
+    progress = taskRun.progress;
+    if (result.kind === 'failed')
+      return { reason: appendUnfinishedTasksToFailureReason(result.reason, remainingTasks), progress };
+    if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
+    if (remainingTasks.length === 0) return { reason: null, progress };
+    if (isCancelled()) return stop('cancelled', 'The workflow run was cancelled', remainingTasks);
+    if (result.kind === 'done') continue;
+    if (result.kind === 'waiting') lastResponseAt = clock.now();
+    if (clock.now() - lastResponseAt >= API_OUTAGE_TIMEOUT_MS)
+      return stop('cluster-unreachable', result.why, remainingTasks);
+    if (clock.now() >= giveUpAt)
+      return stop('timeout', `\`timeout\` expired while waiting for ${result.why}`, remainingTasks);
+    await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
+  }
+};
+
+/**
+ * Applies a release directly, without a canary. Returns null if everything is applied and ready, and otherwise the
+ * reason for the failure. `isRolledBack` is true if the release failed while preparing, before it changed any existing
+ * object. It is never true for a first release.
+ */
+export const applyWithoutCanary = async (
+  context: TaskContext,
+  options: DirectReleaseOptions,
+): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
+  const giveUpAt = context.wholeRelease.clock.now() + options.timeoutMs;
+  // The clean-up depends on which tasks have started, such as a migration or Helm.
+  let startTimes: WholeReleaseProgress['startTimes'] = {};
+  const runPhase = async (step: WholeReleaseStep): Promise<Reason | null> => {
+    const tasks = listTasksForReleasePhase(context, step, NO_WHOLE_RELEASE_PROGRESS, false);
+    const { reason, progress } = await runReleaseTasksUntilDone(context, tasks, options, giveUpAt);
+    startTimes = { ...startTimes, ...progress.startTimes };
+    return reason;
+  };
+  const prepareFailure = await runPhase('prepare');
+  let reason = prepareFailure;
+  if (prepareFailure === null) {
+    reason = await runPhase('promote');
+    if (reason === null) {
+      reason = await runPhase('finish');
+      // `migration-failed` would say that nothing was released, but this Job ran last.
+      if (reason?.code === 'migration-failed') reason = { ...reason, code: 'release-incomplete' };
+    } else if (reason.code !== 'lock-lost') {
+      // Records the failure, so that the next release does not use a failed first install as its stable baseline.
+      await buildWriteReleaseRecordTask(context, 'record').run(0);
+    }
+  }
+
+  // The objects of a failed first release are kept, because they may hold data that its migration wrote.
+  const isRolledBack = prepareFailure !== null && context.plan.isFirst !== true;
+  // A cancellation does not stop the clean-up.
+  const { reason: cleanUpFailure } = await runReleaseTasksUntilDone(
+    context,
+    listTasksForReleasePhase(context, 'clean-up', { ...NO_WHOLE_RELEASE_PROGRESS, startTimes }, isRolledBack),
+    { ...options, cancelled: new AbortController().signal },
+    Number.POSITIVE_INFINITY,
+  );
+  if (cleanUpFailure !== null) options.warn(`Could not clean up. ${cleanUpFailure.text}`);
+  return reason === null ? null : { reason, isRolledBack };
+};
