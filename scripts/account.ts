@@ -3,13 +3,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gatewayApiRouter } from '../src/adapters/routers/gateway-api/gateway-api.ts';
-import type { Permission } from '../src/base/kube/objects/objects.ts';
+import type { Permission } from '../src/base/kube/objects.ts';
 import {
   BASE_PERMISSIONS,
   buildServiceProxyPermission,
   formatRoleYaml,
   mergePermissions,
-} from '../src/base/kube/objects/rbac.ts';
+} from '../src/base/kube/rbac.ts';
 import { deploymentWorkload } from '../src/core/workloads/index.ts';
 import { networkPoliciesCheck } from '../src/preflight/rules/policies/copied.ts';
 

@@ -7,8 +7,8 @@ import {
 } from '../src/adapters/routers/gateway-api/profiles.ts';
 import { routers } from '../src/adapters/routers/index.ts';
 import { UNSUPPORTED_ROUTERS } from '../src/adapters/routers/unsupported.ts';
-import { getApiGroup, type Permission } from '../src/base/kube/objects/objects.ts';
-import { mergePermissions } from '../src/base/kube/objects/rbac.ts';
+import { getApiGroup, type Permission } from '../src/base/kube/objects.ts';
+import { mergePermissions } from '../src/base/kube/rbac.ts';
 import { canRouteBy } from '../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../src/base/ports/traffic-router.ts';
 import { formatDuration } from '../src/base/util/format.ts';

@@ -1,7 +1,7 @@
 // Waits for the metrics provider to scrape stable's new pods.
 
 import type { Finding } from '../base/findings/finding.ts';
-import type { ObjectCache } from '../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../base/kube/objects.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { Target } from '../base/model/target.ts';
 import type { Clock } from '../base/ports/clock.ts';

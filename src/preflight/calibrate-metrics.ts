@@ -5,7 +5,7 @@ import type { LatencySpec } from '../base/model/metric-spec.ts';
 import type { BoundQuery, Sample } from '../base/model/sample.ts';
 import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
 import type { Ms } from '../base/util/units.ts';
-import { calibrateMetric, computeHistoricalRequestRate, withoutProbesInHistory } from '../core/analysis/history.ts';
+import { calibrateMetric, computeRequestRate, withoutProbesInHistory } from '../core/analysis/history.ts';
 import type { EvidenceSpec } from '../core/analysis/verdicts.ts';
 import type { PlanInputs } from '../core/rollout/plan.ts';
 import { readMetricHistory } from './history.ts';
@@ -95,7 +95,7 @@ const hasMeanLatency = (metric: LatencySpec, current: StableSamples['current']):
  * is then omitted, because the low-traffic check already warns.
  */
 const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: StableSamples['history']): boolean =>
-  metric.signals !== undefined && computeHistoricalRequestRate(findMetricSample(history, metric)) === 0;
+  metric.signals !== undefined && computeRequestRate(findMetricSample(history, metric)) === 0;
 
 const reportNoHistory = ({ name }: EvidenceSpec, report: ReportFinding): void =>
   report('metrics-no-history', {

@@ -1,5 +1,5 @@
 // Decides whether Helm will overwrite an object that the rollout writes.
-import { toCacheKey } from '../base/kube/objects/objects.ts';
+import { toCacheKey } from '../base/kube/refs.ts';
 import type { RuleContext } from '../base/ports/rule.ts';
 
 /** True if the Helm chart contains stable's autoscaler, or a route whose fields the router writes. */

@@ -1,21 +1,9 @@
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
 import { createFinding, type Finding } from '../base/findings/finding.ts';
-import { canRouteAcrossNamespaces } from '../base/kube/objects/cross-namespace.ts';
-import {
-  createListRef,
-  createObjectRef,
-  EMPTY_CACHE,
-  formatObjectRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  mergeCaches,
-  type ObjectCache,
-  type ObjectRef,
-  type ReadRef,
-  SERVICE,
-} from '../base/kube/objects/objects.ts';
-import type { ServiceHost } from '../base/kube/objects/service-host.ts';
+import { canRouteAcrossNamespaces } from '../base/kube/cross-namespace.ts';
+import { type KubeObject, ObjectCache, SERVICE } from '../base/kube/objects.ts';
+import { createListRef, createObjectRef, formatObjectRef, type ObjectRef, type ReadRef } from '../base/kube/refs.ts';
+import type { ServiceHost } from '../base/kube/service-host.ts';
 import type { RouteChoice, Spec } from '../base/model/spec.ts';
 import type { Target, UnroutedTarget } from '../base/model/target.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
@@ -28,7 +16,7 @@ import { ok, problem, type Result } from '../base/util/units.ts';
 import type { RouteSupport } from '../core/rollout/run.ts';
 import { discoverRoute, type RequestedRoutes, type RouteSelection } from './find-route.ts';
 import { discoverServedKinds } from './route-candidates.ts';
-import { checkRouteInUnsupportedGroup, checkUnsupportedMesh } from './unsupported-routes.ts';
+import { checkUnsupportedGroup, checkUnsupportedMesh } from './unsupported-routes.ts';
 
 // Resolves the input `route` to a router and its objects.
 
@@ -36,7 +24,7 @@ import { checkRouteInUnsupportedGroup, checkUnsupportedMesh } from './unsupporte
  * Returns the router that the `route` input names, without reading the cluster. Returns null if the router must be
  * discovered, as for `ingress/NAME`.
  */
-export const findRouterNamedByRouteInput = (
+export const findNamedRouter = (
   routers: readonly TrafficRouter[],
   choice: RouteChoice | null,
 ): TrafficRouter | null => {
@@ -61,7 +49,7 @@ export const chooseRoute = async (
   signal: AbortSignal,
 ): Promise<Result<RouteSelection, Finding>> => {
   const { namespace, name } = service;
-  const router = findRouterNamedByRouteInput(routing.routers, choice);
+  const router = findNamedRouter(routing.routers, choice);
   if (choice?.kind === 'replicas' && router !== null)
     return ok({ router, routes: [], routePrefixes: [], findings: [] });
   if (choice?.kind === 'selector' && router !== null && name !== null)
@@ -125,11 +113,9 @@ const checkUnsupportedRouteGroup = async (
   signal: AbortSignal,
 ): Promise<Finding | null> => {
   const [namedRoute] = getRequestedRoutes(choice) ?? [];
-  const type = findRouterNamedByRouteInput(routers, choice)?.kinds.find(({ aliases }) =>
-    aliases.includes(namedRoute?.kind ?? ''),
-  );
+  const type = findNamedRouter(routers, choice)?.kinds.find(({ aliases }) => aliases.includes(namedRoute?.kind ?? ''));
   if (namedRoute === undefined || type === undefined) return null;
-  return checkRouteInUnsupportedGroup(
+  return checkUnsupportedGroup(
     cluster,
     unsupportedRouters,
     { kind: type.kind, namespace, name: namedRoute.name },
@@ -213,7 +199,7 @@ export const checkMissingRoutes = (
     routes
       .filter((ref) => !exists(ref))
       .map(async (ref) => {
-        const groupFinding = await checkRouteInUnsupportedGroup(cluster, refused, ref, signal);
+        const groupFinding = await checkUnsupportedGroup(cluster, refused, ref, signal);
         if (groupFinding !== null) return groupFinding;
         const names = await listRouteNames(cluster, ref, signal);
         const advice = formatMissingRouteAdvice(ref, names, kinds);
@@ -256,11 +242,11 @@ const listRouteObjectsToRead = (
   choice: RouteChoice | null,
   namespace: string,
 ): readonly RouteSource[] => {
-  const router = findRouterNamedByRouteInput(routers, choice);
+  const router = findNamedRouter(routers, choice);
   if (choice?.kind !== 'objects' || router === null)
     return routeKinds.map((path) => {
       const ref = createListRef(path.type, namespace);
-      return { path, ref, listObjects: (cache) => getCachedList(cache, ref) };
+      return { path, ref, listObjects: (cache) => cache.list(ref) };
     });
   const sources: RouteSource[] = [];
   for (const { kind: alias, name, namespace: routeNamespace } of choice.routes) {
@@ -268,11 +254,7 @@ const listRouteObjectsToRead = (
     const path = routeKinds.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
     if (path === undefined) continue;
     const ref = createObjectRef(path.type, routeNamespace ?? namespace, name);
-    sources.push({
-      path,
-      ref,
-      listObjects: (cache) => [getCachedObject(cache, ref)].filter((object) => object !== null),
-    });
+    sources.push({ path, ref, listObjects: (cache) => [cache.get(ref)].filter((object) => object !== null) });
   }
   return sources;
 };
@@ -291,12 +273,10 @@ export const withInferredService = async (
     service === null && splitUnit === 'requests' ? input.workload.listServices(discoveryCache, request) : [];
   if (names.length < 2) return request;
   const sources = listRouteObjectsToRead(input, input.spec.route, namespace);
-  const responses = await Promise.all(
-    sources.map(({ ref }) => readObjectsIntoCache(input.cluster, [ref], input.signal)),
-  );
-  let cache = EMPTY_CACHE;
+  const responses = await Promise.all(sources.map(({ ref }) => readObjects(input.cluster, [ref], input.signal)));
+  let cache = ObjectCache.EMPTY;
   for (const response of responses) {
-    if (response.kind === 'read') cache = mergeCaches(cache, response.cache);
+    if (response.kind === 'read') cache = cache.merge(response.cache);
   }
   const filterServiceNames = (
     test: (path: TrafficPathKind, object: KubeObject, service: ServiceHost) => boolean,

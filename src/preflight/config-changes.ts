@@ -1,14 +1,15 @@
 // Finds the names of the settings that a release changes, so that reports can tell two versions of one image apart.
 
-import { listChangedPaths } from '../base/kube/objects/changed-paths.ts';
+import { listChangedPaths } from '../base/kube/changed-paths.ts';
 import {
   type ConfigName,
   isSameConfigMapOrSecret,
-  listReferencedConfigMapsAndSecrets,
-  withReferencesToConfigCopies,
-} from '../base/kube/objects/config-names.ts';
-import { CONFIG_MAP, createObjectRef, type KubeObject, SECRET } from '../base/kube/objects/objects.ts';
-import { withoutConfigVersion, withoutRestartMarkers } from '../base/kube/objects/restarts.ts';
+  listConfigNames,
+  withConfigCopies,
+} from '../base/kube/config-names.ts';
+import { CONFIG_MAP, type KubeObject, SECRET } from '../base/kube/objects.ts';
+import { createObjectRef } from '../base/kube/refs.ts';
+import { withoutConfigVersion, withoutRestartMarkers } from '../base/kube/restarts.ts';
 import { type ConfigChange, type ConfigChanges, collectConfigChanges } from '../base/model/config-changes.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../base/util/shape.ts';
@@ -31,7 +32,7 @@ export const findConfigChanges = async (
     const keys = await compareRenamedConfig(context, config);
     changes.push(...keys);
     // The keys explain the new name, so the references to it are not listed as well.
-    if (keys.length > 0) spec = withReferencesToConfigCopies(spec, [{ ...config, copy: config.newName }]);
+    if (keys.length > 0) spec = withConfigCopies(spec, [{ ...config, copy: config.newName }]);
   }
   return collectConfigChanges([...changes, ...listPodTemplateChanges({ ...before, spec }, after)]);
 };
@@ -61,9 +62,9 @@ interface RenamedConfig extends ConfigName {
  */
 const listRenamedConfig = (before: UnknownRecord, after: UnknownRecord): readonly RenamedConfig[] => {
   const indexOwnReferences = (spec: UnknownRecord, otherSpec: UnknownRecord): ReadonlyMap<string, ConfigName> => {
-    const others = listReferencedConfigMapsAndSecrets(otherSpec);
+    const others = listConfigNames(otherSpec);
     return new Map(
-      listReferencedConfigMapsAndSecrets(spec)
+      listConfigNames(spec)
         .filter((config) => !others.some((other) => isSameConfigMapOrSecret(config, other)))
         .map((config) => [`${config.kind}/${config.name.replace(/-[^-]+$/, '')}`, config]),
     );

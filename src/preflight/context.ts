@@ -1,7 +1,7 @@
 // Declares the input that the pre-flight steps share.
 
 import type { Finding } from '../base/findings/finding.ts';
-import type { Permission } from '../base/kube/objects/objects.ts';
+import type { Permission } from '../base/kube/objects.ts';
 import type { RunInfo } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Cluster } from '../base/ports/cluster.ts';

@@ -1,9 +1,9 @@
 // Lists the RBAC permissions that follow from the configuration, before the workload or its route is read.
 
-import { listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
-import type { Permission } from '../base/kube/objects/objects.ts';
-import { BASE_PERMISSIONS } from '../base/kube/objects/rbac.ts';
-import { findRouterNamedByRouteInput } from './choose-route.ts';
+import { listCopyPermissions } from '../base/kube/copied-kinds.ts';
+import type { Permission } from '../base/kube/objects.ts';
+import { BASE_PERMISSIONS } from '../base/kube/rbac.ts';
+import { findNamedRouter } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { listLoadTestPermissions } from './load.ts';
 import { listLogsPresetPermissions } from './logs.ts';
@@ -25,7 +25,7 @@ export const listDeclaredPermissions = (input: PreflightContext): readonly Permi
   ];
   // The router's RBAC permissions can be listed only if `route` names the router. Otherwise they are checked after
   // route discovery.
-  const namedRouter = findRouterNamedByRouteInput(routers, spec.route);
+  const namedRouter = findNamedRouter(routers, spec.route);
   if (namedRouter !== null) permissions.push(...listNamedRoutePermissions(namedRouter, spec.route));
   permissions.push(...providerPermissions);
   if (spec.watchdog !== null && watchdog !== null) permissions.push(...watchdog.permissions);

@@ -1,8 +1,8 @@
 // Chooses the policies to copy for the canary when `copy` does not list them.
 
 import type { Finding } from '../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
-import { createListRef } from '../base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/copied-kinds.ts';
+import { createListRef } from '../base/kube/refs.ts';
 import { COPIED_KINDS, type CopiedKind } from '../base/model/spec.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { WorkloadRequest } from '../base/ports/workload.ts';

@@ -1,8 +1,8 @@
 // Reads the namespace, and waits up to two minutes for transient errors to clear.
 
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
 import type { Finding } from '../base/findings/finding.ts';
-import type { ObjectCache } from '../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../base/kube/objects.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
@@ -51,7 +51,7 @@ interface DiscoveryInput {
   readonly log?: (entry: JournalEntry) => void;
 }
 
-type DiscoveryResult = Awaited<ReturnType<typeof readObjectsIntoCache>>;
+type DiscoveryResult = Awaited<ReturnType<typeof readObjects>>;
 
 /** The longest wait for transient errors to clear. Most pods become ready within this time. */
 const MAX_TRANSIENT_WAIT_MS: Ms = 120_000;
@@ -74,8 +74,7 @@ export const readNamespaceUntilTransientErrorsClear = async (
   { cluster, workload, signal, clock, log }: DiscoveryInput,
   request: WorkloadRequest,
 ): Promise<DiscoveryResult> => {
-  const readNamespace = (): Promise<DiscoveryResult> =>
-    readObjectsIntoCache(cluster, workload.discoveryReads(request), signal);
+  const readNamespace = (): Promise<DiscoveryResult> => readObjects(cluster, workload.discoveryReads(request), signal);
   let discovery = await readNamespace();
   if (clock === undefined || log === undefined) return discovery;
   const deadline = clock.now() + MAX_TRANSIENT_WAIT_MS;

@@ -1,23 +1,16 @@
 // Sends every write of a rollout with `dryRun=All`.
 
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
 import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
-import { listChangedPaths } from '../base/kube/objects/changed-paths.ts';
-import { createRolloutFencingTokens, type FencingGuard } from '../base/kube/objects/fencing-tokens.ts';
-import { buildAddOperation } from '../base/kube/objects/json-patch.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  mergeCaches,
-  type ObjectCache,
-  toCacheKey,
-  type WriteRequest,
-} from '../base/kube/objects/objects.ts';
+import { listChangedPaths } from '../base/kube/changed-paths.ts';
+import { createFencingGuard, type FencingGuard } from '../base/kube/fencing-tokens.ts';
+import { JsonPatch } from '../base/kube/json-patch.ts';
+import { type KubeObject, ObjectCache, type WriteRequest } from '../base/kube/objects.ts';
+import { formatObjectRef, toCacheKey } from '../base/kube/refs.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { WorkloadStage } from '../base/model/rollout.ts';
 import type { Target } from '../base/model/target.ts';
-import { buildTrafficSplitFromWeight } from '../base/model/traffic.ts';
+import { toTrafficSplit } from '../base/model/traffic.ts';
 import { getWorkloadKind } from '../base/model/workload-kind.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
@@ -26,7 +19,7 @@ import type { Workload } from '../base/ports/workload.ts';
 import { isRecord, toCanonicalJson, type UnknownRecord } from '../base/util/shape.ts';
 import {
   buildTakeOwnershipPatch,
-  buildWatchdogDryRunRequests,
+  buildWatchdogDryRun,
   listRouterCreatedRefs,
   selectDryRunnableRequests,
   withoutFencingTokenTests,
@@ -81,10 +74,7 @@ export const buildPlannedWrites = ({
   // If traffic is split by pod count, no weight is dry-run. Setting one would scale the canary Deployment, which does
   // not exist yet.
   if (plan.capabilities.splitUnit !== 'pods' && step !== undefined) {
-    const traffic = {
-      ...buildTrafficSplitFromWeight(step.weight),
-      headerRouting: target.preview?.headerRouting ?? null,
-    };
+    const traffic = { ...toTrafficSplit(step.weight), headerRouting: target.preview?.headerRouting ?? null };
     results.push(router.planTraffic(cache, target, traffic, guard, originalRoutes));
   }
   const writes: WriteRequest[] = [];
@@ -100,7 +90,7 @@ export const buildPlannedWrites = ({
   const requests = [
     ...claims,
     ...selectDryRunnableRequests(writes, cache, target),
-    ...buildWatchdogDryRunRequests({ router, watchdog, guard }, plan, cache),
+    ...buildWatchdogDryRun({ router, watchdog, guard }, plan, cache),
   ];
   return { requests, findings };
 };
@@ -113,7 +103,7 @@ export const checkWritesAreAdmitted = async (
   cache: ObjectCache,
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment, rolloutId } = plan.target;
-  const guard = createRolloutFencingTokens(namespace, deployment, DRY_RUN_TOKEN, rolloutId);
+  const guard = createFencingGuard(namespace, deployment, DRY_RUN_TOKEN, rolloutId);
   const findings = await dryRunPlannedWrites({ cluster, router, workload, watchdog, guard, cache, plan }, signal);
   return findings.map((finding) => withManifestLocationAdvice(finding, spec.manifest));
 };
@@ -136,8 +126,8 @@ export const dryRunPlannedWrites = async (input: DryRunInput, signal: AbortSigna
       ...listRouterCreatedRefs(plan.target),
       ...workload.listReads(plan.target, true),
     ];
-    const reread = await readObjectsIntoCache(cluster, refs, signal);
-    if (reread.kind === 'read') cache = mergeCaches(cache, reread.cache);
+    const reread = await readObjects(cluster, refs, signal);
+    if (reread.kind === 'read') cache = cache.merge(reread.cache);
   }
 };
 
@@ -150,7 +140,7 @@ const sendDryRunRequests = async (
   const pod = input.workload.samplePod(input.cache, input.plan.target);
   // Pre-flight may already have dry-run a sample canary pod, to see what admission control changes in it. If the pod
   // was admitted then, it is not sent again.
-  const isPodAdmitted = getCachedObject(input.cache, pod.ref) !== null;
+  const isPodAdmitted = input.cache.get(pod.ref) !== null;
   const sentRequests = requests.map((request) =>
     withEmptyAnnotationsAddedFirst(withoutFencingTokenTests(request, input), input.cache),
   );
@@ -182,11 +172,11 @@ const sendDryRunRequests = async (
  */
 const withEmptyAnnotationsAddedFirst = (request: WriteRequest, cache: ObjectCache): WriteRequest => {
   const annotationsPath = '/metadata/annotations';
-  const object = getCachedObject(cache, request.ref);
+  const object = cache.get(request.ref);
   if (!Array.isArray(request.body) || object === null || object.metadata.annotations !== undefined) return request;
   const paths = request.body.map((operation) => (isRecord(operation) ? String(operation['path']) : ''));
   if (paths.includes(annotationsPath) || !paths.some((path) => path.startsWith(`${annotationsPath}/`))) return request;
-  return { ...request, body: [buildAddOperation(annotationsPath, {}), ...request.body] };
+  return { ...request, body: [JsonPatch.add(annotationsPath, {}), ...request.body] };
 };
 
 /**
@@ -214,10 +204,12 @@ const checkAdmissionRewritesTemplate = (
   const response =
     responses[requests.findIndex((candidate) => toCanonicalJson(candidate) === toCanonicalJson(request))];
   if (request === undefined || response?.kind !== 'ok') return;
-  const cacheAfterWrite = mergeCaches(cache, {
-    objects: new Map([[toCacheKey(request.ref), response.value]]),
-    lists: new Map(),
-  });
+  const cacheAfterWrite = cache.merge(
+    new ObjectCache({
+      objects: new Map([[toCacheKey(request.ref), response.value]]),
+      lists: new Map(),
+    }),
+  );
   const remainingWrites = workload.planStage(cacheAfterWrite, plan.target, stage, guard);
   if (!remainingWrites.ok || remainingWrites.value.length === 0) return;
   report('admission-rewrites-template', {
@@ -245,7 +237,7 @@ const checkAdmissionRewritesRoute = (
     if (isCreated) createdObjects.set(toCacheKey(ref), response.value);
   }
   if (createdObjects.size === 0) return;
-  const cacheAfterWrite = mergeCaches(cache, { objects: createdObjects, lists: new Map() });
+  const cacheAfterWrite = cache.merge(new ObjectCache({ objects: createdObjects, lists: new Map() }));
   const currentTraffic = router.readTraffic(cacheAfterWrite, plan.target, plan.originalRoutes);
   if (currentTraffic.ok) return;
   report('admission-rewrites-route', {
@@ -327,6 +319,6 @@ export const addDryRunCanaryPodToCache = async (
   const request = workload.samplePod(cache, target);
   const response = await cluster.send(request, { dryRun: true, signal });
   return response.kind === 'ok'
-    ? mergeCaches(cache, { objects: new Map([[toCacheKey(request.ref), response.value]]), lists: new Map() })
+    ? cache.merge(new ObjectCache({ objects: new Map([[toCacheKey(request.ref), response.value]]), lists: new Map() }))
     : cache;
 };

@@ -1,7 +1,8 @@
 // Finds the route that points to the Service when `route` does not name one.
 
 import type { Finding } from '../base/findings/finding.ts';
-import type { ObjectCache, ObjectRef } from '../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../base/kube/objects.ts';
+import type { ObjectRef } from '../base/kube/refs.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../base/util/units.ts';

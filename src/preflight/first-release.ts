@@ -1,10 +1,11 @@
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
 import { type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
-import { asBuiltInKind, type PodTemplate } from '../base/kube/objects/built-in.ts';
-import { truncateNameWithHash } from '../base/kube/objects/fencing-tokens.ts';
-import { getImageRepository } from '../base/kube/objects/image-name.ts';
-import { createListRef, createObjectRef, DEPLOYMENT, formatObjectRef, POD } from '../base/kube/objects/objects.ts';
-import { formatRolesPerNamespace } from '../base/kube/objects/rbac.ts';
+import { asBuiltInKind, type PodTemplate } from '../base/kube/built-in.ts';
+import { truncateNameWithHash } from '../base/kube/fencing-tokens.ts';
+import { getImageRepository } from '../base/kube/image-name.ts';
+import { DEPLOYMENT, POD } from '../base/kube/objects.ts';
+import { formatRolesPerNamespace } from '../base/kube/rbac.ts';
+import { createListRef, createObjectRef, formatObjectRef } from '../base/kube/refs.ts';
 import type { FirstRelease, ReleaseSubject } from '../base/model/outcome.ts';
 import { asRecord } from '../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../base/util/units.ts';

@@ -1,23 +1,16 @@
 // When pre-flight rejects a release, adds the errors that the next run would hit, so that the user can fix them all at
 // once.
 
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
 import type { RuleId } from '../base/findings/catalog/index.ts';
 import type { Finding } from '../base/findings/finding.ts';
 import { toSentence } from '../base/findings/sentence.ts';
-import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../base/kube/objects/managed.ts';
-import {
-  createListRef,
-  DEPLOYMENT,
-  getCachedList,
-  type KubeObject,
-  mergeCaches,
-  type ObjectCache,
-  SERVICE,
-} from '../base/kube/objects/objects.ts';
-import { parseServiceHost, type ServiceHost } from '../base/kube/objects/service-host.ts';
+import { asBuiltInKind } from '../base/kube/built-in.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../base/kube/managed.ts';
+import { DEPLOYMENT, type KubeObject, type ObjectCache, SERVICE } from '../base/kube/objects.ts';
+import { createListRef } from '../base/kube/refs.ts';
+import { parseServiceHost, type ServiceHost } from '../base/kube/service-host.ts';
 import { explainTooFewPodsForFirstWeight, suggestReplicaWeights } from '../base/model/pod-share.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target, UnroutedTarget } from '../base/model/target.ts';
@@ -31,7 +24,7 @@ import type { RouteSelection } from './find-route.ts';
 import { runClusterChecks } from './run-rules.ts';
 
 const listCachedServices = (discoveryCache: ObjectCache, namespace: string): readonly KubeObject[] =>
-  getCachedList(discoveryCache, createListRef(SERVICE, namespace));
+  discoveryCache.list(createListRef(SERVICE, namespace));
 
 /**
  * Reports a route to an existing Service that has the name needed for the canary Service, and that this action did not
@@ -54,10 +47,10 @@ export const checkRouteToConflictingService = async (
   )
     return [];
   const target = withChosenRoutes(unroutedTarget, selection);
-  const readResult = await readObjectsIntoCache(cluster, selection.router.listReads(target), signal);
+  const readResult = await readObjects(cluster, selection.router.listReads(target), signal);
   if (readResult.kind === 'failed') return [];
   return selection.router
-    .check(mergeCaches(discoveryCache, readResult.cache), target)
+    .check(discoveryCache.merge(readResult.cache), target)
     .filter(({ severity, code, allow }) => severity === 'error' && code === 'route-unsupported' && allow === undefined)
     .map((finding) => ({ ...finding, code: 'object-exists' }));
 };
@@ -112,9 +105,9 @@ const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps
 };
 
 const countStableReplicas = (discoveryCache: ObjectCache, namespace: string, name: string): number => {
-  const stable = getCachedList(discoveryCache, createListRef(DEPLOYMENT, namespace)).find(
-    ({ metadata }) => metadata.name === name,
-  );
+  const stable = discoveryCache
+    .list(createListRef(DEPLOYMENT, namespace))
+    .find(({ metadata }) => metadata.name === name);
   return (stable && asBuiltInKind('Deployment', stable).spec?.replicas) ?? 0;
 };
 
@@ -146,16 +139,10 @@ export const findRouteIndependentErrors = async (
   const { cluster, spec, routeKinds, signal } = input;
   if (unroutedTarget === null) return [];
   const target: Target = { ...unroutedTarget, router: '', routes: [] };
-  const readResult = await readObjectsIntoCache(cluster, input.workload.listReads(target, true), signal);
+  const readResult = await readObjects(cluster, input.workload.listReads(target, true), signal);
   if (readResult.kind === 'failed') return [];
   const checks = input.clusterChecks.filter(({ withoutRoute }) => withoutRoute === true);
   const context: RuleContext = { spec, target, plan: null, writtenFields: {}, routeKinds };
-  const findings = await runClusterChecks(
-    cluster,
-    checks,
-    context,
-    mergeCaches(discoveryCache, readResult.cache),
-    signal,
-  );
+  const findings = await runClusterChecks(cluster, checks, context, discoveryCache.merge(readResult.cache), signal);
   return downgradeAllowedErrors(findings, spec.clusterOptions.allow).filter(({ severity }) => severity === 'error');
 };

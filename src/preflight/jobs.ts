@@ -2,21 +2,15 @@
 
 import { withoutAllowedWarnings } from '../base/findings/allow.ts';
 import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
-import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
-import { buildCheckJobCreateRequest } from '../base/kube/objects/check-job.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedObject,
-  POD,
-  SERVICE,
-  type WriteRequest,
-} from '../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../base/kube/built-in.ts';
+import { buildCheckJobCreateRequest } from '../base/kube/check-job.ts';
+import { DEPLOYMENT, POD, SERVICE, type WriteRequest } from '../base/kube/objects.ts';
+import { createObjectRef } from '../base/kube/refs.ts';
 import type { JobCheck, PlannedWorkflow } from '../base/model/checks.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import { asRecord, type UnknownRecord } from '../base/util/shape.ts';
-import { buildJobPlaceholderValues } from '../core/rollout/rehearsal.ts';
+import { buildJobValues } from '../core/rollout/rehearsal.ts';
 import type { PreflightResult, ReadyPreflight } from './preflight.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
@@ -57,7 +51,7 @@ const validateCheckJob = async (
   job: JobCheck,
 ): Promise<readonly Finding[]> => {
   const { target } = preflight.plan;
-  const values = buildJobPlaceholderValues(preflight.plan, -1);
+  const values = buildJobValues(preflight.plan, -1);
   const creation = buildCheckJobCreateRequest(job, { target, step: -1, values, stateUid: null });
   const findings: Finding[] = [];
   const report = reportTo(findings);
@@ -92,8 +86,8 @@ const EMPTY_PLACEHOLDER_ADVICE = {
  * The result is `key=value` text, or null if no selector matches.
  */
 const findMatchingAppSelector = ({ plan: { target }, cache }: ReadyPreflight, labels: UnknownRecord): string | null => {
-  const service = getCachedObject(cache, createObjectRef(SERVICE, target.namespace, target.service ?? ''));
-  const deployment = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
+  const service = cache.get(createObjectRef(SERVICE, target.namespace, target.service ?? ''));
+  const deployment = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
   const matchingSelector = [
     service && asBuiltInKind('Service', service).spec?.selector,
     deployment && asBuiltInKind('Deployment', deployment).spec?.selector?.matchLabels,

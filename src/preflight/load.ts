@@ -1,8 +1,8 @@
 // Plans the requests in the `load` input, and tries them on stable.
 
 import type { ReportFinding } from '../base/findings/finding.ts';
-import { isReadyConditionTrue } from '../base/kube/objects/conditions.ts';
-import type { ObjectCache, Permission } from '../base/kube/objects/objects.ts';
+import { isReadyConditionTrue } from '../base/kube/conditions.ts';
+import type { ObjectCache, Permission } from '../base/kube/objects.ts';
 import {
   formatLoadRequest,
   isSafeHttpMethod,
@@ -19,7 +19,7 @@ import type { Target } from '../base/model/target.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { LoadSender } from '../base/ports/load-sender.ts';
 import type { Workload } from '../base/ports/workload.ts';
-import { describeLoadResponseError } from '../core/analysis/load.ts';
+import { describeLoadError } from '../core/analysis/load.ts';
 import { findLoadTarget } from '../core/rollout/rehearsal.ts';
 import { findDefaultHttpPort, withDefaultPort } from './smoke.ts';
 
@@ -112,7 +112,7 @@ const sendTrialRequestsToStable = async (
 };
 
 const describeFailedTrialRequest = ({ request, response }: LoadTrial): string | null => {
-  const error = response.kind === 'unsent' ? response.why : describeLoadResponseError(request, response);
+  const error = response.kind === 'unsent' ? response.why : describeLoadError(request, response);
   return error === null ? null : `${formatLoadRequest(request)}: ${error}`;
 };
 

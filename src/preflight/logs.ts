@@ -1,6 +1,7 @@
 // Checks that `preset: logs` will have something to compare.
 import type { ReportFinding } from '../base/findings/finding.ts';
-import { createObjectRef, type ObjectCache, type Permission, POD } from '../base/kube/objects/objects.ts';
+import { type ObjectCache, type Permission, POD } from '../base/kube/objects.ts';
+import { createObjectRef } from '../base/kube/refs.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';
 import { canCompareLogsAtWeight } from '../core/rollout/plan.ts';

@@ -1,25 +1,23 @@
 // Collects every RBAC permission that a release needs, from its configuration and the objects that the credentials can
 // read.
 
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
-import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
+import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/copied-kinds.ts';
 import {
-  createListRef,
-  EMPTY_CACHE,
   getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
-  type ObjectCache,
+  ObjectCache,
   type Permission,
-  type ResourceKind,
   SCALED_OBJECT,
-} from '../base/kube/objects/objects.ts';
+} from '../base/kube/objects.ts';
 import {
   formatRoleAndBindingYaml,
   formatServiceAccountYaml,
   groupPermissionsByNamespace,
   toConditionalPermission,
-} from '../base/kube/objects/rbac.ts';
-import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+} from '../base/kube/rbac.ts';
+import { createListRef, type ResourceKind } from '../base/kube/refs.ts';
+import { buildStateObjectName } from '../base/kube/state-name.ts';
 import { getStateOwner } from '../base/model/group.ts';
 import type { CopiedKind, Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
@@ -27,12 +25,7 @@ import type { ExternalController } from '../base/ports/external-controller.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { Watchdog } from '../base/ports/watchdog.ts';
 import type { WorkloadRequest } from '../base/ports/workload.ts';
-import {
-  chooseRouteForWorkload,
-  findRouterNamedByRouteInput,
-  withChosenRoutes,
-  withInferredService,
-} from './choose-route.ts';
+import { chooseRouteForWorkload, findNamedRouter, withChosenRoutes, withInferredService } from './choose-route.ts';
 import { listKindsCopiedByDefault, withKindsToCopyForCanary } from './default-copies.ts';
 import type { RouteSelection } from './find-route.ts';
 import { formatGroupResource } from './path-kinds.ts';
@@ -99,8 +92,8 @@ export const discoverWorkloadAndRoute = async (
   initialRequest: WorkloadRequest,
 ): Promise<DiscoveredTarget> => {
   const { cluster, workload, spec, signal } = input;
-  const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(initialRequest), signal);
-  if (readResult.kind === 'failed') return { target: null, routeSelection: null, cache: EMPTY_CACHE };
+  const readResult = await readObjects(cluster, workload.discoveryReads(initialRequest), signal);
+  if (readResult.kind === 'failed') return { target: null, routeSelection: null, cache: ObjectCache.EMPTY };
   const request = await withInferredService(input, initialRequest, readResult.cache);
   const initialTarget = workload.resolve(readResult.cache, request).target;
   const route = await chooseRouteForWorkload(input, initialTarget?.service ?? spec.service, request, readResult.cache);
@@ -142,7 +135,7 @@ const listPossibleRoutePermissions = (
   { routeSelection }: DiscoveredTarget,
   getPresence: PresenceLookup,
 ): readonly Permission[] => {
-  const namedRouter = findRouterNamedByRouteInput(routers, spec.route);
+  const namedRouter = findNamedRouter(routers, spec.route);
   const routePrefixes = spec.route?.kind === 'objects' ? spec.route.routes.map(({ kind }) => kind) : [];
   if (namedRouter !== null)
     return [
@@ -308,8 +301,7 @@ export const discoverNeededPermissions = async (
     ...AUTOSCALERS.map(({ type }) => type),
     ...controllers.map(({ kind }) => kind),
   ];
-  if (findRouterNamedByRouteInput(routers, spec.route) === null)
-    types.push(...routers.flatMap((router) => router.kinds));
+  if (findNamedRouter(routers, spec.route) === null) types.push(...routers.flatMap((router) => router.kinds));
   const getPresence = await discoverKindsPresentInNamespace(input, types);
   const presentKinds = kinds.filter((kind) => getPresence(COPIED_RESOURCE_KINDS[kind]) === 'some');
   const discovered = await discoverWorkloadAndRoute(

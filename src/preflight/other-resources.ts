@@ -1,10 +1,10 @@
 // Warns about objects in a manifest that are not released.
 
 import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
-import { getManifestPodTemplate } from '../base/kube/objects/manifest.ts';
-import { createObjectRef } from '../base/kube/objects/objects.ts';
-import { listRequiredConfigReferences } from '../base/kube/objects/references.ts';
-import { listPathsDifferingFromManifest } from '../base/kube/objects/written-paths.ts';
+import { getManifestPodTemplate } from '../base/kube/manifest.ts';
+import { listRequiredConfigReferences } from '../base/kube/references.ts';
+import { createObjectRef } from '../base/kube/refs.ts';
+import { listPathsDifferingFromManifest } from '../base/kube/written-paths.ts';
 import type { Manifest, ManifestObject } from '../base/model/spec.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 

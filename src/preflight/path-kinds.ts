@@ -1,6 +1,7 @@
 // Discovers which route kinds the cluster serves.
 
-import { getApiGroup, type Permission, type ResourceKind } from '../base/kube/objects/objects.ts';
+import { getApiGroup, type Permission } from '../base/kube/objects.ts';
+import type { ResourceKind } from '../base/kube/refs.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { TrafficPathKind } from '../base/ports/rule.ts';
 import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../base/ports/traffic-router.ts';

@@ -1,15 +1,8 @@
-import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  type ObjectRef,
-  SERVICE,
-  toCacheKey,
-  type WriteRequest,
-} from '../base/kube/objects/objects.ts';
-import { formatRolesPerNamespace } from '../base/kube/objects/rbac.ts';
-import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+import { createFencingGuard } from '../base/kube/fencing-tokens.ts';
+import { DEPLOYMENT, SERVICE, type WriteRequest } from '../base/kube/objects.ts';
+import { formatRolesPerNamespace } from '../base/kube/rbac.ts';
+import { createObjectRef, formatObjectRef, type ObjectRef, toCacheKey } from '../base/kube/refs.ts';
+import { buildStateObjectName } from '../base/kube/state-name.ts';
 import type { Forecast } from '../base/model/forecast.ts';
 import { getStateOwner, mergeMemberMessages, prefixFindingWithDeployment } from '../base/model/group.ts';
 import type { PlanDetails } from '../base/model/outcome.ts';
@@ -39,12 +32,7 @@ const FORECAST_HISTORY_MS: Ms = 3 * 3_600_000;
 export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDetailsInput): Promise<PlanDetails> => {
   const forecast = await buildForecastFromStableHistory(preflight, input);
   const { plan, findings, router, cache, permissions } = preflight;
-  const guard = createRolloutFencingTokens(
-    plan.target.namespace,
-    plan.target.deployment,
-    'plan',
-    plan.target.rolloutId,
-  );
+  const guard = createFencingGuard(plan.target.namespace, plan.target.deployment, 'plan', plan.target.rolloutId);
   const { requests } = buildPlannedWrites({ ...input, router, guard, cache, plan });
   const routerFields = router.listWrittenFields(cache, plan.target);
   return {

@@ -1,20 +1,12 @@
 // Gathers the cluster state and metrics that the rollout plan is built from.
 
 import { createFinding, type Finding, reportTo } from '../base/findings/finding.ts';
-import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
-import { recordFieldOwners } from '../base/kube/objects/field-owners.ts';
-import { parseLastReleaseAnnotation } from '../base/kube/objects/last-release.ts';
-import {
-  createListRef,
-  getCachedList,
-  getCachedObject,
-  isListRef,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-} from '../base/kube/objects/objects.ts';
-import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../base/kube/objects/owner.ts';
+import { createFencingGuard } from '../base/kube/fencing-tokens.ts';
+import { recordFieldOwners } from '../base/kube/field-owners.ts';
+import { parseLastReleaseAnnotation } from '../base/kube/last-release.ts';
+import type { KubeObject, ObjectCache } from '../base/kube/objects.ts';
+import { getSelfHealWaitMs, listGitOpsOwnersOfRoutes } from '../base/kube/owner.ts';
+import { createListRef, isListRef, type ObjectRef, toCacheKey } from '../base/kube/refs.ts';
 import type { Plan, RunInfo } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
@@ -72,7 +64,7 @@ export const planRollout = async (
 const withConfigChanges = async (input: PreflightContext, plan: Plan, cache: ObjectCache): Promise<Plan> => {
   const { namespace, deployment, template } = plan.target;
   if (template === null) return plan;
-  const stable = getCachedObject(cache, input.workload.getStableRef(namespace, deployment));
+  const stable = cache.get(input.workload.getStableRef(namespace, deployment));
   const stableTemplate = asRecord(asRecord(stable?.['spec'])['template']);
   return { ...plan, configChanges: await findConfigChanges(input, stableTemplate, asRecord(template)) };
 };
@@ -91,7 +83,7 @@ const buildPlanFromCache = (
     return problem(createFinding('stable-deleted', { where: target.deployment, message }));
   }
   const lightReads = listObjectsToPoll(
-    { router, workload, guard: createRolloutFencingTokens(target.namespace, target.deployment, DRY_RUN_TOKEN, '') },
+    { router, workload, guard: createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, '') },
     { target },
     'light',
   );
@@ -130,9 +122,8 @@ const buildPlanFromCache = (
     readsPerPoll: lightReads.length,
     smoke: planSmokeTests(spec, target, cache),
     load: planLoadTest(spec, target, cache),
-    serviceProfile: parseLastReleaseAnnotation(
-      getCachedObject(cache, workload.getStableRef(target.namespace, target.deployment)),
-    ).profile,
+    serviceProfile: parseLastReleaseAnnotation(cache.get(workload.getStableRef(target.namespace, target.deployment)))
+      .profile,
   });
 };
 
@@ -143,14 +134,14 @@ const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {
 
 /** Pre-flight finds stable's autoscaler in a list, and does not always read it by name. */
 const findObjectOrListItem = (cache: ObjectCache, ref: ObjectRef): KubeObject | null =>
-  getCachedObject(cache, ref) ??
-  getCachedList(cache, createListRef(ref, ref.namespace)).find(({ metadata }) => metadata.name === ref.name) ??
+  cache.get(ref) ??
+  cache.list(createListRef(ref, ref.namespace)).find(({ metadata }) => metadata.name === ref.name) ??
   null;
 
 const collectObjectUids = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> => {
   const uids: Record<string, string> = {};
   for (const ref of refs) {
-    const uid = isListRef(ref) ? undefined : getCachedObject(cache, ref)?.metadata.uid;
+    const uid = isListRef(ref) ? undefined : cache.get(ref)?.metadata.uid;
     if (uid !== undefined) uids[toCacheKey(ref)] = uid;
   }
   return uids;

@@ -1,6 +1,6 @@
 import { checkUnusedAllowEntries, downgradeAllowedErrors, withoutAllowedWarnings } from '../base/findings/allow.ts';
 import { type Finding, hasErrors, reportTo } from '../base/findings/finding.ts';
-import { mergeCaches, type ObjectCache, type Permission } from '../base/kube/objects/objects.ts';
+import { ObjectCache, type Permission } from '../base/kube/objects.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { PreparedFirstRelease } from '../core/rollout/run.ts';
@@ -23,7 +23,7 @@ import {
   resolveWorkload,
 } from './resolve-target.ts';
 import { withCompleteRbacRoleInAdvice } from './role-advice.ts';
-import { checkClusterCredentialsExpiry, checkMetricsCredentialsExpiry } from './rules/cluster/credentials-expiry.ts';
+import { checkCredentialExpiry, checkMetricsCredentialsExpiry } from './rules/cluster/credentials-expiry.ts';
 import { checkSuspectImageNames } from './rules/cluster/manifest-pods.ts';
 import { checkMetricsConfigured } from './rules/metrics/no-metrics.ts';
 import { runClusterChecks, withNeighbourCheck } from './run-rules.ts';
@@ -130,7 +130,9 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
     writtenFields: router.listWrittenFields(cache, target),
     routeKinds: input.routeKinds,
   };
-  const ruleCache = mergeCaches({ objects: new Map(), lists: selection.lists ?? new Map() }, cacheWithSamplePod);
+  const ruleCache = new ObjectCache({ objects: new Map(), lists: selection.lists ?? new Map() }).merge(
+    cacheWithSamplePod,
+  );
   const checks = withNeighbourCheck(input.clusterChecks, router);
   const ruleFindings = await runClusterChecks(cluster, checks, ruleContext, ruleCache, signal);
   findings.push(...downgradeAllowedErrors([...routeFindings, ...planFindings, ...ruleFindings], allow));
@@ -143,7 +145,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   // 7. Check what the rollout relies on: ConfigMaps and Secrets, credentials, and the requests in `checks` and `load`.
   if (target.template !== null) await checkPodTemplate(input, target.template, report);
   if (plan === null) return reject(findings);
-  checkClusterCredentialsExpiry(cluster.credentialsExpireAt(), input.now, plan, report);
+  checkCredentialExpiry(cluster.credentialsExpireAt(), input.now, plan, report);
   checkMetricsCredentialsExpiry(input, plan, metrics.counterIntervalMs !== null, report);
   await runSmokeTestsOnStable(input, plan, cache, report);
   await checkLoadRequests(input, plan, cache, report);

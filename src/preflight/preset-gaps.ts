@@ -1,7 +1,7 @@
 // Finds the limits of a router's metrics that affect this rollout, and reports those of the chosen preset.
 
 import { reportTo } from '../base/findings/finding.ts';
-import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../base/kube/objects.ts';
 import type { CountedSpec, PresetSpec } from '../base/model/metric-spec.ts';
 import { SIGNALS } from '../base/model/signals.ts';
 import type { Target } from '../base/model/target.ts';
@@ -23,7 +23,7 @@ export const detectMetricsGaps = (
     .flatMap((list) => (list === 'unknown' ? [] : list));
   const gapsByMessage = new Map<string, MetricsGap>();
   for (const ref of target.routes) {
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     if (object === null) continue;
     for (const { detect } of limits) {
       const gap = detect?.({ ref, object, target, cache }) ?? null;

@@ -1,6 +1,6 @@
 // Detects which labels of a preset's series hold the status, route and pod, and which requests are health probes.
 
-import type { PodProbe } from '../base/kube/objects/pod-probes.ts';
+import type { PodProbe } from '../base/kube/pod-probes.ts';
 import {
   areRouteLabelsPaths,
   detectRouteLabels,
@@ -16,7 +16,7 @@ import type { Ms } from '../base/util/units.ts';
 import {
   detectWhetherScrapesAreCounted,
   inferHiddenProbes,
-  listPodCountsPerScrapeInterval,
+  listPodIntervals,
   listRequestSeries,
   selectProbesCountedByApp,
   sumRequestCounts,
@@ -174,7 +174,7 @@ export const withStableBaselineFailureRatio = (
   if (metric.signals === undefined || history === null) return metric;
   const baseline: number[] = [];
   for (const bound of bounds) {
-    const intervals = listPodCountsPerScrapeInterval(history, bound);
+    const intervals = listPodIntervals(history, bound);
     const overall = sumRequestCounts(intervals);
     if (overall.requests === 0) continue;
     const end = intervals.reduce((newest, { to }) => Math.max(newest, to), 0);

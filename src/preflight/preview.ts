@@ -1,8 +1,8 @@
 // Validates `preview`, `match`, `mirror` and `sticky` against the router.
 
 import type { ReportFinding } from '../base/findings/finding.ts';
-import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
-import { describeRoutingHeaderOrCookie, SHELL_SAFE_ADDRESS_PATTERN } from '../base/model/header-routing.ts';
+import type { ObjectCache } from '../base/kube/objects.ts';
+import { describeHeaderRouting, SHELL_SAFE_ADDRESS_PATTERN } from '../base/model/header-routing.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target, UnroutedTarget } from '../base/model/target.ts';
 import { canRouteBy, type HeaderRouting } from '../base/model/traffic.ts';
@@ -32,7 +32,7 @@ const formatRoutersWithHeaderOrCookieMatch = (
 const reportPreviewSkewsAnalysis = (headerRouting: HeaderRouting, reason: string, report: ReportFinding): void =>
   report('preview-counted', {
     where: PREVIEW_INPUT,
-    message: `${reason}, so canary pods would serve requests with ${describeRoutingHeaderOrCookie(headerRouting)}, and those requests would count in the canary analysis.`,
+    message: `${reason}, so canary pods would serve requests with ${describeHeaderRouting(headerRouting)}, and those requests would count in the canary analysis.`,
     advice: 'Remove `preview`. Allowing this is only safe if testers send very few requests that may fail.',
     allow: 'counted-preview',
   });
@@ -51,7 +51,7 @@ const applyPreviewOrMatchInput = (
   // A workload that manages its own revisions, such as a Knative Service, has no pod or Service for testers.
   const hasPreviewBackend = spec.match === undefined ? preview !== undefined : target.canaryService !== null;
   if (!hasPreviewBackend || router.preview === undefined || !canRouterRouteByHeader(router, headerRouting)) {
-    const reason = `Router \`${router.name}\` cannot match requests by ${describeRoutingHeaderOrCookie(headerRouting)}.`;
+    const reason = `Router \`${router.name}\` cannot match requests by ${describeHeaderRouting(headerRouting)}.`;
     const advice = `Supported routers: ${formatRoutersWithHeaderOrCookieMatch(routers, headerRouting)}. With any router, you can reach the new version with \`kubectl port-forward\` to the canary Deployment.`;
     const where = spec.match === undefined ? PREVIEW_INPUT : 'match';
     report('preview-unsupported', { where, message: reason, advice });
@@ -88,7 +88,7 @@ export const withPreviewAddress = (target: Target, router: TrafficRouter, cache:
   const { preview, service, routes } = target;
   if (preview === undefined || service === null) return target;
   for (const ref of routes) {
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     const routeAddress = object === null ? null : (router.preview?.findPublicAddress(object, service) ?? null);
     if (routeAddress === null) continue;
     // If the route's path is a pattern, the host alone is used as the address.

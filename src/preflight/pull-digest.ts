@@ -1,23 +1,17 @@
 // Resolves an image's digest by having a kubelet pull it. The node uses stable's pull credentials, so the runner needs
 // no access to the registry.
 
-import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
-import type { ContainerEntry, Deployment } from '../base/kube/objects/deployment.ts';
-import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../base/kube/objects/fencing-tokens.ts';
-import { findRegistryDigest } from '../base/kube/objects/image-id.ts';
-import { describeWhyPodIsPending } from '../base/kube/objects/job-outcome.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../base/kube/objects/managed.ts';
-import {
-  CONFIG_MAP,
-  createListRef,
-  createObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  POD,
-} from '../base/kube/objects/objects.ts';
-import { findContainerThatCannotStart } from '../base/kube/objects/pod-start.ts';
-import { hasPodFinished, listContainerStatuses } from '../base/kube/objects/pods.ts';
-import { toSanitizedLine } from '../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../base/kube/built-in.ts';
+import type { ContainerEntry, Deployment } from '../base/kube/deployment.ts';
+import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../base/kube/fencing-tokens.ts';
+import { findRegistryDigest } from '../base/kube/image-id.ts';
+import { describeWhyPodIsPending } from '../base/kube/job-outcome.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../base/kube/managed.ts';
+import { CONFIG_MAP, type KubeObject, POD } from '../base/kube/objects.ts';
+import { findContainerThatCannotStart } from '../base/kube/pod-start.ts';
+import { hasPodFinished, listContainerStatuses } from '../base/kube/pods.ts';
+import { createListRef, createObjectRef, type ObjectRef } from '../base/kube/refs.ts';
+import { toSanitizedLine } from '../base/kube/untrusted-text.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import { formatDuration } from '../base/util/format.ts';

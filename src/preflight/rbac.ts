@@ -1,17 +1,12 @@
 import { createFinding, type Finding } from '../base/findings/finding.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getApiGroup,
-  type Permission,
-  type ResourceKind,
-} from '../base/kube/objects/objects.ts';
+import { DEPLOYMENT, getApiGroup, type Permission } from '../base/kube/objects.ts';
 import {
   formatRoleAndBindingYaml,
   groupPermissionsByNamespace,
   splitPermissionsIntoTiers,
   toConditionalPermission,
-} from '../base/kube/objects/rbac.ts';
+} from '../base/kube/rbac.ts';
+import { createObjectRef, type ResourceKind } from '../base/kube/refs.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { AccessReviewRequest, Cluster } from '../base/ports/cluster.ts';

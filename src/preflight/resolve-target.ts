@@ -1,15 +1,10 @@
 // Resolves the rollout's target: the workload, its Service, the route, and the objects that the canary gets copies of.
 
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
 import { type Finding, hasErrors, reportTo } from '../base/findings/finding.ts';
-import {
-  formatObjectRef,
-  mergeCaches,
-  type ObjectCache,
-  type ObjectRef,
-  type Permission,
-} from '../base/kube/objects/objects.ts';
+import type { ObjectCache, Permission } from '../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../base/kube/refs.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { Workload, WorkloadRequest } from '../base/ports/workload.ts';
@@ -24,7 +19,7 @@ import {
 } from './follow-up-findings.ts';
 import { applyPreviewMirrorAndStickyInputs } from './preview.ts';
 import { checkRouteAndAutoscalerRbac } from './rbac.ts';
-import { withCanaryMonitorsAndMetricsServices } from './scraped-copies.ts';
+import { withScrapedCopies } from './scraped-copies.ts';
 import { fallBackToSelectorSwitch } from './selector.ts';
 
 type WorkloadResolution = ReturnType<Workload['resolve']>;
@@ -40,11 +35,11 @@ export const resolveWorkload = async (
   const resolution = workload.resolve(cache, request);
   if (!resolution.findings.some(({ code }) => code === 'deployment-not-found')) return resolution;
   const readResults = await Promise.all(
-    workload.sameNameWorkloads(request).map((ref) => readObjectsIntoCache(cluster, [ref], signal)),
+    workload.sameNameWorkloads(request).map((ref) => readObjects(cluster, [ref], signal)),
   );
   let mergedCache = cache;
   for (const readResult of readResults) {
-    if (readResult.kind === 'read') mergedCache = mergeCaches(mergedCache, readResult.cache);
+    if (readResult.kind === 'read') mergedCache = mergedCache.merge(readResult.cache);
   }
   return workload.resolve(mergedCache, request);
 };
@@ -141,13 +136,7 @@ export const resolveTargetWithRoute = async (
 
   const copyFindings: Finding[] = [];
   const routedTarget = withChosenRoutes(target, selection);
-  const targetWithCopies = await withCanaryMonitorsAndMetricsServices(
-    input,
-    request,
-    cache,
-    routedTarget,
-    reportTo(copyFindings),
-  );
+  const targetWithCopies = await withScrapedCopies(input, request, cache, routedTarget, reportTo(copyFindings));
   const rbac = await checkRouteAndAutoscalerRbac(input, targetWithCopies, declaredPermissions, selection);
   if (rbac.findings.length > 0) return reject([...targetFindings, ...rbac.findings]);
   return ok({

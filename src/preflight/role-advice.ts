@@ -3,8 +3,8 @@
 
 import type { RuleId } from '../base/findings/catalog/index.ts';
 import type { Finding } from '../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../base/kube/objects/copied-kinds.ts';
-import type { Permission } from '../base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../base/kube/copied-kinds.ts';
+import type { Permission } from '../base/kube/objects.ts';
 import {
   discoverNeededPermissions,
   type NeededPermissions,

@@ -1,18 +1,16 @@
 // Lists the routes of every served kind, and asks each router which of them point to the Service.
 
 import type { Finding } from '../base/findings/finding.ts';
+import { getApiGroup, type KubeObject, type ObjectCache } from '../base/kube/objects.ts';
 import {
   createListRef,
   createObjectRef,
-  getApiGroup,
-  type KubeObject,
   type ListRef,
-  type ObjectCache,
   type ObjectRef,
   type ResourceKind,
   toCacheKey,
-} from '../base/kube/objects/objects.ts';
-import { specMentionsService } from '../base/kube/objects/service-host.ts';
+} from '../base/kube/refs.ts';
+import { specMentionsService } from '../base/kube/service-host.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { StableService, SupportedRouteKind, TrafficRouter } from '../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../base/util/units.ts';

@@ -2,8 +2,8 @@
 
 import { createFinding, type Finding } from '../base/findings/finding.ts';
 import { toSentence } from '../base/findings/sentence.ts';
-import { canRouteAcrossNamespaces } from '../base/kube/objects/cross-namespace.ts';
-import { createListRef, toCacheKey } from '../base/kube/objects/objects.ts';
+import { canRouteAcrossNamespaces } from '../base/kube/cross-namespace.ts';
+import { createListRef, toCacheKey } from '../base/kube/refs.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { RouteSupport } from '../core/rollout/run.ts';

@@ -1,12 +1,6 @@
 import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
-import {
-  type KubeObject,
-  type ListRef,
-  mergeCaches,
-  type ObjectCache,
-  type Permission,
-  toCacheKey,
-} from '../base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache, type Permission } from '../base/kube/objects.ts';
+import { type ListRef, toCacheKey } from '../base/kube/refs.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import type { ClusterCheck, RuleContext } from '../base/ports/rule.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
@@ -43,7 +37,7 @@ export const runClusterChecks = async (
     else if (response.kind === 'missing') lists.set(key, []);
     else if (requiredKeys.has(key)) unreadableLists.push({ ref, response });
   }
-  const mergedCache = mergeCaches(cache, { objects: new Map(), lists });
+  const mergedCache = cache.merge(new ObjectCache({ objects: new Map(), lists }));
   const findings = checks.flatMap((check) => check.find(context, mergedCache));
   reportUnreadableKinds(unreadableLists, reportTo(findings));
   return findings;

@@ -1,22 +1,14 @@
 // Copies stable's metrics Services and Prometheus monitors for the canary, so that it is scraped too. Nothing is copied
 // unless the cluster accepts the copies.
 
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
 import type { ReportFinding } from '../base/findings/finding.ts';
-import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
-import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../base/kube/objects/copied-kinds.ts';
-import { createRolloutFencingTokens } from '../base/kube/objects/fencing-tokens.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getCachedList,
-  type KubeObject,
-  mergeCaches,
-  type ObjectCache,
-  RESOURCE_QUOTA,
-  SERVICE,
-} from '../base/kube/objects/objects.ts';
-import { parseResourceQuantity } from '../base/kube/objects/quantity.ts';
+import { asBuiltInKind } from '../base/kube/built-in.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../base/kube/copied-kinds.ts';
+import { createFencingGuard } from '../base/kube/fencing-tokens.ts';
+import { type KubeObject, type ObjectCache, RESOURCE_QUOTA, SERVICE } from '../base/kube/objects.ts';
+import { parseResourceQuantity } from '../base/kube/quantity.ts';
+import { createListRef, formatObjectRef } from '../base/kube/refs.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { CopiedResource, Target } from '../base/model/target.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
@@ -43,10 +35,10 @@ const withMonitorsAndQuotas = async (
   const refs = [...MONITOR_KINDS.map((kind) => COPIED_RESOURCE_KINDS[kind]), RESOURCE_QUOTA].map((type) =>
     createListRef(type, namespace),
   );
-  const readResults = await Promise.all(refs.map((ref) => readObjectsIntoCache(cluster, [ref], signal)));
+  const readResults = await Promise.all(refs.map((ref) => readObjects(cluster, [ref], signal)));
   let cache = discoveryCache;
   for (const readResult of readResults) {
-    if (readResult.kind === 'read') cache = mergeCaches(readResult.cache, cache);
+    if (readResult.kind === 'read') cache = readResult.cache.merge(cache);
   }
   return cache;
 };
@@ -73,10 +65,10 @@ const explainServiceQuotaShortage = (
   const { namespace, canaryService, preview } = target;
   const otherServiceCount = [canaryService, preview?.pod ?? null].filter((service) => service !== null).length;
   const neededCount = otherServiceCount + copies.filter(({ ref }) => ref.kind === SERVICE.kind).length;
-  const existingCount = getCachedList(cache, createListRef(SERVICE, namespace)).length;
-  const exhaustedQuota = getCachedList(cache, createListRef(RESOURCE_QUOTA, namespace)).find(
-    (quota) => countRemainingServiceQuota(quota, existingCount) < neededCount,
-  );
+  const existingCount = cache.list(createListRef(SERVICE, namespace)).length;
+  const exhaustedQuota = cache
+    .list(createListRef(RESOURCE_QUOTA, namespace))
+    .find((quota) => countRemainingServiceQuota(quota, existingCount) < neededCount);
   return exhaustedQuota === undefined
     ? null
     : `ResourceQuota ${exhaustedQuota.metadata.name} does not allow ${neededCount} more Services`;
@@ -94,7 +86,7 @@ const dryRunCopiedMonitorsAndServices = async (
   target: Target,
   copiedResources: readonly CopiedResource[],
 ): Promise<string | null> => {
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
   const writes = workload.planStage(cache, { ...target, copiedResources }, { kind: 'companions' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
@@ -106,7 +98,7 @@ const dryRunCopiedMonitorsAndServices = async (
  * Adds copies of stable's metrics Services and Prometheus monitors, so that the canary is scraped like stable. A copy
  * that cannot be created only causes a warning, because a release that uses router metrics does not need it.
  */
-export const withCanaryMonitorsAndMetricsServices = async (
+export const withScrapedCopies = async (
   input: CopiesInput,
   request: WorkloadRequest,
   discoveryCache: ObjectCache,

@@ -1,16 +1,10 @@
 // Pre-flight checks for `route: selector`: the fallback from route discovery, and the Service selector of each version.
 
 import type { Finding, ReportFinding } from '../base/findings/finding.ts';
-import { parseDeployment } from '../base/kube/objects/deployment.ts';
-import {
-  createListRef,
-  DEPLOYMENT,
-  getCachedList,
-  getCachedObject,
-  type ObjectCache,
-  POD,
-} from '../base/kube/objects/objects.ts';
-import { getServiceSelector, type Labels, matchesLabelSelector } from '../base/kube/objects/selecting.ts';
+import { parseDeployment } from '../base/kube/deployment.ts';
+import { DEPLOYMENT, type ObjectCache, POD } from '../base/kube/objects.ts';
+import { createListRef } from '../base/kube/refs.ts';
+import { getServiceSelector, type Labels, matchesLabelSelector } from '../base/kube/selecting.ts';
 import type { ConfiguredMetric } from '../base/model/metric-spec.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { Spec } from '../base/model/spec.ts';
@@ -55,10 +49,8 @@ const buildCanaryServiceSelector = (cache: ObjectCache, target: Target, stable: 
     target.existingCanary === null ? {} : findVersionDeployment(cache, target, 'canary')?.selector.matchLabels;
   const fullSelector = { ...narrowSelector, ...canaryDeploymentLabels, ...target.labelOverrides };
   const existingLabelSets = [
-    ...getCachedList(cache, createListRef(DEPLOYMENT, target.namespace)).map(
-      (deployment) => parseDeployment(deployment).labels,
-    ),
-    ...getCachedList(cache, createListRef(POD, target.namespace)).map(({ metadata }) => metadata.labels ?? {}),
+    ...cache.list(createListRef(DEPLOYMENT, target.namespace)).map((deployment) => parseDeployment(deployment).labels),
+    ...cache.list(createListRef(POD, target.namespace)).map(({ metadata }) => metadata.labels ?? {}),
   ];
   const countMatches = (matchLabels: Labels): number =>
     existingLabelSets.filter((podLabelSet) => matchesLabelSelector({ matchLabels, matchExpressions: [] }, podLabelSet))
@@ -69,7 +61,7 @@ const buildCanaryServiceSelector = (cache: ObjectCache, target: Target, stable: 
 /** Adds the Service selectors for stable and for the canary, if the rollout uses `route: selector`. */
 export const withServiceSelectors = (target: Target, cache: ObjectCache): Target => {
   if (target.router !== 'selector' || target.service === null) return target;
-  const service = getCachedObject(cache, getServiceRef(target, target.service));
+  const service = cache.get(getServiceRef(target, target.service));
   const stable = service === null ? undefined : getServiceSelector(service)?.matchLabels;
   if (stable === undefined) return target;
   return { ...target, selectors: { stable, canary: buildCanaryServiceSelector(cache, target, stable) } };

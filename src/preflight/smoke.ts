@@ -1,16 +1,10 @@
 // Plans the HTTP checks in `checks`, and tries them on stable.
 
 import type { ReportFinding } from '../base/findings/finding.ts';
-import { asBuiltInKind, type PodTemplate, type ServicePort } from '../base/kube/objects/built-in.ts';
-import { CHECK_JOB_PERMISSION } from '../base/kube/objects/check-job.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedObject,
-  type ObjectCache,
-  type Permission,
-  SERVICE,
-} from '../base/kube/objects/objects.ts';
+import { asBuiltInKind, type PodTemplate, type ServicePort } from '../base/kube/built-in.ts';
+import { CHECK_JOB_PERMISSION } from '../base/kube/check-job.ts';
+import { DEPLOYMENT, type ObjectCache, type Permission, SERVICE } from '../base/kube/objects.ts';
+import { createObjectRef } from '../base/kube/refs.ts';
 import type { SmokeCheck } from '../base/model/checks.ts';
 import type { Plan, PlannedCheck } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';
@@ -50,12 +44,12 @@ export const findDefaultHttpPort = (
   { namespace, service, deployment, template, revisions }: Target,
   cache: ObjectCache,
 ): PortAndScheme | null => {
-  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, namespace, deployment));
+  const stable = cache.get(createObjectRef(DEPLOYMENT, namespace, deployment));
   // A released pod template was already validated by the API server, so the cast is safe.
   const podTemplate =
     ((template ?? revisions?.released) as PodTemplate | undefined) ??
     (stable && asBuiltInKind('Deployment', stable).spec?.template);
-  const serviceObject = service === null ? null : getCachedObject(cache, createObjectRef(SERVICE, namespace, service));
+  const serviceObject = service === null ? null : cache.get(createObjectRef(SERVICE, namespace, service));
   const ports = (serviceObject && asBuiltInKind('Service', serviceObject).spec?.ports) ?? [];
   const servicePort = ports.find(({ name = '' }) => WEB_PORT_NAME.test(name)) ?? ports[0];
   if (servicePort !== undefined)

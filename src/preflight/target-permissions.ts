@@ -1,8 +1,9 @@
 // Lists the RBAC permissions that depend on the route, the autoscaler and the canary's copies of policies.
 
-import { findCopyableKind, listCopyPermissions } from '../base/kube/objects/copied-kinds.ts';
-import { getApiGroup, type ObjectRef, type Permission } from '../base/kube/objects/objects.ts';
-import { mergePermissions } from '../base/kube/objects/rbac.ts';
+import { findCopyableKind, listCopyPermissions } from '../base/kube/copied-kinds.ts';
+import { getApiGroup, type Permission } from '../base/kube/objects.ts';
+import { mergePermissions } from '../base/kube/rbac.ts';
+import type { ObjectRef } from '../base/kube/refs.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';

@@ -1,7 +1,7 @@
 import { withoutAllowedWarnings } from '../base/findings/allow.ts';
 import { collectFindings, type Finding, type ReportFinding } from '../base/findings/finding.ts';
-import { hasMovingTag } from '../base/kube/objects/image-name.ts';
-import { listRequestedImages } from '../base/kube/objects/manifest.ts';
+import { hasMovingTag } from '../base/kube/image-name.ts';
+import { listRequestedImages } from '../base/kube/manifest.ts';
 import type { ReleaseSubject, RunOutcome } from '../base/model/outcome.ts';
 import type { Spec } from '../base/model/spec.ts';
 

@@ -2,15 +2,9 @@
 
 import { createFinding, type Finding } from '../base/findings/finding.ts';
 import { toSentence } from '../base/findings/sentence.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getApiGroup,
-  type KubeObject,
-  type ObjectRef,
-  type ResourceKind,
-} from '../base/kube/objects/objects.ts';
-import { specMentionsService } from '../base/kube/objects/service-host.ts';
+import { getApiGroup, type KubeObject } from '../base/kube/objects.ts';
+import { createListRef, formatObjectRef, type ObjectRef, type ResourceKind } from '../base/kube/refs.ts';
+import { specMentionsService } from '../base/kube/service-host.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import type { StableService, TrafficRouter } from '../base/ports/traffic-router.ts';
 import type { UnsupportedRouter } from '../base/ports/unsupported-router.ts';
@@ -110,7 +104,7 @@ export const checkUnsupportedMesh = async (
 /**
  * Returns a finding if the named route exists in an unsupported API group, and otherwise null. Read errors are ignored.
  */
-export const checkRouteInUnsupportedGroup = async (
+export const checkUnsupportedGroup = async (
   cluster: Cluster,
   refused: readonly UnsupportedRouter[],
   { kind, namespace, name }: Pick<ObjectRef, 'kind' | 'namespace' | 'name'>,

@@ -1,8 +1,8 @@
 import { downgradeAllowedErrors } from '../base/findings/allow.ts';
 import { collectFindings, type Finding, hasErrors, type ReportFinding, reportTo } from '../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../base/findings/metric-allowances.ts';
-import { getCachedObject, type ObjectCache } from '../base/kube/objects/objects.ts';
-import { listPodProbes, type PodProbe } from '../base/kube/objects/pod-probes.ts';
+import type { ObjectCache } from '../base/kube/objects.ts';
+import { listPodProbes, type PodProbe } from '../base/kube/pod-probes.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { BoundQuery } from '../base/model/sample.ts';
@@ -16,8 +16,8 @@ import type { Preset } from '../base/ports/preset.ts';
 import type { Workload } from '../base/ports/workload.ts';
 import { type Ms, ok, problem } from '../base/util/units.ts';
 import {
-  checkForNearlyAllRequestsFailing,
   checkMultiWorkerCounters,
+  checkStableFailures,
   checkTrafficIsSufficient,
   findNonCounterSelectorKey,
 } from '../core/analysis/history.ts';
@@ -230,7 +230,7 @@ const adaptPresetsToRoutes = (
   target: Target,
   cache: ObjectCache,
 ): readonly Preset[] => {
-  const routes = target.routes.flatMap((ref) => getCachedObject(cache, ref) ?? []);
+  const routes = target.routes.flatMap((ref) => cache.get(ref) ?? []);
   return presets.map((preset) => {
     const routeVariants = preset.listRouteVariants?.(routes, target) ?? [];
     const gaps = detectMetricsGaps(preset, dataPlanes, target, cache);
@@ -308,7 +308,7 @@ const checkSelectorsAgainstHistory = (
     const sample = historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric);
     // For `command: rollback`, this finding is only a warning, because stable may really be failing every request.
     const overrides = command === 'rollback' ? ({ severity: 'warning' } as const) : {};
-    checkForNearlyAllRequestsFailing(where, sample, (rule, details) => report(rule, { ...details, ...overrides }));
+    checkStableFailures(where, sample, (rule, details) => report(rule, { ...details, ...overrides }));
   }
 };
 

@@ -1,5 +1,6 @@
 import { createFinding, type Finding } from '../base/findings/finding.ts';
-import { createListRef, createObjectRef, NAMESPACE, type ObjectCache } from '../base/kube/objects/objects.ts';
+import { NAMESPACE, type ObjectCache } from '../base/kube/objects.ts';
+import { createListRef, createObjectRef } from '../base/kube/refs.ts';
 import type { Cluster } from '../base/ports/cluster.ts';
 import { formatNameSuggestion } from '../base/util/name-suggestions.ts';
 

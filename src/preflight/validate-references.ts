@@ -1,15 +1,9 @@
 import { distance } from 'fastest-levenshtein';
 import { type Finding, type ReportFinding, reportTo } from '../base/findings/finding.ts';
-import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
-import {
-  CONFIG_MAP,
-  createListRef,
-  createObjectRef,
-  type KubeObject,
-  type Permission,
-  SECRET,
-} from '../base/kube/objects/objects.ts';
-import { type ConfigReference, listRequiredConfigReferences } from '../base/kube/objects/references.ts';
+import { asBuiltInKind } from '../base/kube/built-in.ts';
+import { CONFIG_MAP, type KubeObject, type Permission, SECRET } from '../base/kube/objects.ts';
+import { type ConfigReference, listRequiredConfigReferences } from '../base/kube/references.ts';
+import { createListRef, createObjectRef } from '../base/kube/refs.ts';
 import type { Manifest, ManifestObject, Spec } from '../base/model/spec.ts';
 import type { CallResult, Cluster } from '../base/ports/cluster.ts';
 import { asArray, asRecord } from '../base/util/shape.ts';

@@ -1,8 +1,9 @@
 // Reads the chosen routes, and checks that the router can split their traffic.
 
-import { readObjectsIntoCache } from '../base/calls/read-objects.ts';
+import { readObjects } from '../base/calls/read-objects.ts';
 import { collectFindings, type Finding } from '../base/findings/finding.ts';
-import { getCachedObject, mergeCaches, type ObjectCache, type ObjectRef } from '../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../base/kube/objects.ts';
+import type { ObjectRef } from '../base/kube/refs.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { TrafficRouter } from '../base/ports/traffic-router.ts';
@@ -30,12 +31,12 @@ export const readRoutesAndWorkload = async (
     ...listRouterCreatedRefs(routedTarget),
     ...workload.listReads(routedTarget, true),
   ];
-  const readResult = await readObjectsIntoCache(cluster, refs, signal);
+  const readResult = await readObjects(cluster, refs, signal);
   if (readResult.kind === 'failed')
     return problem([toApiErrorFinding(readResult.problem, readResult.what, cluster.server)]);
-  const cache = mergeCaches(discoveryCache, readResult.cache);
+  const cache = discoveryCache.merge(readResult.cache);
   const target = withServiceSelectors(withPreviewAddress(routedTarget, router, cache), cache);
-  const routeExists = (ref: ObjectRef): boolean => getCachedObject(cache, ref) !== null;
+  const routeExists = (ref: ObjectRef): boolean => cache.get(ref) !== null;
   const missingRouteFindings = await checkMissingRoutes(
     cluster,
     routes,

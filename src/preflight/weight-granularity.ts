@@ -2,13 +2,8 @@
 
 import { isListedInAllowInput } from '../base/findings/allow.ts';
 import type { ReportFinding } from '../base/findings/finding.ts';
-import {
-  type KubeObject,
-  mergeCaches,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-} from '../base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../base/kube/refs.ts';
 import type { Spec } from '../base/model/spec.ts';
 import type { Target } from '../base/model/target.ts';
 import type { RouterCapabilities } from '../base/model/traffic.ts';
@@ -32,7 +27,7 @@ const readWeightGranularityObjects = async (
   for (const { ref, response } of responses) {
     if (response.kind === 'ok') objects.set(toCacheKey(ref), response.value);
   }
-  return { objects, lists: new Map() };
+  return new ObjectCache({ objects, lists: new Map() });
 };
 
 const reportTooFineWeights = (
@@ -73,7 +68,7 @@ export const resolveWeightGranularity = async (
   const coarseCapabilities = { ...router.capabilities, granularity: initialLimit.granularity };
   if (listTooFineWeights(initialLimit).length === 0) return coarseCapabilities;
   const hints = await readWeightGranularityObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
-  const confirmedLimit = router.findGranularityLimit?.(mergeCaches(cache, hints), target) ?? null;
+  const confirmedLimit = router.findGranularityLimit?.(cache.merge(hints), target) ?? null;
   if (confirmedLimit === null) return router.capabilities;
   const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.clusterOptions.allow);
   reportTooFineWeights(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed, report);

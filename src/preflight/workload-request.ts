@@ -1,6 +1,7 @@
 import { type Finding, hasErrors } from '../base/findings/finding.ts';
-import { asBuiltInKind } from '../base/kube/objects/built-in.ts';
-import { formatObjectRef, type ObjectCache, type WriteRequest } from '../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../base/kube/built-in.ts';
+import type { ObjectCache, WriteRequest } from '../base/kube/objects.ts';
+import { formatObjectRef } from '../base/kube/refs.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { RunInfo } from '../base/model/plan.ts';
 import type { Spec } from '../base/model/spec.ts';

@@ -3,7 +3,7 @@ import type { Rollout } from '../base/model/rollout.ts';
 import type { Ms } from '../base/util/units.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
-import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
+import { type InlineText, inlineCode, inlineMessage, inlineText, toMarkdown } from './inline.ts';
 import { formatUtcTimeToSecond } from './numbers.ts';
 
 /**
@@ -30,8 +30,8 @@ const formatCommandAuditLine = ({ at, name, sender, rejection }: RecordedCommand
   const result: InlineText =
     rejection === null
       ? inlineText`done`
-      : inlineText`refused: ${messageToInlineText(truncateWithEllipsis(rejection, MAX_REFUSAL_LENGTH))}`;
-  return `- ${inlineTextToMarkdown(inlineText`${formatUtcTimeToSecond(at, startedAt)}: ${inlineCode(name)} by ${formatCommandActor(sender)}: ${result}`)}`;
+      : inlineText`refused: ${inlineMessage(truncateWithEllipsis(rejection, MAX_REFUSAL_LENGTH))}`;
+  return `- ${toMarkdown(inlineText`${formatUtcTimeToSecond(at, startedAt)}: ${inlineCode(name)} by ${formatCommandActor(sender)}: ${result}`)}`;
 };
 
 /**

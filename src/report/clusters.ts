@@ -7,7 +7,7 @@ import {
   type InlineText,
   inlineCode,
   inlineText,
-  inlineTextToMarkdown,
+  toMarkdown,
 } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { getOutcomeStatus } from './result.ts';
@@ -158,8 +158,8 @@ export const renderSharedStatusComment = ({
   const isMixed = rows.some(isFailedReleaseRow) && rows.some(({ releaseStatus }) => releaseStatus === 'done');
   const renderWithDetails = (hasFullDetails: (row: ReleaseStatusRow) => boolean): string => {
     const blocks = [
-      `### ${inlineTextToMarkdown(headline)}`,
-      inlineTextToMarkdown(inlineText`${inlineCode(subject)} · commit ${inlineCode(commit.slice(0, 7))}`),
+      `### ${toMarkdown(headline)}`,
+      toMarkdown(inlineText`${inlineCode(subject)} · commit ${inlineCode(commit.slice(0, 7))}`),
       renderReleaseStatusTable(column, rows, hasFullDetails),
     ];
     if (isMixed) blocks.push(mixedResultAdvice);

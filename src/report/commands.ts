@@ -1,13 +1,13 @@
 // Builds the `kubectl` commands that reports show, and the hints on how to pause, promote or abort a rollout.
-import { COMMAND_ANNOTATION } from '../base/kube/objects/command-annotation.ts';
-import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+import { COMMAND_ANNOTATION } from '../base/kube/command-annotation.ts';
+import { buildStateObjectName } from '../base/kube/state-name.ts';
 import type { CommandName } from '../base/model/command.ts';
 import { getStateOwner } from '../base/model/group.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import type { Target } from '../base/model/target.ts';
 import { findCommandRejection, reopenSavedRollout } from '../core/rollout/status.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 
 /** True if a Kubernetes name is safe to put into a shell command that a user will paste. */
 export const isShellSafeResourceName = (name: string): boolean => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(name);
@@ -79,7 +79,7 @@ export const renderControlCommandsHint = (rollout: Rollout): string | null => {
     ...otherCommands.map((command) => inlineText`${COMMAND_PURPOSES[command]}: ${inlineCode(command)}`),
   ];
   if (kubectl !== null) parts.push(inlineText`to abort with kubectl: ${inlineCode(kubectl)}`);
-  return `<sub>${inlineTextToMarkdown(joinInlineText(parts, ' · '))}</sub>`;
+  return `<sub>${toMarkdown(joinInline(parts, ' · '))}</sub>`;
 };
 
 const COMMAND_PURPOSES = { pause: 'to pause', resume: 'to continue', promote: 'to skip the remaining steps' } as const;
@@ -96,8 +96,7 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
   const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: ${target.namespace}`)}, and the ${settings} settings of the release`;
   const choices = rollout.promotion.committedAt === null ? PAUSED_COMMANDS : AWAITING_DEPLOY_COMMANDS;
   const lines = choices.map(
-    ([command, purpose]) =>
-      `- ${inlineTextToMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command)}`)}`,
+    ([command, purpose]) => `- ${toMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command)}`)}`,
   );
   // A command that is sent with kubectl has no sender's name. The kubectl line is therefore omitted for a command that
   // only named approvers may send.
@@ -109,7 +108,7 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
     via === 'helm' || via === 'apply'
       ? `. To continue or promote, it also needs the release's \`${via}\` input and files`
       : '';
-  const nextSteps = `**What to do next** (the job needs ${inlineTextToMarkdown(inputs)}${filesNote}):\n${lines.join('\n')}`;
+  const nextSteps = `**What to do next** (the job needs ${toMarkdown(inputs)}${filesNote}):\n${lines.join('\n')}`;
   if (commands.length === 0) return [nextSteps];
   return [
     nextSteps,

@@ -40,10 +40,10 @@ import {
   boldText,
   findShortenedMessage,
   inlineCode,
+  inlineMessage,
   inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  messageToInlineText,
+  joinInline,
+  toMarkdown,
 } from './inline.ts';
 import { buildOtherClusterSection, type OtherClusterReport } from './other-cluster.ts';
 import { buildRolloutOverviewSections } from './overview.ts';
@@ -112,7 +112,7 @@ const withFullReason = (
 ): readonly (ReportSection | null)[] => {
   const message = findShortenedMessage(buildReportHeadline(subject, now));
   if (message === null) return sections;
-  const markdown = inlineTextToMarkdown(message);
+  const markdown = toMarkdown(message);
   if (sections.some((section) => section?.title === null && section.body.includes(markdown))) return sections;
   return [buildReportSection(null, [`**Reason**: ${markdown}.`]), ...sections];
 };
@@ -146,7 +146,7 @@ const renderWhatToDoNextAdvice = (reason: ReasonCode): string | null => {
   const advice = getNextStepForReason(reason);
   return advice === null
     ? null
-    : inlineTextToMarkdown(inlineText`${boldText(inlineText`What to do next`)}: ${messageToInlineText(advice)}.`);
+    : toMarkdown(inlineText`${boldText(inlineText`What to do next`)}: ${inlineMessage(advice)}.`);
 };
 
 /** Builds the report for a first release, which has no canary. Only pods that never became ready are listed. */
@@ -155,8 +155,8 @@ const buildFirstReleaseSections = (
   { pods, showsPodLogs }: ReportOptions,
 ): readonly (ReportSection | null)[] => [
   buildReportSection(null, [
-    inlineTextToMarkdown(
-      inlineText`${inlineCode(`${subject.namespace}/${subject.deployment}`)} · ${joinInlineText(subject.images.map(inlineCode), ', ')}`,
+    toMarkdown(
+      inlineText`${inlineCode(`${subject.namespace}/${subject.deployment}`)} · ${joinInline(subject.images.map(inlineCode), ', ')}`,
     ),
   ]),
   buildReportSection(null, [

@@ -4,7 +4,7 @@ import type { ConfigChanges } from '../base/model/config-changes.ts';
 import type { Plan } from '../base/model/plan.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
-import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 
 /** A commit status has 140 characters, and must still have room for the outcome. */
 const MAX_SUMMARY_LENGTH = 32;
@@ -24,7 +24,7 @@ export const summariseConfigChanges = ({ listed, omitted }: ConfigChanges, isRol
     .filter((_key, index) => index === 0 || keys.slice(0, index + 1).join(', ').length <= MAX_SUMMARY_LENGTH)
     .map((key) => inlineCode(truncateWithEllipsis(key, MAX_SUMMARY_LENGTH)));
   const moreCount = keys.length - shown.length + omitted;
-  return inlineText`${isRollback ? 'restored config' : 'config'}: ${joinInlineText(shown, ', ')}${moreCount === 0 ? '' : ` +${moreCount}`}`;
+  return inlineText`${isRollback ? 'restored config' : 'config'}: ${joinInline(shown, ', ')}${moreCount === 0 ? '' : ` +${moreCount}`}`;
 };
 
 interface PlannedRelease {
@@ -39,11 +39,11 @@ export const describeConfigChanges = ({ plan, members }: PlannedRelease): readon
     const parts: InlineText[] = [];
     for (const [source, changes] of Map.groupBy(configChanges.listed, (change) => change.source)) {
       const keys = changes.map(({ key }) => inlineCode(key));
-      parts.push(inlineText`${joinInlineText(keys, ', ')} in ${source}`);
+      parts.push(inlineText`${joinInline(keys, ', ')} in ${source}`);
     }
     if (configChanges.omitted > 0) parts.push(inlineText`and ${configChanges.omitted} more`);
-    return [inlineText`Config changes${members ? ` of ${target.deployment}` : ''}: ${joinInlineText(parts, '; ')}`];
+    return [inlineText`Config changes${members ? ` of ${target.deployment}` : ''}: ${joinInline(parts, '; ')}`];
   });
 
 export const buildConfigChangesSection = (release: PlannedRelease): ReportSection | null =>
-  buildReportSection(null, describeConfigChanges(release).map(inlineTextToMarkdown));
+  buildReportSection(null, describeConfigChanges(release).map(toMarkdown));

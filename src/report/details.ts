@@ -2,8 +2,8 @@
 
 import { markdownTable } from 'markdown-table';
 import { withRuleId } from '../base/findings/finding.ts';
-import { formatObjectRef } from '../base/kube/objects/objects.ts';
-import { listPreviewObjectRefs } from '../base/kube/objects/preview-objects.ts';
+import { listPreviewObjectRefs } from '../base/kube/preview-objects.ts';
+import { formatObjectRef } from '../base/kube/refs.ts';
 import type { JournalEntry } from '../base/model/journal.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { PodNote } from '../base/model/outcome.ts';
@@ -15,14 +15,7 @@ import { type EvidenceSpec, getMetricCalibration } from '../core/analysis/verdic
 import { formatJournalEntryLines } from './console.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
-import {
-  type InlineText,
-  inlineCode,
-  inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  messageToInlineText,
-} from './inline.ts';
+import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { formatClockTime, formatUtcTimeToMinute } from './numbers.ts';
 import { describeDirectScraping } from './pod-diagnostics.ts';
 import { isPromqlMetric, renderQueryCodeBlocks } from './queries.ts';
@@ -44,7 +37,7 @@ export const buildPodLogsSection = (
 ): ReportSection | null => {
   const blocks = pods.slice(0, MAX_PODS_SHOWN).flatMap((pod) => {
     const lines = pod.lines.slice(-MAX_LOG_LINES_PER_POD).map((line) => truncateWithEllipsis(line, 1_000));
-    const title = inlineTextToMarkdown(
+    const title = toMarkdown(
       inlineText`${inlineCode(pod.pod)} (${pod.state})${canShowLogs && lines.length > 0 ? ', last lines:' : ''}`,
     );
     return canShowLogs && lines.length > 0 ? [title, toMarkdownCodeBlock(lines.join('\n'))] : [title];
@@ -61,7 +54,7 @@ export const buildWarningsSection = (warnings: readonly string[]): ReportSection
   const blocks: string[] = [];
   for (const warning of warnings.slice(0, MAX_WARNINGS_SHOWN)) {
     const [text = '', ...snippet] = warning.trim().split('\n');
-    blocks.push(`⚠️ ${inlineTextToMarkdown(messageToInlineText(text))}`);
+    blocks.push(`⚠️ ${toMarkdown(inlineMessage(text))}`);
     if (snippet.length > 0) blocks.push(renderAdviceSnippet(snippet.join('\n')));
   }
   if (warnings.length > MAX_WARNINGS_SHOWN) blocks.push(`and ${warnings.length - MAX_WARNINGS_SHOWN} more warnings`);
@@ -74,18 +67,18 @@ export const buildPreflightNotesSection = ({ record: { findings = [] } }: Rollou
     inlineText`Notes`,
     findings
       .filter((finding) => 'severity' in finding && finding.severity === 'note')
-      .map(({ message, rule }) => inlineTextToMarkdown(messageToInlineText(withRuleId(message, rule)))),
+      .map(({ message, rule }) => toMarkdown(inlineMessage(withRuleId(message, rule)))),
   );
 
 /** Shows the router, the times of every step, and each metric's query, thresholds and results per step. */
 export const buildAnalysisDetailsSection = (rollout: Rollout): ReportSection | null => {
   const directScrapeNote = rollout.record.steps.length === 0 ? null : describeDirectScraping(rollout.plan);
   return buildReportSection(inlineText`Analysis details`, [
-    inlineTextToMarkdown(describeRouterSetup(rollout)),
+    toMarkdown(describeRouterSetup(rollout)),
     rollout.record.steps.length === 0 ? null : renderStepTimesTable(rollout),
-    directScrapeNote === null ? null : inlineTextToMarkdown(directScrapeNote),
+    directScrapeNote === null ? null : toMarkdown(directScrapeNote),
     ...renderMetricDetails(rollout),
-    inlineTextToMarkdown(describeAffectedResources(rollout)),
+    toMarkdown(describeAffectedResources(rollout)),
   ]);
 };
 
@@ -95,7 +88,7 @@ export const renderMetricDetails = (rollout: Rollout): readonly (string | null)[
   return [
     metrics.some(isPromqlMetric) ? formatGraphTimeRangeHint(rollout) : null,
     ...metrics.flatMap((spec) => [
-      inlineTextToMarkdown(describeMetricSettings(spec, analysis)),
+      toMarkdown(describeMetricSettings(spec, analysis)),
       ...renderQueryCodeBlocks(spec, target),
       renderMetricResultsByStep(rollout, spec),
     ]),
@@ -109,7 +102,7 @@ const formatGraphTimeRangeHint = ({ record: { startedAt, finishedAt } }: Rollout
 const describeRouterSetup = (rollout: Rollout): InlineText => {
   const { target, capabilities } = rollout.plan;
   const isSwitch = target.selectors !== undefined;
-  const routes = joinInlineText(
+  const routes = joinInline(
     (isSwitch ? target.routes.map(formatObjectRef) : listRouteDisplayNames(target)).map(inlineCode),
     ', ',
   );
@@ -178,7 +171,7 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, analysis: PlannedAna
   if (dispersion >= 1.05)
     sentences.push(`Its failures come in bursts, so each counts as 1/${Number(dispersion.toPrecision(2))}`);
   if (learnsDispersion === true) sentences.push('The burst size is estimated during the rollout');
-  return inlineText`${inlineCode(spec.name)}: ${joinInlineText(
+  return inlineText`${inlineCode(spec.name)}: ${joinInline(
     sentences.map((sentence) => inlineText`${sentence}`),
     '. ',
   )}`;
@@ -188,7 +181,7 @@ const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string |
   const lines = rollout.record.steps.flatMap((step) => {
     const stepMetric = step.metrics.find(({ name }) => name === spec.name);
     if (stepMetric === undefined) return [];
-    return [`- ${formatWeight(step.weight)}: ${inlineTextToMarkdown(messageToInlineText(stepMetric.explanation))}`];
+    return [`- ${formatWeight(step.weight)}: ${toMarkdown(inlineMessage(stepMetric.explanation))}`];
   });
   return lines.length === 0 ? null : lines.join('\n');
 };
@@ -209,7 +202,7 @@ const describeAffectedResources = (rollout: Rollout): InlineText => {
   if (canary === 'borrowed') modifiedResources.push(canaryDeployment);
   modifiedResources.push(...target.routes.map(formatObjectRef));
 
-  const formatList = (names: readonly string[]): InlineText => joinInlineText(names.map(inlineCode), ', ');
+  const formatList = (names: readonly string[]): InlineText => joinInline(names.map(inlineCode), ', ');
   const modifiedText = inlineText`Existing resources that it may modify: ${formatList(modifiedResources)}.`;
   if (createdResources.length === 0) return modifiedText;
   return inlineText`Resources created by the rollout: ${formatList(createdResources)}. ${modifiedText}`;

@@ -1,5 +1,5 @@
 import { withDocsLinks } from './docs-links.ts';
-import { type InlineText, inlineTextToMarkdown } from './inline.ts';
+import { type InlineText, toMarkdown } from './inline.ts';
 
 /**
  * A report as a headline and Markdown sections. Sections with a title are collapsed in a comment and expanded in a job
@@ -42,10 +42,10 @@ export const buildReportSection = (
 };
 
 const renderCollapsedSection = ({ title, body }: ReportSection): string =>
-  title === null ? body : `<details><summary>${inlineTextToMarkdown(title)}</summary>\n\n${body}\n\n</details>`;
+  title === null ? body : `<details><summary>${toMarkdown(title)}</summary>\n\n${body}\n\n</details>`;
 
 const renderExpandedSection = ({ title, body }: ReportSection): string =>
-  title === null ? body : `#### ${inlineTextToMarkdown(title)}\n\n${body}`;
+  title === null ? body : `#### ${toMarkdown(title)}\n\n${body}`;
 
 /**
  * Renders a report within a size limit. A section that does not fit is omitted as a whole and named in a notice, so
@@ -70,7 +70,7 @@ export const renderReportDocument = (
     const size = limit.measure(block) + 2;
     if (usedSize + size > maxSize) {
       const untitledName = reportSection.isChart ? 'the charts' : 'the table';
-      omittedTitles.push(reportSection.title === null ? untitledName : inlineTextToMarkdown(reportSection.title));
+      omittedTitles.push(reportSection.title === null ? untitledName : toMarkdown(reportSection.title));
       continue;
     }
     keptBlocks.set(reportSection, block);

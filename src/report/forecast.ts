@@ -15,7 +15,7 @@ import type { Ms } from '../base/util/units.ts';
 import { hasTooManyFalsePositives } from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
-import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { formatMetricValue } from './numbers.ts';
 
 /** Only this many metrics fit into the table of a comment. Further metrics are described in sentences only. */
@@ -100,11 +100,11 @@ export const buildForecastSections = (plan: Plan, forecast: Forecast | null): re
   const omittedCount = forecast.metrics.length - MAX_LISTED_METRICS;
   if (omittedCount > 0) lines.push(inlineText`${omittedCount} more metrics are not listed.`);
 
-  const blocks = [lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n')];
+  const blocks = [lines.map((line) => `- ${toMarkdown(line)}`).join('\n')];
   if (hasHistory) blocks.push(...renderDetectionTableWithLegend(metricsWithHistory));
-  for (const advice of forecast.advice) blocks.push(`💡 ${inlineTextToMarkdown(describeForecastAdvice(plan, advice))}`);
+  for (const advice of forecast.advice) blocks.push(`💡 ${toMarkdown(describeForecastAdvice(plan, advice))}`);
   if (!doesForecastNeedAttention(plan, forecast)) return [buildReportSection(title, blocks)];
-  return [buildReportSection(null, [inlineTextToMarkdown(boldText(title)), ...blocks])];
+  return [buildReportSection(null, [toMarkdown(boldText(title)), ...blocks])];
 };
 
 // --- False positives --------------------------------------------------------------
@@ -132,7 +132,7 @@ const describeBacktestResult = (
     ([name, count]) => inlineText`${inlineCode(name)} in ${count}${dryRunNames.has(name) ? ' (dry run)' : ''}`,
   );
   const failedMetricsNote =
-    metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInlineText(metricTexts, ', ')}.`;
+    metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInline(metricTexts, ', ')}.`;
   const heldText = heldCount === 0 ? '' : `, and ${heldCount} more held temporarily`;
   const summary = inlineText`Backtest: ${resultText}${heldText} (${method}).${failedMetricsNote}${smallSampleNote}`;
   if (!isTooMany) return [summary];
@@ -149,7 +149,7 @@ const describeHowToReduceFalsePositives = (
     (remedy) =>
       inlineText`${formatSettingToReduceFalsePositives(remedy, metricsWithHistory)} (${remedy.rolledBack} rolled back)`,
   );
-  return inlineText`Settings that would have helped: ${joinInlineText(remedyTexts, '; ')}.`;
+  return inlineText`Settings that would have helped: ${joinInline(remedyTexts, '; ')}.`;
 };
 
 const formatSettingToReduceFalsePositives = (
@@ -207,7 +207,7 @@ const describeHistoricalFailureRate = ({ failureRates, unit, requests, durationM
     ({ bound, failureRatio }) =>
       inlineText`${formatRatio(failureRatio)} slower than ${formatMetricValue(bound ?? 0, unit)}`,
   );
-  return inlineText`${joinInlineText(slowRates, ', ')}.`;
+  return inlineText`${joinInline(slowRates, ', ')}.`;
 };
 
 const describeTotalFailureCost = ({ totalFailureCost, failureRates }: MetricWithHistory): InlineText => {
@@ -231,7 +231,7 @@ const renderDetectionTableWithLegend = (metricsWithHistory: readonly MetricWithH
   const columns = metricsWithHistory.slice(0, MAX_METRIC_COLUMNS);
   const steps = columns[0]?.steps ?? [];
   const titles = columns.map(({ name }) =>
-    inlineTextToMarkdown(inlineText`${inlineCode(truncateWithEllipsis(name, MAX_METRIC_NAME_LENGTH))} can detect`),
+    toMarkdown(inlineText`${inlineCode(truncateWithEllipsis(name, MAX_METRIC_NAME_LENGTH))} can detect`),
   );
   const rows = steps.map(({ weight, durationMs }, index) => [
     String(index + 1),

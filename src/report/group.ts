@@ -10,15 +10,14 @@ import { buildChartSection } from './chart/section.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { countCanaryRequestsAndFailures } from './harm.ts';
 import { formatNotAnalysedSuffix } from './headline.ts';
-import type { InlineText } from './inline.ts';
-import { inlineCode, inlineText, joinInlineText, MAX_MESSAGE_LENGTH, messageToInlineText } from './inline.ts';
+import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, MAX_MESSAGE_LENGTH } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';
 import { renderDryRunResults } from './sections.ts';
 import {
   findMostUrgentWait,
   formatOldAndNewVersion,
-  getLastKnownCanaryWeight,
+  getLastKnownWeight,
   listRouteDisplayNames,
   wasRolloutAborted,
 } from './subject.ts';
@@ -39,7 +38,7 @@ const renderGroupTable = (rows: readonly GroupRow[], extraColumns: readonly Tabl
     return inlineText`${from} → ${to}`;
   };
   const formatRoutes = ({ plan }: GroupRow): InlineText =>
-    joinInlineText(plan === undefined ? [] : listRouteDisplayNames(plan.target).map(inlineCode), ', ');
+    joinInline(plan === undefined ? [] : listRouteDisplayNames(plan.target).map(inlineCode), ', ');
   return renderMarkdownTable(
     [
       { title: 'Deployment', cell: ({ deployment }) => inlineCode(deployment) },
@@ -56,12 +55,12 @@ const describeEndedMember = (member: Rollout, verb: string, members: readonly Ro
   const { reason } = member;
   if (members.some((other) => other.reason?.isReleaseWide)) return inlineText`⏹️ ${verb}, as the release failed`;
   if (reason?.deployment !== undefined) return inlineText`⏹️ ${verb} because of ${inlineCode(reason.deployment)}`;
-  return inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}: ${messageToInlineText(reason?.text ?? '', MAX_MESSAGE_LENGTH)}`;
+  return inlineText`${wasRolloutAborted(member) ? '⏹️' : '🔴'} ${verb}: ${inlineMessage(reason?.text ?? '', MAX_MESSAGE_LENGTH)}`;
 };
 
 const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {
   const { phase, promotion, control } = member;
-  const weight = `canary at ${formatWeight(getLastKnownCanaryWeight(member) ?? 0)}`;
+  const weight = `canary at ${formatWeight(getLastKnownWeight(member) ?? 0)}`;
   if (phase === 'promoted') return inlineText`🟢 promoted${formatNotAnalysedSuffix(member)}`;
   if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back', members);
   if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`, members);
@@ -69,7 +68,7 @@ const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): Inl
   if (member.control.paused !== null) return inlineText`🟠 ${weight}, paused`;
   const wait = findMostUrgentWait(control.waits);
   if (wait === null) return inlineText`🟡 ${weight}`;
-  return inlineText`🟠 ${weight}, ${'why' in wait ? messageToInlineText(wait.why) : 'waiting for approval'}`;
+  return inlineText`🟠 ${weight}, ${'why' in wait ? inlineMessage(wait.why) : 'waiting for approval'}`;
 };
 
 /** Builds the table with one row for each Deployment. Returns null for a release of one. */

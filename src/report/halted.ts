@@ -1,9 +1,11 @@
-import { getApiGroup, type ObjectRef } from '../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../base/kube/objects/state-name.ts';
+import { getApiGroup } from '../base/kube/objects.ts';
+import type { ObjectRef } from '../base/kube/refs.ts';
+import { buildStateObjectName } from '../base/kube/state-name.ts';
 import type { CommandName } from '../base/model/command.ts';
 import { getStateOwner } from '../base/model/group.ts';
+import type { VersionStatus } from '../base/model/observation.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
-import type { Rollout, VersionStatus } from '../base/model/rollout.ts';
+import type { Rollout } from '../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../base/model/serving.ts';
 import type { ExistingCanary, PinnedAutoscaler, RevisionStrategy, Target } from '../base/model/target.ts';
 import { formatTime, formatWeight } from '../base/util/format.ts';
@@ -22,21 +24,9 @@ import {
   wouldAcceptCommand,
 } from './commands.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import {
-  type InlineText,
-  inlineCode,
-  inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  messageToInlineText,
-} from './inline.ts';
+import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { adviseKeepingStablePodReady, explainStableOutage } from './outage.ts';
-import {
-  formatOldAndNewVersion,
-  formatShortImageVersion,
-  getLastKnownCanaryWeight,
-  isStableStillOnOldVersion,
-} from './subject.ts';
+import { formatOldAndNewVersion, formatShortImageVersion, getLastKnownWeight, hasStableOldVersion } from './subject.ts';
 import { INCOMPLETE_RELEASE_ADVICE } from './whole-release.ts';
 
 type PinnedField = PinnedAutoscaler['fields'][number];
@@ -59,13 +49,13 @@ const describePinnedAutoscaler = ({ plan: { target } }: Rollout): InlineText | n
     (field) =>
       inlineText`${inlineCode(getAutoscalerFieldName(field))} at ${formatAutoscalerValue(field.pinnedValue)} (before: ${formatAutoscalerValue(field.originalValue)})`,
   );
-  return inlineText`${kind} ${inlineCode(name)} stays pinned until the rollout ends: ${joinInlineText(fields, ', ')}.`;
+  return inlineText`${kind} ${inlineCode(name)} stays pinned until the rollout ends: ${joinInline(fields, ', ')}.`;
 };
 
 /** Notes that the rollout's changes to the autoscaler stay in place while it is paused without a running job. */
 export const renderAutoscalerNoteForPausedRollout = (rollout: Rollout): string | null => {
   const line = rollout.phase === 'left' ? describePinnedAutoscaler(rollout) : null;
-  return line === null ? null : inlineTextToMarkdown(line);
+  return line === null ? null : toMarkdown(line);
 };
 
 const isAnnotationField = ({ path }: PinnedField): boolean => path.startsWith('/metadata/annotations/');
@@ -118,12 +108,11 @@ const CHANGED_STABLE_ADVICE = inlineText`The canary is gone, and no rollout is o
  */
 export const renderHaltedRolloutAdvice = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'halted') return [];
-  if (wasStableChangedAfterPromotion(rollout))
-    return [`**What to do.** ${inlineTextToMarkdown(CHANGED_STABLE_ADVICE)}`];
+  if (wasStableChangedAfterPromotion(rollout)) return [`**What to do.** ${toMarkdown(CHANGED_STABLE_ADVICE)}`];
   if (hasHaltedAfterCleanup(rollout)) return [INCOMPLETE_RELEASE_ADVICE];
   if (rollout.reason?.code === 'lock-lost') {
     return [
-      `**What to do.** ${inlineTextToMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${inlineCode('command: status')} shows its progress.`)}`,
+      `**What to do.** ${toMarkdown(inlineText`Nothing. This run has stopped, and the run that holds the lock continues the rollout. ${inlineCode('command: status')} shows its progress.`)}`,
     ];
   }
   if (rollout.plan.target.revisions !== undefined)
@@ -133,10 +122,10 @@ export const renderHaltedRolloutAdvice = (rollout: Rollout): readonly string[] =
       ? listAdviceBeforeStableUpdate(rollout)
       : listAdviceAfterStableUpdate(rollout);
   const lines = [describePinnedAutoscaler(rollout), ...advice]
-    .flatMap((line) => (line === null ? [] : [`- ${inlineTextToMarkdown(line)}`]))
+    .flatMap((line) => (line === null ? [] : [`- ${toMarkdown(line)}`]))
     .join('\n');
   return [
-    `**What to do.** ${inlineTextToMarkdown(describeWhichDeploymentServes(rollout))}\n${lines}`,
+    `**What to do.** ${toMarkdown(describeWhichDeploymentServes(rollout))}\n${lines}`,
     ...renderRecoveryCommandBlocks(rollout),
   ];
 };
@@ -157,15 +146,15 @@ const describeWhichDeploymentServes = (rollout: Rollout): InlineText => {
     return isStableUnableToTakeTraffic(rollout, rollout.observation)
       ? inlineText`Stable has no pods, so the canary keeps its traffic. Restore stable first.`
       : inlineText`Stable still runs the old version and is safe to use.`;
-  if (getLastKnownCanaryWeight(rollout) === 0) return inlineText`Stable has all traffic.`;
+  if (getLastKnownWeight(rollout) === 0) return inlineText`Stable has all traffic.`;
   if (isStableServingDuringUpdate(rollout))
-    return inlineText`The canary has ${formatWeight(getLastKnownCanaryWeight(rollout) ?? 0)} of the traffic. Stable serves the rest${isStableStillOnOldVersion(rollout) ? '' : ' with the pods of its unfinished rolling update'}. Do not delete the canary's Deployment, Service or route backend.`;
+    return inlineText`The canary has ${formatWeight(getLastKnownWeight(rollout) ?? 0)} of the traffic. Stable serves the rest${hasStableOldVersion(rollout) ? '' : ' with the pods of its unfinished rolling update'}. Do not delete the canary's Deployment, Service or route backend.`;
   return inlineText`The canary is serving users. Do not delete its Deployment, Service or route backend until stable is ready and has the traffic.${adviseKeepingStablePodReady(rollout)}`;
 };
 
 /** True if stable is updated in place and still has some of the traffic. */
 const isStableServingDuringUpdate = (rollout: Rollout): boolean => {
-  const weight = getLastKnownCanaryWeight(rollout);
+  const weight = getLastKnownWeight(rollout);
   return isStableUpdatedUnderTraffic(rollout.plan) && weight !== null && weight < ALL_TRAFFIC;
 };
 
@@ -213,9 +202,7 @@ const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] =>
 
 const describeAnalysedImageIds = ({ observation }: Rollout): InlineText => {
   const ids = observation?.canary?.imageIds ?? [];
-  return ids.length === 0
-    ? inlineText``
-    : inlineText` The analysed image is ${joinInlineText(ids.map(inlineCode), ', ')}.`;
+  return ids.length === 0 ? inlineText`` : inlineText` The analysed image is ${joinInline(ids.map(inlineCode), ', ')}.`;
 };
 
 const describeHowToUndoHaltedRollout = (rollout: Rollout, from: InlineText): InlineText => {
@@ -223,7 +210,7 @@ const describeHowToUndoHaltedRollout = (rollout: Rollout, from: InlineText): Inl
   if (!wouldAcceptCommand(rollout, 'abort'))
     return inlineText`Undo: finish first, then run a job with ${inlineCode('command: rollback')}.`;
   const fixNote = inlineText`Releasing a fixed version also does this first.`;
-  if (isStableStillOnOldVersion(rollout))
+  if (hasStableOldVersion(rollout))
     return inlineText`Undo: stable was not changed, so ${abort} returns all traffic to it (${from}), once it is ready. ${fixNote}`;
   return isStableDeployedByUser(rollout)
     ? inlineText`Undo: deploy ${from} or a fix to stable, then run ${abort}. It returns all traffic to stable, once that is ready.`
@@ -319,7 +306,7 @@ const buildCanaryRestoreCommands = (
 };
 
 const formatRevertStableCommands = (rollout: Rollout): string | null =>
-  isStableStillOnOldVersion(rollout)
+  hasStableOldVersion(rollout)
     ? null
     : formatShellCommandGroup('Revert stable to the old version', buildRevertStableCommands(rollout));
 
@@ -327,7 +314,7 @@ const formatManualRollbackCommands = (rollout: Rollout): readonly (string | null
   const revertStableGroup = formatRevertStableCommands(rollout);
   // Without a command that first reverts stable, no undo commands are offered. The other commands would delete the
   // canary while it is the only version that serves traffic.
-  if (revertStableGroup === null && !isStableStillOnOldVersion(rollout)) return [];
+  if (revertStableGroup === null && !hasStableOldVersion(rollout)) return [];
   const { target } = rollout.plan;
   return [
     revertStableGroup,
@@ -399,11 +386,11 @@ const buildRevertStableCommands = ({ plan }: Rollout): readonly (string | null)[
 
 const describeVersionStatus = (name: string, status: VersionStatus | null): InlineText => {
   if (status === null) return inlineText`${name}: not found`;
-  const images = joinInlineText(
+  const images = joinInline(
     status.images.map(({ image }) => inlineCode(formatShortImageVersion(image))),
     ', ',
   );
-  const problem = status.problem === null ? inlineText`` : inlineText`: ${messageToInlineText(status.problem)}`;
+  const problem = status.problem === null ? inlineText`` : inlineText`: ${inlineMessage(status.problem)}`;
   return inlineText`${name}: ${images}, ${status.ready} of ${status.replicas} pods ready${problem}`;
 };
 
@@ -413,14 +400,14 @@ export const renderLastObservedState = (rollout: Rollout): string | null => {
   if (observation === null) return null;
   const traffic =
     observation.traffic === null
-      ? inlineText`Route: ${messageToInlineText(observation.trafficProblem ?? 'could not be read')}`
+      ? inlineText`Route: ${inlineMessage(observation.trafficProblem ?? 'could not be read')}`
       : inlineText`Route: ${formatWeight(observation.traffic.canary)} to the canary`;
   const lines = [
     describeVersionStatus('Canary', observation.canary),
     describeVersionStatus('Stable', observation.stable),
     traffic,
   ];
-  return `State at ${formatTime(observation.at)}:\n${lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n')}`;
+  return `State at ${formatTime(observation.at)}:\n${lines.map((line) => `- ${toMarkdown(line)}`).join('\n')}`;
 };
 
 /**
@@ -450,7 +437,7 @@ const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: Revisi
  */
 const renderHaltedRevisionAdvice = (rollout: Rollout, strategy: RevisionStrategy): readonly string[] => {
   const { target } = rollout.plan;
-  const [first, ...rest] = describeHaltedRevisionState(rollout, strategy).map(inlineTextToMarkdown);
+  const [first, ...rest] = describeHaltedRevisionState(rollout, strategy).map(toMarkdown);
   const inspectLines = target.routes.map(({ plural, apiVersion, name }) =>
     isShellSafeResourceName(name)
       ? buildKubectlCommand(target, 'get', `${plural}.${apiVersion.split('/')[0]}`, name)

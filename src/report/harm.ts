@@ -1,18 +1,14 @@
 // Counts the user requests that failed on the canary.
 
-import { findDelayedErrorCountProvider } from '../base/model/provider-delay.ts';
-import {
-  REQUESTS_KEY,
-  type RouteCounts,
-  sumCountsOverHttpRoutes,
-  sumMatchingRouteCounts,
-} from '../base/model/readings.ts';
-import type { MetricState, Rollout } from '../base/model/rollout.ts';
+import type { MetricState } from '../base/model/metric.ts';
+import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
+import { REQUESTS_KEY, type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
+import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
 import { formatCount } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
-import { countServedAndExpectedRequests, hasUncountedCanaryGap } from '../core/analysis/figures.ts';
+import { countExpectedRequests, hasUncountedCanaryGap } from '../core/analysis/figures.ts';
 import { boldText, type InlineText, inlineText } from './inline.ts';
 
 /** A total is shown as exact if no more than this share of it is in doubt. */
@@ -32,7 +28,7 @@ export interface CanaryHarm {
   readonly unanswered: number | null;
 }
 
-const countClientErrors = (counts: RouteCounts): number => sumMatchingRouteCounts(counts, isClientError);
+const countClientErrors = (counts: RouteCounts): number => sumMatchingCounts(counts, isClientError);
 
 /**
  * Counts the user requests that failed on the canary. If 3xx and 4xx responses caused the rollback, those in excess of
@@ -40,9 +36,8 @@ const countClientErrors = (counts: RouteCounts): number => sumMatchingRouteCount
  */
 const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: MetricState): number => {
   if (counts === undefined || reason?.cause !== 'client-errors' || reason.metric !== name) return total.canary.failures;
-  const stableRate =
-    countClientErrors(counts.stable) / Math.max(1, sumCountsOverHttpRoutes(counts.stable, REQUESTS_KEY));
-  const excess = countClientErrors(counts.canary) - stableRate * sumCountsOverHttpRoutes(counts.canary, REQUESTS_KEY);
+  const stableRate = countClientErrors(counts.stable) / Math.max(1, sumOverRoutes(counts.stable, REQUESTS_KEY));
+  const excess = countClientErrors(counts.canary) - stableRate * sumOverRoutes(counts.canary, REQUESTS_KEY);
   return total.canary.failures + Math.max(0, Math.round(excess));
 };
 
@@ -58,7 +53,7 @@ const estimateUnansweredRequests = (
   // Only the steps have an expected number of requests.
   if (promotion.hadAllTraffic === true) return null;
   const missingByStep = traffic.steps.map((stepTraffic) => {
-    const { answered, due } = countServedAndExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
+    const { answered, due } = countExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
     const { verifiedAt = null, endedAt = null } = record.steps[stepTraffic.step] ?? {};
     // A step that ended in a recheck had no traffic from the start of that recheck.
     const withdrawnAt = rechecks.find(({ restoredAt }) => restoredAt === null)?.since ?? Number.POSITIVE_INFINITY;
@@ -79,10 +74,10 @@ const mayHaveSubtractedUsers = ({ hasSubtractedUsers, assumedScrapes = 0, total 
 /** Scrapes and probes are subtracted from the successes, and from the 503s of a pod that may still be starting. */
 const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
   mayHaveSubtractedUsers(metric) &&
-  sumMatchingRouteCounts(metric.counts?.canary ?? {}, (status) => status === '503' || status === '5xx') > 0;
+  sumMatchingCounts(metric.counts?.canary ?? {}, (status) => status === '503' || status === '5xx') > 0;
 
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
-  findDelayedErrorCountProvider(rollout.plan) !== null ||
+  findDelayedErrorProvider(rollout.plan) !== null ||
   metric.isPartial === true ||
   mayHaveSubtractedFailures(metric) ||
   hasUncountedCanaryGap(metric) ||
@@ -95,7 +90,7 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
   (metric.scrapedUntil !== undefined && metric.scrapedUntil < getCanaryTrafficEnd(rollout)) ||
   // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
   // hang uncounted.
-  sumMatchingRouteCounts(metric.counts?.canary ?? {}, isClientAbortStatus) > 0;
+  sumMatchingCounts(metric.counts?.canary ?? {}, isClientAbortStatus) > 0;
 
 /**
  * Returns the canary's request and failure counts, from the counter metric with the most failures. Returns null if the

@@ -1,6 +1,6 @@
 import { hasConfigPosition } from '../base/findings/position.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
-import { isCountingMatchedUserTraffic } from '../base/model/matched-users.ts';
+import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
 import type { Plan } from '../base/model/plan.ts';
@@ -14,17 +14,17 @@ import { formatDuration, formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../base/util/units.ts';
 import { findCanaryStartError, formatAllTrafficPhrase } from '../core/rollout/status.ts';
 import { formatTruncatedNameList } from './clusters.ts';
-import { describeExternalControllerStatus } from './controllers/describe.ts';
+import { describeControllerStatus } from './controllers/describe.ts';
 import { truncateWithEllipsis } from './escape.ts';
 import {
   type InlineText,
   inlineCode,
+  inlineMessage,
   inlineText,
-  inlineTextToMarkdown,
-  inlineTextToPlain,
-  linkWorkflowRunsInMessage,
-  messageToInlineText,
+  linkWorkflowRuns,
   toHeadlineClause,
+  toMarkdown,
+  toPlainText,
 } from './inline.ts';
 import { describeLoadFailure } from './load.ts';
 import { formatUtcTimeToMinute } from './numbers.ts';
@@ -34,17 +34,17 @@ import { buildPlanHeadline, selectRiskiestPlan } from './plan-headline.ts';
 import {
   countSkippedSteps,
   findMostUrgentWait,
-  formatDeploymentInCluster,
   formatOldAndNewVersion,
   formatPausedBy,
-  formatRollbackTargetVersion,
+  formatRollbackTarget,
+  formatSubjectName,
   getApprovalDeadline,
-  getLastKnownCanaryWeight,
+  getLastKnownWeight,
   getLatestStepRecord,
   getPauseDeadline,
   getRolloutElapsedMs,
+  hasStableOldVersion,
   isStableOnNewVersion,
-  isStableStillOnOldVersion,
   isTrafficConfirmedOnStable,
   type ReportSubject,
   wasRolloutAborted,
@@ -66,7 +66,7 @@ const describeFinalWeightAndDuration = (rollout: Rollout, now: Ms): string => {
  */
 const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause: InlineText): InlineText => {
   const { plan, reason, step, controllerState } = rollout;
-  const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
+  const name = formatSubjectName(plan.target.deployment, plan.run.cluster);
   const { to } = formatOldAndNewVersion(plan);
   const title = plan.controller?.title ?? '';
   // The name alone does not show that a metric from the workflow failed. A check of Flagger or Argo Rollouts may have
@@ -78,7 +78,7 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
   const cause =
     isWorkflowMetric || reason === null ? workflowMetricCause : inlineText`: ${toHeadlineClause(reason.text, now)}`;
   const stepText = controllerState?.status.phase === 'stepping' ? ` · step ${step + 1} of ${plan.steps.length}` : '';
-  const statusText = inlineText`${messageToInlineText(describeExternalControllerStatus(rollout))}${stepText}`;
+  const statusText = inlineText`${inlineMessage(describeControllerStatus(rollout))}${stepText}`;
   switch (rollout.phase) {
     case 'promoted':
       return inlineText`🟢 ${name}: ${to} promoted by ${title}${controllerState?.wasWatched === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
@@ -140,25 +140,25 @@ export const buildReportHeadline = (subject: ReportSubject, now: Ms, cluster: st
 };
 
 export const renderHeadlineMarkdown = (subject: ReportSubject, now: Ms, cluster: string | null = null): string =>
-  `### ${inlineTextToMarkdown(buildReportHeadline(subject, now, cluster))}`;
+  `### ${toMarkdown(buildReportHeadline(subject, now, cluster))}`;
 
 /** Formats the headline as a GitHub commit status description, which is limited to 140 characters. */
 export const formatCommitStatusDescription = (subject: ReportSubject, now: Ms, cluster: string | null = null): string =>
-  truncateWithEllipsis(inlineTextToPlain(buildReportHeadline(subject, now, cluster)), 140);
+  truncateWithEllipsis(toPlainText(buildReportHeadline(subject, now, cluster)), 140);
 
 const formatDeploymentNameFromPlan = ({ target, run }: Plan): InlineText =>
-  formatDeploymentInCluster(target.deployment, run.cluster);
+  formatSubjectName(target.deployment, run.cluster);
 
 /** Formats a reason as a clause of the headline, without its final full stop. */
 const formatReasonClause = (reason: Reason, now: Ms): InlineText =>
-  linkWorkflowRunsInMessage(reason.text.replace(/\.$/, ''), now);
+  linkWorkflowRuns(reason.text.replace(/\.$/, ''), now);
 
 const formatStepPosition = (rollout: Rollout): string =>
   `step ${Math.max(1, rollout.step + 1)} of ${Math.max(rollout.plan.steps.length, rollout.step + 1)}`;
 
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
-  const [from, { to }] = [formatRollbackTargetVersion(rollout), formatOldAndNewVersion(rollout.plan)];
+  const [from, { to }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
   if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)
     return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.reason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
@@ -196,7 +196,7 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   if (wait !== null) return inlineText`🟠 ${deployment}: ${describeHoldReason(rollout, wait, weight, now)}`;
   if (rollout.control.isSampleOnly)
     return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${to}, paused; checking its metrics once`;
-  if (isCountingMatchedUserTraffic(rollout))
+  if (isCountingMatchStep(rollout))
     return inlineText`🟡 ${deployment}: only the cohort is on ${to} · ${formatStepPosition(rollout)}`;
   const desiredWeight = rollout.traffic.desired.canary;
   if (desiredWeight !== weight) {
@@ -238,7 +238,7 @@ const areAllMetricsPassing = (rollout: Rollout): boolean => {
 const describeCanaryShare = (rollout: Rollout): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText`${outage}; `;
-  const weight = getLastKnownCanaryWeight(rollout);
+  const weight = getLastKnownWeight(rollout);
   return weight === null ? inlineText`` : inlineText`${formatWeight(weight)} of traffic on the canary, `;
 };
 
@@ -286,7 +286,7 @@ const buildRolledBackHeadline = (rollout: Rollout, at: InlineText, now: Ms): Inl
     return inlineText`🔴 ${release} rolled back ${at}${formatReasonSuffix(rollout, now)}${impact}`;
   const traffic =
     outage === null && isTrafficConfirmedOnStable(rollout)
-      ? inlineText` · all traffic is on ${formatRollbackTargetVersion(rollout)}`
+      ? inlineText` · all traffic is on ${formatRollbackTarget(rollout)}`
       : impact;
   return inlineText`⏹️ ${release} aborted ${at}${formatReasonSuffix(rollout, now)}${traffic}`;
 };
@@ -313,7 +313,7 @@ const describeWeightAndTimeAtRollback = (rollout: Rollout, durationText: string)
   const weight = hadAllTraffic ? ALL_TRAFFIC : (getLatestStepRecord(rollout)?.weight ?? null);
   if (weight === null || rollout.traffic.firstTrafficAt === null)
     return inlineText`after ${durationText}, before it had traffic`;
-  const share = isCountingMatchedUserTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
+  const share = isCountingMatchStep(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
   return inlineText`${share} after ${durationText}`;
 };
 
@@ -349,7 +349,7 @@ const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
       : inlineText`waiting for your deploy step to update stable${until}`;
     return inlineText`🟠 ${deployment}: ${describeTrafficSplit(rollout)} · ${waitText}`;
   }
-  const weight = getLastKnownCanaryWeight(rollout);
+  const weight = getLastKnownWeight(rollout);
   const at = weight === null ? inlineText`` : inlineText` at ${formatWeight(weight)}`;
   const by = paused === null ? formatReasonSuffix(rollout, now) : inlineText` ${formatPausedBy(paused.by)}`;
   const healthText =
@@ -364,7 +364,7 @@ const describeTrafficSplit = (rollout: Rollout): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return outage;
   const { to } = formatOldAndNewVersion(rollout.plan);
-  const weight = getLastKnownCanaryWeight(rollout);
+  const weight = getLastKnownWeight(rollout);
   if (weight === null) return inlineText`the traffic split could not be confirmed`;
   if (weight === ALL_TRAFFIC && rollout.plan.target.routeAffinity !== undefined)
     return inlineText`new sessions go to the canary (${to}), and older ones may still be on stable`;
@@ -381,7 +381,7 @@ const describeStableVersion = (rollout: Rollout): InlineText => {
   if (
     rollout.promotion.committedAt === null ||
     !isStableUpdatedUnderTraffic(rollout.plan) ||
-    isStableStillOnOldVersion(rollout)
+    hasStableOldVersion(rollout)
   )
     return formatOldAndNewVersion(rollout.plan).from;
   return isStableOnNewVersion(rollout) ? inlineText`the updated stable` : inlineText`the partly updated stable`;
@@ -394,7 +394,7 @@ const buildFirstReleaseHeadline = (
   now: Ms,
   cluster: string | null,
 ): InlineText => {
-  const deployment = formatDeploymentInCluster(subject.deployment, cluster);
+  const deployment = formatSubjectName(subject.deployment, cluster);
   if (wholeRelease !== undefined && wholeRelease.isFirst !== true) {
     if (status === 'planned')
       return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary`;
@@ -419,7 +419,7 @@ const buildRejectedHeadline = (
   now: Ms,
   cluster: string | null,
 ): InlineText => {
-  const name = formatDeploymentInCluster(outcome.subject?.deployment ?? 'canary-rollout', cluster);
+  const name = formatSubjectName(outcome.subject?.deployment ?? 'canary-rollout', cluster);
   const configErrorCount = outcome.findings.filter(hasConfigPosition).length;
   if (configErrorCount > 0) {
     return inlineText`⚪ ${name}: nothing was touched: ${configErrorCount === 1 ? '1 error' : `${configErrorCount} errors`} in the configuration`;

@@ -48,13 +48,13 @@ export const inlineCode = (text: string): InlineText => createInlineText([{ kind
 export const boldText = (inner: InlineText): InlineText => createInlineText([{ kind: 'strong', inner }]);
 export const inlineLink = (text: string, url: string): InlineText => createInlineText([{ kind: 'link', text, url }]);
 
-export const joinInlineText = (parts: readonly InlineText[], separator: string): InlineText =>
+export const joinInline = (parts: readonly InlineText[], separator: string): InlineText =>
   createInlineText(
     parts.flatMap((part, index) => (index === 0 ? part.parts : [{ kind: 'ours', text: separator }, ...part.parts])),
   );
 
 /** Converts a message in which backticks mark code. `limit` caps the length of each stretch of plain text. */
-export const messageToInlineText = (message: string, limit?: number): InlineText =>
+export const inlineMessage = (message: string, limit?: number): InlineText =>
   parseBacktickCode(message, (text) => [{ kind: 'text', text, ...(limit !== undefined && { limit }) }]);
 
 const parseBacktickCode = (message: string, parseText: (text: string) => readonly InlinePart[]): InlineText => {
@@ -76,7 +76,7 @@ const RUN_URL_OR_TIMESTAMP =
  * Converts a message to report text in which workflow run URLs become links. Other URLs do not, because the text comes
  * from the cluster. Timestamps are shortened to the minute.
  */
-export const linkWorkflowRunsInMessage = (message: string, now: Ms): InlineText =>
+export const linkWorkflowRuns = (message: string, now: Ms): InlineText =>
   parseBacktickCode(message, (text) => parseRunUrlsAndTimestamps(text, now));
 
 /** The most characters of an error to show. A halt's reason can hold a metric's verdict and the error that followed. */
@@ -85,13 +85,13 @@ export const MAX_MESSAGE_LENGTH = 1_200;
 /** Converts a message to a clause of a headline. If it is shortened, `findShortenedMessage` returns the whole. */
 export const toHeadlineClause = (text: string, now: Ms, images: readonly string[] = []): InlineText => {
   const message = text.replace(/\.$/, '');
-  const { parts } = linkWorkflowRunsInMessage(message, now);
+  const { parts } = linkWorkflowRuns(message, now);
   const whole = createInlineText(
     parts.map((part) => (part.kind === 'text' ? { ...part, limit: MAX_MESSAGE_LENGTH } : part)),
   );
   // A message may be long only because of a URL, which becomes a short link.
-  if (!isLongMessage(inlineTextToPlain(whole))) return whole;
-  const inner = linkWorkflowRunsInMessage(shortenMessage(message, images), now);
+  if (!isLongMessage(toPlainText(whole))) return whole;
+  const inner = linkWorkflowRuns(shortenMessage(message, images), now);
   return createInlineText([{ kind: 'shortened', inner, whole }]);
 };
 
@@ -126,7 +126,7 @@ const renderKeepingOuterSpaces = (text: string, render: (text: string) => string
   return `${before === '' ? '' : ' '}${render(core)}${after === '' || core === '' ? '' : ' '}`;
 };
 
-export const inlineTextToMarkdown = (line: InlineText): string => line.parts.map(inlinePartToMarkdown).join('');
+export const toMarkdown = (line: InlineText): string => line.parts.map(inlinePartToMarkdown).join('');
 
 const inlinePartToMarkdown = (part: InlinePart): string => {
   switch (part.kind) {
@@ -137,9 +137,9 @@ const inlinePartToMarkdown = (part: InlinePart): string => {
     case 'code':
       return toMarkdownInlineCode(part.text);
     case 'shortened':
-      return inlineTextToMarkdown(part.inner);
+      return toMarkdown(part.inner);
     case 'strong':
-      return `**${inlineTextToMarkdown(part.inner)}**`;
+      return `**${toMarkdown(part.inner)}**`;
     case 'link': {
       const url = toSafeLinkUrl(part.url);
       return url === null ? escapeMarkdownText(part.text) : `[${escapeMarkdownText(part.text)}](${url})`;
@@ -147,7 +147,7 @@ const inlinePartToMarkdown = (part: InlinePart): string => {
   }
 };
 
-export const inlineTextToPlain = (line: InlineText): string => line.parts.map(inlinePartToPlain).join('');
+export const toPlainText = (line: InlineText): string => line.parts.map(inlinePartToPlain).join('');
 
 const inlinePartToPlain = (part: InlinePart): string => {
   switch (part.kind) {
@@ -155,7 +155,7 @@ const inlinePartToPlain = (part: InlinePart): string => {
       return part.text;
     case 'shortened':
     case 'strong':
-      return inlineTextToPlain(part.inner);
+      return toPlainText(part.inner);
     case 'text':
       return renderKeepingOuterSpaces(part.text, (text) => toSafeSingleLine(text, part.limit));
     case 'code':

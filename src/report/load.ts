@@ -9,7 +9,7 @@ import type { VersionRole } from '../base/util/units.ts';
 import { formatFailureRates } from '../core/analysis/figures.ts';
 import { sumLoadCounts } from '../core/analysis/load.ts';
 import { getLoadStageDurationMs, hasLoadStage, shouldStopLoadBeforeUsers } from '../core/rollout/plan.ts';
-import { boldText, type InlineText, inlineCode, inlineText, joinInlineText } from './inline.ts';
+import { boldText, type InlineText, inlineCode, inlineText, joinInline } from './inline.ts';
 
 export const describePlannedLoad = (plan: Plan): InlineText | null => {
   if (plan.load === undefined) return null;
@@ -25,7 +25,7 @@ export const describePlannedLoad = (plan: Plan): InlineText | null => {
     plan.metrics.length > 0 && !shouldStopLoadBeforeUsers(plan)
       ? ' During the steps they are split by the weight.'
       : '';
-  return inlineText`Both versions get ${joinInlineText(requests, ', ')} ${destination}, ${start} ${end} (${inlineCode('load')}). Errors, latency and body size are compared.${split}`;
+  return inlineText`Both versions get ${joinInline(requests, ', ')} ${destination}, ${start} ${end} (${inlineCode('load')}). Errors, latency and body size are compared.${split}`;
 };
 
 const LOAD_FAILURE_TEXTS: Readonly<Record<LoadSignal, string>> = {

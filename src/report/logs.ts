@@ -4,7 +4,7 @@ import { LOGS_METRIC_NAME, LOGS_PRESET } from '../base/model/logs.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatLogErrorRates } from '../core/analysis/logs.ts';
-import { boldText, type InlineText, inlineCode, inlineText, messageToInlineText } from './inline.ts';
+import { boldText, type InlineText, inlineCode, inlineMessage, inlineText } from './inline.ts';
 
 export const describePlannedLogsCheck = ({ analysis: { logs } }: Plan): InlineText | null => {
   if (logs === undefined) return null;
@@ -18,6 +18,6 @@ export const describeLogsResult = ({ analysis: { logs }, record }: Rollout): rea
   if (lastResult === undefined) return [];
   const name = boldText(inlineText`${LOGS_METRIC_NAME}`);
   if (logs !== undefined && results.some(({ odds }) => odds !== null))
-    return [inlineText`${name}: ${messageToInlineText(formatLogErrorRates(logs.total))}.`];
-  return [inlineText`${name} were not analysed: ${messageToInlineText(lastResult.explanation)}.`];
+    return [inlineText`${name}: ${inlineMessage(formatLogErrorRates(logs.total))}.`];
+  return [inlineText`${name} were not analysed: ${inlineMessage(lastResult.explanation)}.`];
 };

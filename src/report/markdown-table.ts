@@ -1,5 +1,5 @@
 import { markdownTable } from 'markdown-table';
-import { type InlineText, inlineTextToMarkdown } from './inline.ts';
+import { type InlineText, toMarkdown } from './inline.ts';
 
 export interface TableColumn<Row> {
   /** The column's header, as Markdown. */
@@ -13,6 +13,6 @@ export interface TableColumn<Row> {
 export const renderMarkdownTable = <Row>(columns: readonly TableColumn<Row>[], rows: readonly Row[]): string => {
   const shownColumns = columns.filter(({ isShown = true }) => isShown);
   const header = shownColumns.map(({ title }) => title);
-  const body = rows.map((row, index) => shownColumns.map(({ cell }) => inlineTextToMarkdown(cell(row, index))));
+  const body = rows.map((row, index) => shownColumns.map(({ cell }) => toMarkdown(cell(row, index))));
   return markdownTable([header, ...body], { align: shownColumns.map(({ align }) => align), alignDelimiters: false });
 };

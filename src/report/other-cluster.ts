@@ -1,5 +1,5 @@
 import { buildReportSection, type ReportSection } from './document.ts';
-import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { type InlineText, inlineCode, inlineLink, inlineText, joinInline, toMarkdown } from './inline.ts';
 
 /**
  * Identifies a comment or commit status that was posted for the same Deployment in another cluster, when neither
@@ -32,11 +32,8 @@ const NAME_CLUSTERS_ADVICE = inlineText`To tell them apart, name each cluster in
 export const buildOtherClusterSection = (reports: readonly OtherClusterReport[]): ReportSection | null => {
   const lines = [...Map.groupBy(reports, ({ deployment }) => deployment)].map(([deployment, deploymentReports]) => {
     const warning = inlineText`⚠️ ${inlineCode(deployment)} ${OTHER_CLUSTER_TEXT}.`;
-    return inlineTextToMarkdown(
-      joinInlineText(
-        [warning, ...deploymentReports.map(describeOtherClusterReportLocation), NAME_CLUSTERS_ADVICE],
-        ' ',
-      ),
+    return toMarkdown(
+      joinInline([warning, ...deploymentReports.map(describeOtherClusterReportLocation), NAME_CLUSTERS_ADVICE], ' '),
     );
   });
   return buildReportSection(null, lines);

@@ -1,15 +1,15 @@
 // Report text for an outage in which stable has no ready pod. Some routers need one to reach either stable or the
 // canary.
 import type { Rollout } from '../base/model/rollout.ts';
-import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../base/model/serving.ts';
-import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
+import { describeStableRequirement, findUnmetRequirement } from '../base/model/serving.ts';
+import { type InlineText, inlineMessage, inlineText } from './inline.ts';
 
 /**
  * Summarises an outage caused by stable having no ready pod, as a clause for the headline. Returns null if the last
  * poll showed no such outage.
  */
 export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
-  const requirement = findUnmetNeedForReadyStablePod(rollout);
+  const requirement = findUnmetRequirement(rollout);
   if (requirement === null) return null;
   const verb = requirement.workaround === undefined ? 'get' : 'may get';
   return inlineText`all users ${verb} ${String(requirement.status)}, because stable has no ready pod`;
@@ -20,9 +20,9 @@ export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
  * such outage.
  */
 export const explainStableOutage = (rollout: Rollout): InlineText | null => {
-  const requirement = findUnmetNeedForReadyStablePod(rollout);
+  const requirement = findUnmetRequirement(rollout);
   if (requirement === null) return null;
-  return inlineText`Stable has no ready pod. ${messageToInlineText(describeRouterNeedForReadyStablePod(requirement))}. First get one stable pod ready.`;
+  return inlineText`Stable has no ready pod. ${inlineMessage(describeStableRequirement(requirement))}. First get one stable pod ready.`;
 };
 
 /**
@@ -32,5 +32,5 @@ export const explainStableOutage = (rollout: Rollout): InlineText | null => {
 export const adviseKeepingStablePodReady = ({ plan }: Rollout): InlineText => {
   const requirement = plan.capabilities.needsReadyStable;
   if (requirement == null) return inlineText``;
-  return inlineText` Keep one stable pod ready, because ${messageToInlineText(describeRouterNeedForReadyStablePod(requirement))}.`;
+  return inlineText` Keep one stable pod ready, because ${inlineMessage(describeStableRequirement(requirement))}.`;
 };

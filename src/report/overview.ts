@@ -6,7 +6,7 @@ import type { Rollout, Wait } from '../base/model/rollout.ts';
 import { formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { formatAllTrafficPhrase } from '../core/rollout/status.ts';
-import { describeExternalControllerStatus } from './controllers/describe.ts';
+import { describeControllerStatus } from './controllers/describe.ts';
 import { buildWarningsSection } from './details.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { buildHarmOutput, describeUserImpact, type ResultHarm } from './harm.ts';
@@ -16,23 +16,23 @@ import {
   EMPTY_INLINE_TEXT,
   type InlineText,
   inlineCode,
+  inlineMessage,
   inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  linkWorkflowRunsInMessage,
-  messageToInlineText,
+  joinInline,
+  linkWorkflowRuns,
+  toMarkdown,
 } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatIsoTimestamp, formatUtcTimeToMinute } from './numbers.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
 import {
   findMostUrgentWait,
-  formatDeploymentInCluster,
   formatOldAndNewVersion,
   formatPausedBy,
+  formatSubjectName,
   getApprovalDeadline,
-  getLastKnownCanaryWeight,
-  getNewVersionTrafficShare,
+  getLastKnownWeight,
+  getNewVersionShare,
   getPauseDeadline,
   wasRolloutAborted,
 } from './subject.ts';
@@ -71,7 +71,7 @@ export interface ResultRollout {
 
 export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): readonly ResultRollout[] =>
   entries.map(({ namespace, deployment, rollout, lock, runUrl, note, failed, isTakenOver }) => {
-    const newVersionShare = rollout === null ? null : getNewVersionTrafficShare(rollout);
+    const newVersionShare = rollout === null ? null : getNewVersionShare(rollout);
     const deadline = rollout === null ? null : findWaitDeadline(rollout);
     const cluster = rollout?.plan.run.cluster;
     return {
@@ -141,7 +141,7 @@ export const buildControlCommandHeadline = (
     rollouts.length === 1 && first !== undefined
       ? inlineText`${formatRolloutEntryName(first, cluster)}: `
       : inlineText``;
-  return inlineText`⚪ ${name}${linkWorkflowRunsInMessage(reason.text.replace(/\.$/, ''), now)}`;
+  return inlineText`⚪ ${name}${linkWorkflowRuns(reason.text.replace(/\.$/, ''), now)}`;
 };
 
 /**
@@ -149,7 +149,7 @@ export const buildControlCommandHeadline = (
  * run is used.
  */
 const formatRolloutEntryName = ({ deployment, rollout }: RolloutEntry, cluster: string | null): InlineText =>
-  formatDeploymentInCluster(deployment, rollout === null ? cluster : rollout.plan.run.cluster);
+  formatSubjectName(deployment, rollout === null ? cluster : rollout.plan.run.cluster);
 
 // --- Table of rollouts ------------------------------------------------------------
 
@@ -173,7 +173,7 @@ export const buildRolloutOverviewSections = (
       title: reason.code === 'listed' ? 'Note' : 'Action taken',
       align: 'left',
       isShown: rollouts.some(({ note }) => note !== null),
-      cell: ({ note }) => (note === null ? EMPTY_INLINE_TEXT : messageToInlineText(note)),
+      cell: ({ note }) => (note === null ? EMPTY_INLINE_TEXT : inlineMessage(note)),
     },
   ];
   const shownEntries = rollouts
@@ -184,9 +184,7 @@ export const buildRolloutOverviewSections = (
   for (const entry of shownEntries) {
     const impact = entry.isTakenOver && entry.rollout !== null ? describeUserImpact(entry.rollout) : null;
     if (impact !== null)
-      blocks.push(
-        inlineTextToMarkdown(inlineText`${boldText(inlineText`Impact`)} on ${formatDeploymentCell(entry)}: ${impact}`),
-      );
+      blocks.push(toMarkdown(inlineText`${boldText(inlineText`Impact`)} on ${formatDeploymentCell(entry)}: ${impact}`));
   }
   if (reason.code === 'handed-over') blocks.push('The report of that run shows the outcome.');
   if (rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
@@ -246,7 +244,7 @@ export const describeRolloutPhase = (entry: RolloutEntry, now: Ms): InlineText =
   const { rollout } = entry;
   if (rollout === null) return inlineText`its state cannot be read`;
   if (rollout.plan.controller !== undefined)
-    return inlineText`${messageToInlineText(describeExternalControllerStatus(rollout))}${formatReasonSuffix(rollout)}`;
+    return inlineText`${inlineMessage(describeControllerStatus(rollout))}${formatReasonSuffix(rollout)}`;
   switch (rollout.phase) {
     case 'preparing':
       return inlineText`starting the canary, no traffic yet`;
@@ -282,7 +280,7 @@ const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
     case 'no-data':
       return inlineText`held: no data for ${inlineCode(wait.metric)}`;
     case 'evidence':
-      return inlineText`held: ${messageToInlineText(wait.why)}`;
+      return inlineText`held: ${inlineMessage(wait.why)}`;
     case undefined:
       return inlineText`holding the weight`;
   }
@@ -308,11 +306,11 @@ const formatDeadlineSuffix = (rollout: Rollout, now: Ms): string => {
 };
 
 const formatReasonSuffix = ({ reason }: Rollout): InlineText =>
-  reason === null ? inlineText`` : inlineText`: ${messageToInlineText(reason.text.replace(/\.$/, ''))}`;
+  reason === null ? inlineText`` : inlineText`: ${inlineMessage(reason.text.replace(/\.$/, ''))}`;
 
 const formatWeightCell = (rollout: Rollout | null): InlineText => {
   if (rollout === null) return EMPTY_INLINE_TEXT;
-  const weight = rollout.phase === 'promoted' ? null : getLastKnownCanaryWeight(rollout);
+  const weight = rollout.phase === 'promoted' ? null : getLastKnownWeight(rollout);
   return weight === null ? EMPTY_INLINE_TEXT : inlineText`${formatWeight(weight)}`;
 };
 
@@ -324,7 +322,7 @@ export const formatStepCell = (rollout: Rollout | null): InlineText =>
 export const formatVersionChangeCell = (rollout: Rollout | null): InlineText => {
   if (rollout === null) return EMPTY_INLINE_TEXT;
   const { from, to } = formatOldAndNewVersion(rollout.plan);
-  return joinInlineText([from, to], ' → ');
+  return joinInline([from, to], ' → ');
 };
 
 const describeWhoRunsRollout = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): InlineText => {
@@ -354,7 +352,7 @@ export const buildUnchangedHeadline = (
   reasonText: InlineText,
   cluster: string | null,
 ): InlineText => {
-  const name = formatDeploymentInCluster(subject.deployment, cluster);
+  const name = formatSubjectName(subject.deployment, cluster);
   return findings.length === 0
     ? inlineText`🟢 ${name}: nothing to do: ${reasonText}`
     : inlineText`⚠️ ${name}: nothing to do: ${reasonText}; ${findings.map(({ message, rule, advice }) => `${withRuleId(message, rule)}: ${(advice ?? '').replace(/\.$/, '')}`).join('; ')}`;

@@ -7,7 +7,7 @@ import { formatDuration } from '../base/util/format.ts';
 import { findForecastBlindSpot, hasBacktestFailed } from './forecast.ts';
 import { type InlineText, inlineText } from './inline.ts';
 import { mergeRepeatedFindings } from './rejected.ts';
-import { formatDeploymentInCluster, formatOldAndNewVersion } from './subject.ts';
+import { formatOldAndNewVersion, formatSubjectName } from './subject.ts';
 
 /** Returns a clause that says why a canary that fails every request might be promoted, or null if it would not be. */
 const findBlindSpot = ({ plan, forecast }: PlanDetails): string | null => {
@@ -65,7 +65,7 @@ const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | 
 
 export const buildPlanHeadline = ({ details }: RunOutcome & { readonly kind: 'planned' }): InlineText => {
   const { plan, durationMs } = details;
-  const deployment = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
+  const deployment = formatSubjectName(plan.target.deployment, plan.run.cluster);
   const subject = inlineText`${deployment}: plan for ${formatOldAndNewVersion(plan).to}`;
   const risk = findPredictedRollback(details);
   if (risk?.isCertain) return inlineText`⚠️ ${subject}: the release would be rolled back: ${RISK_TEXTS[risk.cause]}`;

@@ -6,9 +6,9 @@ import { findPlaceholders } from '../base/model/placeholders.ts';
 import type { Plan, PlannedStep } from '../base/model/plan.ts';
 import {
   computeMinHoldForProviderDelay,
-  findDelayedMetricsProviderToAwait,
-  getMaxMetricsBucketWaitPerRollout,
-  getMaxMetricsBucketWaitPerStep,
+  findDelayedProvider,
+  getStepBucketWaitMs,
+  getTotalBucketWaitMs,
 } from '../base/model/provider-delay.ts';
 import { doesHelmRunLast, isStableUpdatedInPlace } from '../base/model/serving.ts';
 import type { Target } from '../base/model/target.ts';
@@ -24,7 +24,7 @@ import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
 import { buildForecastSections, summariseForecast } from './forecast.ts';
 import { buildGroupPlanSection } from './group.ts';
-import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { type InlineText, inlineCode, inlineLink, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
 import { describePlannedLogsCheck } from './logs.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
@@ -33,7 +33,7 @@ import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-dia
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
-import { formatMatchOrMirrorSuffix, formatOldAndNewVersion, hasNewImage, listRouteDisplayNames } from './subject.ts';
+import { formatOldAndNewVersion, formatStepSuffix, hasNewImage, listRouteDisplayNames } from './subject.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
 
@@ -47,7 +47,7 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
     if (metric.dryRun || analysis.mode === 'dry-run') limits.push(inlineText`dry run`);
     const queries = formatMetricQueries(metric, target);
     blocks.push(
-      inlineTextToMarkdown(inlineText`${inlineCode(metric.name)}: ${joinInlineText(limits, '; ')}.`),
+      toMarkdown(inlineText`${inlineCode(metric.name)}: ${joinInline(limits, '; ')}.`),
       toMarkdownCodeBlock(queries, isPromqlMetric(metric) ? 'promql' : ''),
     );
     for (const { name } of findPlaceholders(queries)) remainingPlaceholders.add(name);
@@ -58,10 +58,10 @@ const buildQueriesAndThresholdsSection = (plan: Plan): ReportSection | null => {
     notes.push(inlineText`${inlineCode('{{pods}}')} becomes a regular expression for the version's pods.`);
   if (remainingPlaceholders.has('window'))
     notes.push(inlineText`${inlineCode('{{window}}')} becomes the time since the weight was verified.`);
-  blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
+  blocks.push(toMarkdown(joinInline(notes, ' ')));
   if (plan.controller === undefined)
     for (const line of [describeDirectScraping(plan), describePlannedPodHealthCheck(plan)])
-      if (line !== null) blocks.push(inlineTextToMarkdown(line));
+      if (line !== null) blocks.push(toMarkdown(line));
   return buildReportSection(inlineText`Queries and thresholds`, blocks);
 };
 
@@ -133,7 +133,7 @@ const PREFLIGHT_POLLS = 2;
 const formatProviderDelaySuffix = (plan: Plan, step: number): string => {
   if (computeMinHoldForProviderDelay(plan, step) === 0) return '';
   const minMs = computeMinStepDuration(plan, step);
-  return ` (${formatDuration(minMs)} to ${formatDuration(minMs + getMaxMetricsBucketWaitPerStep(plan))} with the provider's delay)`;
+  return ` (${formatDuration(minMs)} to ${formatDuration(minMs + getStepBucketWaitMs(plan))} with the provider's delay)`;
 };
 
 /**
@@ -144,10 +144,9 @@ const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly Inli
   const provider = plan.metrics.find((metric) => metric.provider !== undefined)?.provider;
   if (provider === undefined) return [];
   const { name, bucketMs, delayMs, requests } = provider;
-  const totalRequests =
-    requests * (PREFLIGHT_POLLS + Math.ceil((durationMs + getMaxMetricsBucketWaitPerRollout(plan)) / bucketMs));
+  const totalRequests = requests * (PREFLIGHT_POLLS + Math.ceil((durationMs + getTotalBucketWaitMs(plan)) / bucketMs));
   const waitText =
-    findDelayedMetricsProviderToAwait(plan) === null
+    findDelayedProvider(plan) === null
       ? 'No step waits for it, because none of its metrics can trigger a rollback.'
       : 'Each step waits for its last bucket, so a bad release keeps its traffic at least that long.';
   return [
@@ -182,7 +181,7 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
 };
 
 const renderBulletList = (lines: readonly InlineText[]): string =>
-  lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n');
+  lines.map((line) => `- ${toMarkdown(line)}`).join('\n');
 
 /** A dry run starts no pod, and the action does not contact the registry. */
 const describeWhatIsNotChecked = (details: PlanDetails): InlineText =>
@@ -194,7 +193,7 @@ const describeWhatIsNotChecked = (details: PlanDetails): InlineText =>
 const buildRiskiestForecastSection = (details: PlanDetails): ReportSection | null => {
   const { plan, forecast } = selectRiskiestPlan(details);
   const visible = buildForecastSections(plan, forecast).find((section) => section?.title === null);
-  const name = inlineTextToMarkdown(inlineText`${plan.target.deployment}`);
+  const name = toMarkdown(inlineText`${plan.target.deployment}`);
   return visible ? buildReportSection(null, [`${name}: ${visible.body}`]) : null;
 };
 
@@ -224,7 +223,7 @@ const summariseUniformSteps = (plan: Plan): InlineText | null => {
   const isOrdinary = (step: PlannedStep, index: number): boolean =>
     step.intervalMs === intervalMs &&
     !step.approval &&
-    formatMatchOrMirrorSuffix(step) === '' &&
+    formatStepSuffix(step) === '' &&
     computeMinHoldForProviderDelay(plan, index) === 0;
   if (intervalMs === 0 || steps.length > MAX_SUMMARISED_STEPS || !steps.every(isOrdinary)) return null;
   return inlineText`Steps: ${steps.map(formatPlannedWeight).join(' → ')}, for ${formatDuration(intervalMs)}${steps.length > 1 ? ' each' : ''}`;
@@ -236,7 +235,7 @@ const summariseMetrics = ({ metrics }: Plan): InlineText | null => {
     .slice(0, MAX_SUMMARISED_METRICS)
     .map(({ name, dryRun }) => inlineText`${inlineCode(name)}${dryRun ? ' (dry run)' : ''}`);
   if (metrics.length > names.length) names.push(inlineText`${metrics.length - names.length} more`);
-  return inlineText`Metrics: ${joinInlineText(names, ' · ')}`;
+  return inlineText`Metrics: ${joinInline(names, ' · ')}`;
 };
 
 const buildCanaryPlanSections = (details: PlanDetails): readonly (ReportSection | null)[] => [
@@ -275,10 +274,10 @@ const renderPlanNameAndVersionsLine = ({ target, run, fromImages, ...plan }: Pla
   const parts: InlineText[] = [
     inlineText`${inlineCode(`${target.namespace}/${target.deployment}`)}`,
     inlineText`${from} → ${to}`,
-    inlineText`via ${joinInlineText(listRouteDisplayNames(target).map(inlineCode), ', ')}`,
+    inlineText`via ${joinInline(listRouteDisplayNames(target).map(inlineCode), ', ')}`,
   ];
   if (run.url !== null) parts.push(inlineLink(`run ${run.id}`, run.url));
-  return inlineTextToMarkdown(joinInlineText(parts, ' · '));
+  return toMarkdown(joinInline(parts, ' · '));
 };
 
 /**
@@ -305,7 +304,7 @@ const describeRolloutPolicies = (plan: Plan): readonly InlineText[] => {
 const describePlannedSmokeTests = ({ smoke = [], capabilities }: Plan): InlineText | null => {
   if (smoke.length === 0) return null;
   const prefix = capabilities.splitUnit === 'requests' ? 'Before it gets traffic, and again at' : 'At';
-  return inlineText`${prefix} each weight, the canary must pass ${joinInlineText(
+  return inlineText`${prefix} each weight, the canary must pass ${joinInline(
     smoke.map(({ path }) => inlineCode(path)),
     ', ',
   )} (${inlineCode('checks')}).`;
@@ -332,7 +331,7 @@ const describePlannedJobEnd = (plan: Plan): InlineText | null => {
 
 const describePlannedApprovals = ({ steps, policy: { approval } }: Plan): InlineText | null => {
   if (!steps.some((step) => step.approval)) return null;
-  const names = joinInlineText(approval.approvers.slice(0, 20).map(inlineCode), ', ');
+  const names = joinInline(approval.approvers.slice(0, 20).map(inlineCode), ', ');
   const approversText = approval.approvers.length === 0 ? inlineText`anyone who can send commands` : names;
   return inlineText`Approvers: ${approversText}. Without approval within ${formatDuration(approval.timeoutMs)}, the release is rolled back.`;
 };
@@ -372,7 +371,7 @@ const renderPlannedStepsTable = (plan: Plan): string => {
 const formatPlannedWeight = (step: PlannedStep): string => {
   if (step.configuredWeight !== step.weight)
     return `${formatWeight(step.configuredWeight)} (as ${formatWeight(step.weight)})`;
-  return `${formatWeight(step.weight)}${formatMatchOrMirrorSuffix(step)}`;
+  return `${formatWeight(step.weight)}${formatStepSuffix(step)}`;
 };
 
 const renderPlannedChangesTable = (details: PlanDetails): string =>
@@ -380,9 +379,9 @@ const renderPlannedChangesTable = (details: PlanDetails): string =>
     [
       ['Resource', 'Action', 'Fields'],
       ...details.writtenObjects.map(({ object, action, fields }) => [
-        inlineTextToMarkdown(inlineText`${inlineCode(object)}`),
+        toMarkdown(inlineText`${inlineCode(object)}`),
         action,
-        inlineTextToMarkdown(joinInlineText(fields.map(inlineCode), ', ')),
+        toMarkdown(joinInline(fields.map(inlineCode), ', ')),
       ]),
     ],
     { align: ['l', 'l', 'l'], alignDelimiters: false },

@@ -3,18 +3,10 @@ import type { LogErrorGroup, PodDiagnostics, PodResourceUsage } from '../base/mo
 import { PODS_METRIC_NAME } from '../base/model/pod-health.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatCount, formatResourceAmount, formatWeight } from '../base/util/format.ts';
-import { describePodFailures, findPodHealthRollbackReason } from '../core/analysis/pods.ts';
+import { describePodFailures, findPodFailure } from '../core/analysis/pods.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock, truncateWithEllipsis } from './escape.ts';
-import {
-  boldText,
-  type InlineText,
-  inlineCode,
-  inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  messageToInlineText,
-} from './inline.ts';
+import { boldText, type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
 
 const MAX_ERROR_GROUPS_SHOWN = 5;
 
@@ -47,7 +39,7 @@ export const buildLogErrorsSection = (
   if (!canShowLogs) {
     const errorsText = hasNew ? 'errors that stable did not' : 'errors';
     return buildReportSection(null, [
-      inlineTextToMarkdown(
+      toMarkdown(
         inlineText`The canary logged ${errorsText}. The input ${inlineCode('pod-logs')} controls where they are shown.`,
       ),
     ]);
@@ -57,7 +49,7 @@ export const buildLogErrorsSection = (
     : inlineText`${boldText(inlineText`New errors in the canary's log`)} (informational):`;
   const overflowNote = errorGroups.length > MAX_ERROR_GROUPS_SHOWN ? ['and more kinds'] : [];
   return buildReportSection(null, [
-    inlineTextToMarkdown(title),
+    toMarkdown(title),
     toMarkdownCodeBlock(
       [...errorGroups.slice(0, MAX_ERROR_GROUPS_SHOWN).map(formatLogErrorGroup), ...overflowNote].join('\n'),
     ),
@@ -77,19 +69,16 @@ const formatLogErrorGroup = ({ line, count, isNew }: LogErrorGroup): string => {
 const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | undefined): ReportSection | null =>
   buildReportSection(
     null,
-    [describePodHealthProblems(rollout), describePodResourceUsage(diagnostics)].map(
-      (line) => line && inlineTextToMarkdown(line),
-    ),
+    [describePodHealthProblems(rollout), describePodResourceUsage(diagnostics)].map((line) => line && toMarkdown(line)),
   );
 
 const describePodHealthProblems = ({ analysis: { pods }, plan: { analysis }, reason }: Rollout): InlineText | null => {
   if (pods === undefined || reason?.metric === PODS_METRIC_NAME) return null;
   const name = boldText(inlineText`${PODS_METRIC_NAME}`);
-  const verdict = analysis.pods === 'dry-run' ? findPodHealthRollbackReason(pods, analysis) : null;
-  if (verdict !== null)
-    return inlineText`Dry run: ${name} would have triggered a rollback: ${messageToInlineText(verdict)}.`;
+  const verdict = analysis.pods === 'dry-run' ? findPodFailure(pods, analysis) : null;
+  if (verdict !== null) return inlineText`Dry run: ${name} would have triggered a rollback: ${inlineMessage(verdict)}.`;
   const text = describePodFailures(pods);
-  return text === null ? null : inlineText`${name}: ${messageToInlineText(text)}.`;
+  return text === null ? null : inlineText`${name}: ${inlineMessage(text)}.`;
 };
 
 const formatCpuAndMemory = ({ cpu, memory }: PodResourceUsage): string =>
@@ -106,8 +95,8 @@ const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): Inli
 export const describeDirectScraping = ({ directScrape }: Plan): InlineText | null => {
   if (directScrape === undefined) return null;
   if (directScrape.metrics.length === 0)
-    return inlineText`Pods are not scraped directly: ${messageToInlineText(directScrape.explanation)}.`;
-  return inlineText`For ${joinInlineText(directScrape.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${messageToInlineText(directScrape.explanation)}. Set ${inlineCode('scrape: off')} to disable this.`;
+    return inlineText`Pods are not scraped directly: ${inlineMessage(directScrape.explanation)}.`;
+  return inlineText`For ${joinInline(directScrape.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${inlineMessage(directScrape.explanation)}. Set ${inlineCode('scrape: off')} to disable this.`;
 };
 
 export const describePlannedPodHealthCheck = ({ analysis: { pods } }: Plan): InlineText | null => {

@@ -1,8 +1,8 @@
-import { describeHeaderPatternType, formatCurlHeaderOrCookieOption } from '../base/model/header-routing.ts';
+import { describeHeaderPatternType, formatCurlOption } from '../base/model/header-routing.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import type { HeaderRouting } from '../base/model/traffic.ts';
-import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown } from './inline.ts';
+import { boldText, type InlineText, inlineCode, inlineText, toMarkdown } from './inline.ts';
 
 const describeHeaderOrCookieMatch = ({ kind, name, value, pattern }: HeaderRouting): InlineText => {
   if (pattern !== undefined)
@@ -42,15 +42,15 @@ const isPreviewAvailable = ({ phase, traffic }: Rollout): boolean =>
  */
 export const renderPreviewInstructions = (rollout: Rollout): string | null => {
   const { preview } = rollout.plan.target;
-  if (preview?.isForUsers === true) return inlineTextToMarkdown(describeMatchedRequestsAnalysis(preview.headerRouting));
+  if (preview?.isForUsers === true) return toMarkdown(describeMatchedRequestsAnalysis(preview.headerRouting));
   if (preview === undefined || !isPreviewAvailable(rollout)) return null;
   // The command uses `-L`, because many sites redirect from http to https.
-  const curlCommand = `curl -L ${formatCurlHeaderOrCookieOption(preview.headerRouting)} ${preview.address ?? 'HOST'}`;
+  const curlCommand = `curl -L ${formatCurlOption(preview.headerRouting)} ${preview.address ?? 'HOST'}`;
   const hostNote =
     preview.address === undefined
       ? inlineText`, replacing ${inlineCode('HOST')} with your site's address`
       : inlineText``;
-  return inlineTextToMarkdown(
+  return toMarkdown(
     inlineText`${boldText(inlineText`Try the new version`)}: ${inlineCode(curlCommand)}${hostNote}. Any request with ${describeHeaderOrCookieMatch(preview.headerRouting)} gets it.`,
   );
 };

@@ -6,7 +6,7 @@ import { getRollbackRisk } from '../base/findings/rollback-risk.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { toMarkdownCodeBlock } from './escape.ts';
-import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
+import { inlineCode, inlineMessage, inlineText, toMarkdown } from './inline.ts';
 
 const MAX_CONFIG_ERRORS_SHOWN = 100;
 const MAX_FINDINGS_SHOWN = 50;
@@ -22,9 +22,7 @@ export const buildRejectionSections = (
   buildReportSection(null, renderConfigErrorsTable(outcome.findings.filter(hasConfigPosition))),
   ...buildFindingSections(outcome.findings.filter((finding) => !hasConfigPosition(finding))),
   buildReportSection(null, [outcome.reason.code === 'lock-held' ? LOCK_HELD_ADVICE : null]),
-  buildReportSection(null, [
-    `<sub>${inlineTextToMarkdown(inlineText`Reason code ${inlineCode(outcome.reason.code)}`)}</sub>`,
-  ]),
+  buildReportSection(null, [`<sub>${toMarkdown(inlineText`Reason code ${inlineCode(outcome.reason.code)}`)}</sub>`]),
 ];
 
 const LOCK_HELD_ADVICE =
@@ -38,8 +36,8 @@ const renderConfigErrorsTable = (issues: readonly ConfigFinding[]): readonly (st
         ? inlineText``
         : inlineText` in ${inlineCode(issue.position.path)}`;
     return [
-      inlineTextToMarkdown(inlineText`${inlineCode(issue.where)}${path}`),
-      inlineTextToMarkdown(messageToInlineText(withRuleId(issue.message, issue.rule))),
+      toMarkdown(inlineText`${inlineCode(issue.where)}${path}`),
+      toMarkdown(inlineMessage(withRuleId(issue.message, issue.rule))),
     ];
   });
   const overflowNote =
@@ -89,8 +87,8 @@ const renderFindingWithAdvice = (finding: Finding): readonly (string | null)[] =
   const where = isLocationRedundant ? inlineText`` : inlineText`${inlineCode(finding.where)}: `;
   const { text, toPaste } = getFindingAdvice(finding);
   const message = withRuleId(text === '' ? finding.message : finding.message.replace(/\.$/, ''), finding.rule);
-  const heading = inlineTextToMarkdown(inlineText`${icon} ${where}${messageToInlineText(message)}`);
-  const line = text === '' ? heading : `${heading} ${inlineTextToMarkdown(inlineText`→ ${messageToInlineText(text)}`)}`;
+  const heading = toMarkdown(inlineText`${icon} ${where}${inlineMessage(message)}`);
+  const line = text === '' ? heading : `${heading} ${toMarkdown(inlineText`→ ${inlineMessage(text)}`)}`;
   return toPaste === '' ? [line] : [line, renderAdviceSnippet(toPaste)];
 };
 

@@ -1,33 +1,34 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
 
+import type { MetricState } from '../base/model/metric.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
   getRouteCount,
   LATENCY_SUM_KEY,
-  listHistogramBoundsInCounts,
-  listHttpRoutesInRequestCounts,
-  parseRouteCountKey,
+  listCountedBounds,
+  listCountedRoutes,
+  parseCountKey,
   REQUESTS_KEY,
   type RouteCounts,
-  sumCountsOverHttpRoutes,
-  sumMatchingRouteCounts,
-  toSlowRequestCountKey,
+  sumMatchingCounts,
+  sumOverRoutes,
+  toSlowCountKey,
 } from '../base/model/readings.ts';
-import type { MetricState, Rollout } from '../base/model/rollout.ts';
+import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
 import {
-  countServedAndExpectedRequests,
+  countExpectedRequests,
   findReportableSlowdown,
   getMsPerHistogramUnit,
   RELEVANT_SLOWDOWN,
 } from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
-import { boldText, type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { listRouteDisplayNames } from './subject.ts';
 
 type CountsByVersion = Readonly<Record<VersionRole, RouteCounts>>;
@@ -41,16 +42,16 @@ const MAX_ROUTES_SHOWN = 3;
 const MIN_SIGNIFICANT_REQUESTS = 20;
 
 const formatStatusDistribution = (counts: RouteCounts): string => {
-  const statuses = [...new Set(Object.keys(counts).map((key) => parseRouteCountKey(key)[0]))].filter(isResponseStatus);
+  const statuses = [...new Set(Object.keys(counts).map((key) => parseCountKey(key)[0]))].filter(isResponseStatus);
   const statusCounts = statuses
-    .map((status) => ({ status, count: sumCountsOverHttpRoutes(counts, status) }))
+    .map((status) => ({ status, count: sumOverRoutes(counts, status) }))
     .filter(({ count }) => count > 0);
   return statusCounts
     .sort((a, b) => b.count - a.count)
     .slice(0, MAX_STATUSES_SHOWN)
     .map(({ status, count }) => {
       const name = isClientAbortStatus(status) ? `${status} no response` : status;
-      return `${name} (${formatRatio(count / sumCountsOverHttpRoutes(counts, REQUESTS_KEY))})`;
+      return `${name} (${formatRatio(count / sumOverRoutes(counts, REQUESTS_KEY))})`;
     })
     .join(', ');
 };
@@ -64,7 +65,7 @@ type RouteCounter = (counts: RouteCounts, route: string) => number;
 
 const countRouteFailures: RouteCounter = (counts, route) => getRouteCount(counts, FAILED_KEY, route);
 const countRouteNonSuccesses: RouteCounter = (counts, route) =>
-  sumMatchingRouteCounts(
+  sumMatchingCounts(
     counts,
     (countName, countRoute) => countRoute === route && (countName === FAILED_KEY || isClientError(countName)),
   );
@@ -83,7 +84,7 @@ const describeWorstRoutes = (
     countRequests(counts, route) === 0 ? 'no requests' : formatRate(count(counts, route), countRequests(counts, route));
   const estimateErrorsAtStableRate = (route: string): number =>
     (count(stable, route) / Math.max(1, countRequests(stable, route))) * countRequests(canary, route);
-  return listHttpRoutesInRequestCounts(canary)
+  return listCountedRoutes(canary)
     .map((route) => ({ route, excess: count(canary, route) - 2 * estimateErrorsAtStableRate(route) }))
     .filter(({ route, excess }) => route !== '' && excess >= minExcess)
     .sort((a, b) => b.excess - a.excess)
@@ -100,7 +101,7 @@ const describeSlowestRoutes = ({ canary, stable }: CountsByVersion, unitMs: numb
   const computeMeanMs: RouteCounter = (counts, route) =>
     (unitMs * getRouteCount(counts, LATENCY_SUM_KEY, route)) / getRouteCount(counts, REQUESTS_KEY, route);
   const formatMs = (value: number): string => formatNumber(Number(value.toPrecision(2)), 'ms');
-  return listHttpRoutesInRequestCounts(canary)
+  return listCountedRoutes(canary)
     .map((route) => ({
       route,
       own: computeMeanMs(canary, route),
@@ -121,7 +122,7 @@ const describeSlowestRoutes = ({ canary, stable }: CountsByVersion, unitMs: numb
 const formatTruncatedRouteList = (routes: readonly InlineText[]): InlineText => {
   const overflowNote =
     routes.length > MAX_ROUTES_SHOWN ? [inlineText`and ${routes.length - MAX_ROUTES_SHOWN} more`] : [];
-  return joinInlineText([...routes.slice(0, MAX_ROUTES_SHOWN), ...overflowNote], ' · ');
+  return joinInline([...routes.slice(0, MAX_ROUTES_SHOWN), ...overflowNote], ' · ');
 };
 
 /**
@@ -135,11 +136,11 @@ export const describeAffectedRoutes = ({ reason, plan, analysis }: Rollout): Inl
   const allRoutesText =
     target.routes.length === 0
       ? inlineCode(`service/${target.service ?? target.deployment}`)
-      : joinInlineText(listRouteDisplayNames(target).map(inlineCode), ', ');
+      : joinInline(listRouteDisplayNames(target).map(inlineCode), ', ');
   if (reason.cause === 'unanswered' || reason.cause === 'no-users')
     return inlineText`${allRoutesText}. Requests without a response cannot be broken down by path.`;
   const counts = analysis.metrics.find(({ name }) => name === spec.name)?.counts;
-  if (counts === undefined || listHttpRoutesInRequestCounts(counts.canary).every((route) => route === ''))
+  if (counts === undefined || listCountedRoutes(counts.canary).every((route) => route === ''))
     return inlineText`${allRoutesText}. This metric is not broken down by path.`;
   const countBadResponses = reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures;
   const routes =
@@ -161,10 +162,10 @@ const buildWorstRoutesLine = (counts: CountsByVersion): InlineText | null => {
  * result is "under" or "over" that bound.
  */
 const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: number): string => {
-  const slowerRequests = (1 - rank) * sumCountsOverHttpRoutes(counts, REQUESTS_KEY);
-  const bounds = listHistogramBoundsInCounts(counts).map((bound) => ({
+  const slowerRequests = (1 - rank) * sumOverRoutes(counts, REQUESTS_KEY);
+  const bounds = listCountedBounds(counts).map((bound) => ({
     bound: bound * unitMs,
-    above: sumCountsOverHttpRoutes(counts, toSlowRequestCountKey(bound)),
+    above: sumOverRoutes(counts, toSlowCountKey(bound)),
   }));
   const index = bounds.findIndex(({ above }) => above <= slowerRequests);
   const [lower, upper] = index < 0 ? [bounds.at(-1), undefined] : [bounds[index - 1], bounds[index]];
@@ -174,7 +175,7 @@ const formatHistogramQuantile = (counts: RouteCounts, rank: number, unitMs: numb
   return formatNumber(Number((lower.bound + fraction * (upper.bound - lower.bound)).toPrecision(2)), 'ms');
 };
 
-const hasBuckets = (counts: RouteCounts): boolean => listHistogramBoundsInCounts(counts).length > 0;
+const hasBuckets = (counts: RouteCounts): boolean => listCountedBounds(counts).length > 0;
 
 /**
  * Formats one version's latency quantile over the rollout. Returns null if it had no requests, or if the histogram
@@ -182,16 +183,16 @@ const hasBuckets = (counts: RouteCounts): boolean => listHistogramBoundsInCounts
  */
 export const formatLatencyQuantile = (spec: LatencySpec, counts: RouteCounts, rank: number): string | null => {
   const unitMs = getMsPerHistogramUnit(spec);
-  return unitMs === null || sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0 || !hasBuckets(counts)
+  return unitMs === null || sumOverRoutes(counts, REQUESTS_KEY) === 0 || !hasBuckets(counts)
     ? null
     : formatHistogramQuantile(counts, rank, unitMs);
 };
 
 const computeMeanLatency = (counts: RouteCounts): number =>
-  sumCountsOverHttpRoutes(counts, LATENCY_SUM_KEY) / sumCountsOverHttpRoutes(counts, REQUESTS_KEY);
+  sumOverRoutes(counts, LATENCY_SUM_KEY) / sumOverRoutes(counts, REQUESTS_KEY);
 
 const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
-  if (sumCountsOverHttpRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
+  if (sumOverRoutes(counts, REQUESTS_KEY) === 0) return 'no requests';
   const figures: string[] = [];
   if (hasBuckets(counts)) {
     const p99 = formatHistogramQuantile(counts, 0.99, unitMs);
@@ -211,10 +212,10 @@ const describeLatencyComparison = (
   { latency, counts }: MetricState,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
-  if (unitMs === null || counts === undefined || sumCountsOverHttpRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
+  if (unitMs === null || counts === undefined || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
   const { canary, stable } = counts;
   const isFaster =
-    sumCountsOverHttpRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
+    sumOverRoutes(canary, REQUESTS_KEY) >= MIN_SIGNIFICANT_REQUESTS &&
     computeMeanLatency(canary) > 0 &&
     computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
     (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
@@ -247,7 +248,7 @@ const warnIfCanaryServedTooFew = (
   if (traffic === undefined || isPartial === true || reason?.cause === 'unanswered' || reason?.cause === 'no-users')
     return null;
   if (hasStickySessions(plan.target)) return null;
-  const { answered, due } = countServedAndExpectedRequests(traffic, plan);
+  const { answered, due } = countExpectedRequests(traffic, plan);
   return isRequestCountUnexpected(answered, due) && answered < 0.75 * due
     ? inlineText`⚠️ The canary served ${formatServedVersusExpected(answered, due)}. The others bypass the route, stay on stable through sticky sessions or keep-alive connections, or get no response.`
     : null;
@@ -267,17 +268,14 @@ const warnIfCanaryServedTooMany = (
     addRouteCounts(responses.map((step) => step.stable)),
   ];
   const due = responses.reduce((sum, step) => sum + step.expectedRequests, 0);
-  const routeCounts = listHttpRoutesInRequestCounts(stable)
+  const routeCounts = listCountedRoutes(stable)
     .filter((route) => route !== '')
     .map((route) => ({
       where: inlineText` on ${inlineCode(route)}`,
       answered: getRouteCount(canary, REQUESTS_KEY, route),
-      due: (due * getRouteCount(stable, REQUESTS_KEY, route)) / sumCountsOverHttpRoutes(stable, REQUESTS_KEY),
+      due: (due * getRouteCount(stable, REQUESTS_KEY, route)) / sumOverRoutes(stable, REQUESTS_KEY),
     }));
-  const excess = [
-    { where: inlineText``, answered: sumCountsOverHttpRoutes(canary, REQUESTS_KEY), due },
-    ...routeCounts,
-  ].find(
+  const excess = [{ where: inlineText``, answered: sumOverRoutes(canary, REQUESTS_KEY), due }, ...routeCounts].find(
     (candidate) =>
       isRequestCountUnexpected(candidate.answered, candidate.due) && candidate.answered > 1.25 * candidate.due,
   );
@@ -312,6 +310,6 @@ export const buildResponseBreakdownSection = (rollout: Rollout): ReportSection |
     );
   // These items use `*` as their bullet, unlike the list above them in the report. Markdown would merge two adjacent
   // lists with the same bullet.
-  const bullets = lines.filter((line) => line !== null).map((line) => `* ${inlineTextToMarkdown(line)}`);
+  const bullets = lines.filter((line) => line !== null).map((line) => `* ${toMarkdown(line)}`);
   return buildReportSection(null, [bullets.join('\n')]);
 };

@@ -10,7 +10,7 @@ import { buildHarmOutput, type ResultHarm } from './harm.ts';
 import { buildLoadResultOutput, type ResultLoad } from './load.ts';
 import { formatIsoTimestamp } from './numbers.ts';
 import { buildOpenRolloutsOutput, listSweptRolloutWarnings, type ResultRollout } from './overview.ts';
-import { getNewVersionTrafficShare, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
+import { getNewVersionShare, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
 import { buildCheckWorkflowsOutput, type ResultWorkflow } from './workflows.ts';
 
 /**
@@ -147,7 +147,7 @@ export const getFinalWeightPercent = (outcome: RunOutcome): number | null => {
   if (outcome.kind === 'unchanged') return 100;
   if (outcome.kind === 'first-release') return FIRST_RELEASE_FINAL_WEIGHTS[outcome.status];
   if (outcome.kind !== 'finished') return null;
-  const share = getNewVersionTrafficShare(outcome.rollout);
+  const share = getNewVersionShare(outcome.rollout);
   return share === null ? null : share / 100;
 };
 

@@ -10,17 +10,17 @@ import {
   boldText,
   type InlineText,
   inlineCode,
+  inlineMessage,
   inlineText,
-  inlineTextToMarkdown,
   MAX_MESSAGE_LENGTH,
-  messageToInlineText,
+  toMarkdown,
 } from './inline.ts';
 import { formatPreciseDuration } from './numbers.ts';
 import { explainStableOutage } from './outage.ts';
 import { describeAffectedRoutes } from './responses.ts';
 import {
   findStepMetric,
-  formatRollbackTargetVersion,
+  formatRollbackTarget,
   getLatestStepRecord,
   isTrafficConfirmedOnStable,
   VERIFICATION_LEVEL_TEXTS,
@@ -35,15 +35,15 @@ export const explainMetricFailure = (rollout: Rollout): InlineText | null => {
   if (reason?.code !== 'metric-failed') return null;
   const metric = findStepMetric(getLatestStepRecord(rollout), reason.metric);
   return metric?.verdict === 'failed' && phase !== 'halted'
-    ? inlineText`${inlineCode(metric.name)}: ${messageToInlineText(metric.explanation)}.`
-    : inlineText`${messageToInlineText(reason.text.replace(/\.$/, ''), MAX_MESSAGE_LENGTH)}.`;
+    ? inlineText`${inlineCode(metric.name)}: ${inlineMessage(metric.explanation)}.`
+    : inlineText`${inlineMessage(reason.text.replace(/\.$/, ''), MAX_MESSAGE_LENGTH)}.`;
 };
 
 const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
   const outage = explainStableOutage(rollout);
   if (outage !== null) return outage;
   const { traffic } = rollout;
-  const from = formatRollbackTargetVersion(rollout);
+  const from = formatRollbackTarget(rollout);
   if (traffic.firstTrafficAt === null) return inlineText`All traffic is on ${from}. The canary never had traffic.`;
   if (rollout.promotion.isUndoing)
     return isTrafficConfirmedOnStable(rollout)
@@ -85,7 +85,7 @@ const describeNextStepAfterRollback = ({ phase, reason }: Rollout): InlineText |
   const advice = reason && getNextStepAfterRollback(reason);
   return advice === null
     ? inlineText`${ROLLBACK_DOCS_HINT}`
-    : inlineText`${messageToInlineText(advice)}. ${ROLLBACK_DOCS_HINT}`;
+    : inlineText`${inlineMessage(advice)}. ${ROLLBACK_DOCS_HINT}`;
 };
 
 /**
@@ -102,6 +102,6 @@ export const renderRollbackSummary = (rollout: Rollout): string =>
     'What to do next': describeNextStepAfterRollback(rollout),
   })
     .flatMap(([label, line]) =>
-      line === null ? [] : [`- ${inlineTextToMarkdown(inlineText`${boldText(inlineText`${label}`)}: ${line}`)}`],
+      line === null ? [] : [`- ${toMarkdown(inlineText`${boldText(inlineText`${label}`)}: ${line}`)}`],
     )
     .join('\n');

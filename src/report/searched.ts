@@ -1,11 +1,11 @@
 import type { SearchScope } from '../base/model/outcome.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
-import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
+import { type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 import type { ReportSubject } from './subject.ts';
 
 export const describeSearchScope = ({ server, namespace, deployments }: SearchScope): InlineText => {
   const namespaceText = namespace === '*' ? inlineText`all namespaces` : inlineText`namespace ${inlineCode(namespace)}`;
-  const names = joinInlineText(
+  const names = joinInline(
     deployments.map((name) => inlineCode(name)),
     ', ',
   );
@@ -14,6 +14,4 @@ export const describeSearchScope = ({ server, namespace, deployments }: SearchSc
 };
 
 export const buildSearchScopeSection = (subject: ReportSubject): ReportSection | null =>
-  'searchScope' in subject
-    ? buildReportSection(null, [inlineTextToMarkdown(describeSearchScope(subject.searchScope))])
-    : null;
+  'searchScope' in subject ? buildReportSection(null, [toMarkdown(describeSearchScope(subject.searchScope))]) : null;

@@ -1,11 +1,11 @@
 // Builds the always-visible lines of a rollout report.
 
-import { isSameImage } from '../base/kube/objects/image-name.ts';
+import { isSameImage } from '../base/kube/image-name.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
-import { isCountingMatchedUserTraffic } from '../base/model/matched-users.ts';
+import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
 import type { Rollout, UnanalysedPeriod, Wait } from '../base/model/rollout.ts';
-import { findRouterNeedForReadyStablePod } from '../base/model/serving.ts';
+import { findStableRequirement } from '../base/model/serving.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../base/util/format.ts';
 import type { Ms } from '../base/util/units.ts';
 import { formatFailureRates } from '../core/analysis/figures.ts';
@@ -16,10 +16,10 @@ import {
   type InlineText,
   inlineCode,
   inlineLink,
+  inlineMessage,
   inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  messageToInlineText,
+  joinInline,
+  toMarkdown,
 } from './inline.ts';
 import { describeLoadResults } from './load.ts';
 import { describeLogsResult } from './logs.ts';
@@ -64,10 +64,10 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
       return isInHeadline
         ? []
         : [
-            inlineText`No data for ${inlineCode(wait.metric)} since ${formatUtcTimeToSecond(wait.since, now)}: ${messageToInlineText(wait.why)}.`,
+            inlineText`No data for ${inlineCode(wait.metric)} since ${formatUtcTimeToSecond(wait.since, now)}: ${inlineMessage(wait.why)}.`,
           ];
     case 'evidence':
-      return isInHeadline ? [] : [inlineText`Also held: ${messageToInlineText(wait.why)}.`];
+      return isInHeadline ? [] : [inlineText`Also held: ${inlineMessage(wait.why)}.`];
   }
 };
 
@@ -76,7 +76,7 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
  * traffic to analyse.
  */
 const describeAnalysisDuringWait = (rollout: Rollout): string => {
-  if (isCountingMatchedUserTraffic(rollout) && rollout.traffic.desired.headerRouting !== null)
+  if (isCountingMatchStep(rollout) && rollout.traffic.desired.headerRouting !== null)
     return 'The cohort stays on the new version, and a total failure still triggers a rollback.';
   if (rollout.traffic.desired.canary === 0) return 'No user gets the new version meanwhile.';
   return 'The analysis continues at this weight, and can still trigger a rollback.';
@@ -102,7 +102,7 @@ const describeApprovers = ({ plan }: Rollout): InlineText => {
   if (logins.length === 0)
     return inlineText`only ${plan.run.actor ?? ''}, who started the rollout and cannot self-approve`;
   const overflowNote = logins.length > MAX_APPROVERS_SHOWN ? ` and ${logins.length - MAX_APPROVERS_SHOWN} more` : '';
-  return inlineText`${joinInlineText(
+  return inlineText`${joinInline(
     logins.slice(0, MAX_APPROVERS_SHOWN).map((login) => inlineText`${login}`),
     ', ',
   )}${overflowNote}`;
@@ -117,7 +117,7 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
   const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.record.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
   const recheck = rollout.analysis.rechecks?.at(-1);
   if (recheck?.outcome === null) {
-    const recheckNote = inlineText`The weight is 0 because a recheck has not finished: ${messageToInlineText(recheck.reason.text)}.`;
+    const recheckNote = inlineText`The weight is 0 because a recheck has not finished: ${inlineMessage(recheck.reason.text)}.`;
     return [notAnalysedNote, recheckNote, describePauseExpiry(rollout, since, now)];
   }
   return rollout.promotion.committedAt === null
@@ -139,7 +139,7 @@ const describeWhoReturnsTraffic = ({ plan }: Rollout): string =>
 /** Describes exactly which images the user's own deploy step must apply, for `until: promotion`. */
 const describeRequiredDeployStep = (rollout: Rollout): InlineText => {
   const { target } = rollout.plan;
-  const images = joinInlineText(
+  const images = joinInline(
     target.images.map(
       ({ container, image }) => inlineText`${inlineCode(image)} in the container ${inlineCode(container)}`,
     ),
@@ -155,7 +155,7 @@ const describeRequiredDeployStep = (rollout: Rollout): InlineText => {
 };
 
 const describeDeadlineForUserDeployStep = (rollout: Rollout, since: Ms, now: Ms): InlineText =>
-  inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findRouterNeedForReadyStablePod(rollout.plan) === null ? 'serving' : 'its weight'}.`;
+  inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}). After that, a sweep or the next run checks stable. If stable is ready with the new image, the rollout finishes. If it is ready with the old image, all traffic returns to it. Otherwise the rollout halts and the canary keeps ${findStableRequirement(rollout.plan) === null ? 'serving' : 'its weight'}.`;
 
 const MAX_GAPS_SHOWN = 5;
 
@@ -192,7 +192,7 @@ export const renderRolloutNameAndVersionsLine = (rollout: Rollout, now: Ms): str
     parts.push(inlineText`rollback to the previous version`);
   parts.push(inlineText`${formatRolloutTimeSpan(rollout, now)}`);
   if (run.url !== null) parts.push(inlineLink(`run ${run.id}`, run.url));
-  return inlineTextToMarkdown(joinInlineText(parts, ' · '));
+  return toMarkdown(joinInline(parts, ' · '));
 };
 
 const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
@@ -229,11 +229,11 @@ const estimateRemainingRolloutMs = (rollout: Rollout): Ms | null => {
  */
 export const renderRolloutStatusParagraphs = (rollout: Rollout, now: Ms): readonly string[] => [
   renderOutcomeSummary(rollout),
-  ...[...describeRolloutWaits(rollout, now), ...describeAnalysisGaps(rollout)].map(inlineTextToMarkdown),
+  ...[...describeRolloutWaits(rollout, now), ...describeAnalysisGaps(rollout)].map(toMarkdown),
 ];
 
 const renderBulletList = (lines: readonly (InlineText | null)[]): string =>
-  lines.flatMap((line) => (line === null ? [] : [`- ${inlineTextToMarkdown(line)}`])).join('\n');
+  lines.flatMap((line) => (line === null ? [] : [`- ${toMarkdown(line)}`])).join('\n');
 
 const renderOutcomeSummary = (rollout: Rollout): string => {
   switch (rollout.phase) {
@@ -262,11 +262,9 @@ const describeMetricComparisons = (rollout: Rollout): readonly InlineText[] => {
     if (getMetricKind(name) === 'measured') return [];
     const lastResult = rollout.record.steps.at(-1)?.metrics.find((metric) => metric.name === name);
     if (lastResult?.verdict === 'pass' && lastResult.odds !== null)
-      return [inlineText`${boldText(inlineText`${name}`)}: ${messageToInlineText(lastResult.explanation)}.`];
+      return [inlineText`${boldText(inlineText`${name}`)}: ${inlineMessage(lastResult.explanation)}.`];
     if (lastResult?.verdict === 'pending' && rollout.phase === 'promoted')
-      return [
-        inlineText`${boldText(inlineText`${name}`)} was not analysed: ${messageToInlineText(lastResult.explanation)}.`,
-      ];
+      return [inlineText`${boldText(inlineText`${name}`)} was not analysed: ${inlineMessage(lastResult.explanation)}.`];
     if (getMetricKind(name) !== 'counted') return [];
     return [inlineText`${boldText(inlineText`${name}`)}: ${formatFailureRates(total)} in the whole rollout.`];
   });
@@ -280,7 +278,7 @@ export const describeDryRunRollbacks = ({ plan, analysis }: Rollout): readonly I
       const weight = plan.steps[dryRunFailure.step]?.weight;
       const at = weight === undefined ? '' : ` at ${formatWeight(weight)}`;
       return [
-        inlineText`Dry run: ${boldText(inlineText`${name}`)} would have triggered a rollback${at}, ${formatTime(dryRunFailure.at)}: ${messageToInlineText(dryRunFailure.explanation)}.`,
+        inlineText`Dry run: ${boldText(inlineText`${name}`)} would have triggered a rollback${at}, ${formatTime(dryRunFailure.at)}: ${inlineMessage(dryRunFailure.explanation)}.`,
       ];
     },
   );
@@ -289,14 +287,14 @@ export const renderDryRunResults = (rollout: Rollout): readonly string[] => {
   const { plan, phase } = rollout;
   const lines = describeDryRunRollbacks(rollout);
   if (plan.analysis.mode === 'dry-run' && lines.length === 0 && phase === 'promoted')
-    return [inlineTextToMarkdown(inlineText`Dry run: no metric would have triggered a rollback.`)];
-  return lines.map(inlineTextToMarkdown);
+    return [toMarkdown(inlineText`Dry run: no metric would have triggered a rollback.`)];
+  return lines.map(toMarkdown);
 };
 
 const describePromotedImage = (rollout: Rollout): InlineText | null => {
   const ids = rollout.observation?.stable?.imageIds ?? [];
   if (ids.length === 0) return null;
-  return inlineText`Stable now runs ${joinInlineText(ids.map(inlineCode), ', ')}.`;
+  return inlineText`Stable now runs ${joinInline(ids.map(inlineCode), ', ')}.`;
 };
 
 /**
@@ -335,5 +333,5 @@ const describeCompletedCleanup = (rollout: Rollout): InlineText | null => {
       inlineText`${inlineCode(target.canaryDeployment)} scaled back to ${formatCount(target.existingCanary?.replicas ?? 0)} replicas`,
     );
   if (observation.isRouteRestored && target.routes.length > 0) parts.push(inlineText`route restored`);
-  return parts.length === 0 ? null : inlineText`Cleanup: ${joinInlineText(parts, ', ')}.`;
+  return parts.length === 0 ? null : inlineText`Cleanup: ${joinInline(parts, ', ')}.`;
 };

@@ -1,7 +1,8 @@
 // Derives the names, versions and traffic share of the release that a report describes.
 
-import { hasMovingTag, isSameImage, withoutImageDigest } from '../base/kube/objects/image-name.ts';
-import { getApiGroup, type ObjectRef } from '../base/kube/objects/objects.ts';
+import { hasMovingTag, isSameImage, withoutImageDigest } from '../base/kube/image-name.ts';
+import { getApiGroup } from '../base/kube/objects.ts';
+import type { ObjectRef } from '../base/kube/refs.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
@@ -14,7 +15,7 @@ import type { VerificationLevel } from '../base/model/traffic.ts';
 import { formatWeight } from '../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../base/util/units.ts';
 import { summariseConfigChanges } from './config-changes.ts';
-import { type InlineText, inlineCode, inlineText, inlineTextToPlain } from './inline.ts';
+import { type InlineText, inlineCode, inlineText, toPlainText } from './inline.ts';
 
 /** The subject of a report, which is either a rollout in progress or the outcome of a run. */
 export type ReportSubject = { readonly kind: 'running'; readonly rollout: Rollout } | RunOutcome;
@@ -32,7 +33,7 @@ export const resolveReportClusterName = (subject: ReportSubject, configuredName:
 };
 
 /** Returns `checkout`, or `checkout in eu-west` if the cluster has a name. */
-export const formatDeploymentInCluster = (deployment: string, cluster: string | null | undefined): InlineText =>
+export const formatSubjectName = (deployment: string, cluster: string | null | undefined): InlineText =>
   cluster == null ? inlineText`${deployment}` : inlineText`${deployment} in ${cluster}`;
 
 const formatDigestSuffix = (image: string): string =>
@@ -82,7 +83,7 @@ export const formatOldAndNewVersion = (plan: Plan): VersionLabels => {
 };
 
 /** Returns the released version as short plain text, such as `1.4.2` or `1.1 (config: LOG_LEVEL, timeout)`. */
-export const describeReleasedVersion = (plan: Plan): string => inlineTextToPlain(formatOldAndNewVersion(plan).to);
+export const describeReleasedVersion = (plan: Plan): string => toPlainText(formatOldAndNewVersion(plan).to);
 
 /**
  * Formats the old and new image as inline code. Tags or digests are used if they differ, and otherwise the full names.
@@ -113,8 +114,8 @@ const formatOldAndNewImage = (plan: Plan): VersionLabels => {
  * Formats the version that traffic returns to. This is the old version, or a hotfix that was deployed to stable during
  * the rollout.
  */
-export const formatRollbackTargetVersion = (rollout: Rollout): InlineText => {
-  const stable = isStableStillOnOldVersion(rollout) ? null : rollout.observation?.stable;
+export const formatRollbackTarget = (rollout: Rollout): InlineText => {
+  const stable = hasStableOldVersion(rollout) ? null : rollout.observation?.stable;
   // While a promotion is being undone, stable has the new version until it is reverted.
   const isHotfix = stable != null && !(rollout.promotion.isUndoing && stable.isReleased === true);
   if (isHotfix) return formatOldAndNewImage({ ...rollout.plan, fromImages: stable.images }).from;
@@ -180,7 +181,7 @@ export const getRolloutElapsedMs = (rollout: Rollout, now: Ms): Ms =>
  * Returns the canary's desired weight if it was verified, and otherwise the weight last read from the route. Returns
  * null if it is unknown.
  */
-export const getLastKnownCanaryWeight = ({ traffic, observation }: Rollout): BasisPoints | null =>
+export const getLastKnownWeight = ({ traffic, observation }: Rollout): BasisPoints | null =>
   traffic.verified !== null && traffic.verified.canary === traffic.desired.canary
     ? traffic.verified.canary
     : (observation?.traffic?.canary ?? null);
@@ -189,12 +190,12 @@ export const getLastKnownCanaryWeight = ({ traffic, observation }: Rollout): Bas
  * Returns the share of users on the new version, whether the canary or the updated stable serves them. Returns null if
  * it is unknown.
  */
-export const getNewVersionTrafficShare = (rollout: Rollout): BasisPoints | null => {
+export const getNewVersionShare = (rollout: Rollout): BasisPoints | null => {
   if (rollout.phase === 'promoted') return ALL_TRAFFIC;
   if (rollout.phase === 'rolled-back') return 0;
   return rollout.promotion.committedAt !== null && isStableOnNewVersion(rollout)
     ? ALL_TRAFFIC
-    : getLastKnownCanaryWeight(rollout);
+    : getLastKnownWeight(rollout);
 };
 
 /**
@@ -243,7 +244,7 @@ const hasExpectedImages = (
  */
 export const isStableOnNewVersion = (rollout: Rollout): boolean => {
   const { observation, plan } = rollout;
-  const isChanged = plan.target.template === null || !isStableStillOnOldVersion(rollout);
+  const isChanged = plan.target.template === null || !hasStableOldVersion(rollout);
   return (
     observation?.stable?.rolledOut === true &&
     isChanged &&
@@ -252,7 +253,7 @@ export const isStableOnNewVersion = (rollout: Rollout): boolean => {
 };
 
 /** True if stable's pod template was last seen unchanged since the start of the rollout. */
-export const isStableStillOnOldVersion = ({ observation, plan }: Rollout): boolean =>
+export const hasStableOldVersion = ({ observation, plan }: Rollout): boolean =>
   isStableOnOldVersion(plan, observation?.stable);
 
 /** True if a metric counts slow requests instead of failed ones. */
@@ -263,7 +264,7 @@ export const isLatencyMetric = (specs: readonly MetricSpec[], name: string | nul
  * Describes the traffic that a step sends to the canary in addition to its weight: requests selected by `match`, or
  * mirrored requests.
  */
-export const formatMatchOrMirrorSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string => {
+export const formatStepSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string => {
   if (match === true) return ', the cohort';
   return mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;
 };

@@ -12,14 +12,14 @@ import {
   type InlineText,
   inlineCode,
   inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
+  joinInline,
+  toMarkdown,
 } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
 import {
   findMostUrgentWait,
-  formatMatchOrMirrorSuffix,
+  formatStepSuffix,
   isLatencyMetric,
   listMetricColumns,
   type MetricColumn,
@@ -68,7 +68,7 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
   if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable within the step.`);
   if (rollout.analysis.metrics.some(({ hasOtherBuckets }) => hasOtherBuckets))
     notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);
-  if (notes.length > 0) blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
+  if (notes.length > 0) blocks.push(toMarkdown(joinInline(notes, ' ')));
   return blocks.join('\n\n');
 };
 
@@ -89,7 +89,7 @@ const formatMetricHeader = ({ plan, analysis }: Rollout, { name }: MetricColumn)
     spec?.kind === 'latency' && bound !== null
       ? inlineText`${shortName} > ${formatNumber(bound, spec.unit ?? '')}`
       : inlineText`${shortName}`;
-  return inlineTextToMarkdown(header).replaceAll(' ', '\u00a0');
+  return toMarkdown(header).replaceAll(' ', '\u00a0');
 };
 
 /** Full load is not a step, so the table would otherwise show only steps that passed. */
@@ -125,7 +125,7 @@ const describeRemainingSteps = ({ plan, record, phase, control: { skipsSteps } }
   if (isAhead) label = 'Next';
   // Flagger or Argo Rollouts may have gone further while no job followed the release.
   else if (!skipsSteps && plan.controller !== undefined) label = 'Not seen';
-  return inlineText`${label}: ${joinInlineText(weights, ', ')}.`;
+  return inlineText`${label}: ${joinInline(weights, ', ')}.`;
 };
 
 const buildStartedStepCells = (
@@ -177,7 +177,7 @@ const formatStepWeightCell = (plannedStep: PlannedStep | null, record: StepRecor
   const requestedWeight = plannedStep?.configuredWeight ?? weight;
   const text =
     requestedWeight === weight
-      ? inlineText`${formatWeight(requestedWeight)}${formatMatchOrMirrorSuffix(plannedStep ?? {})}`
+      ? inlineText`${formatWeight(requestedWeight)}${formatStepSuffix(plannedStep ?? {})}`
       : inlineText`${formatWeight(requestedWeight)} (as ${formatWeight(weight)})`;
   return record === null || record.verdict === 'passed' ? text : boldText(text);
 };
@@ -231,7 +231,7 @@ const formatStepVerdictCell = (
 ): InlineText => {
   const listMetricsWithVerdict = (kind: StepMetric['verdict']): InlineText | null => {
     const names = record.metrics.filter(({ verdict }) => verdict === kind).map(({ name }) => inlineCode(name));
-    return names.length === 0 ? null : joinInlineText(names, ', ');
+    return names.length === 0 ? null : joinInline(names, ', ');
   };
   const failedMetrics = listMetricsWithVerdict('failed');
   switch (record.verdict) {

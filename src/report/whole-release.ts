@@ -1,7 +1,7 @@
 // Reports on the resources that a release with the `helm` or `apply` input changes in addition to the Deployment.
 import { describeObjectChanges, type PlannedWholeRelease } from '../base/model/whole-release.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
-import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
+import { inlineCode, inlineMessage, inlineText, toMarkdown } from './inline.ts';
 
 /** A line must have room for fifty changes and the Jobs that follow them. */
 const MAX_LINE_LENGTH = 5_000;
@@ -9,11 +9,11 @@ const MAX_LINE_LENGTH = 5_000;
 export const buildHelmOrApplyChangesSection = (plan: PlannedWholeRelease | undefined): ReportSection | null => {
   if (plan === undefined) return null;
   const lines = describeObjectChanges(plan).map(
-    (line) => `- ${inlineTextToMarkdown(inlineText`${messageToInlineText(line, MAX_LINE_LENGTH)}`)}`,
+    (line) => `- ${toMarkdown(inlineText`${inlineMessage(line, MAX_LINE_LENGTH)}`)}`,
   );
   return buildReportSection(null, [lines.join('\n')]);
 };
 
-export const INCOMPLETE_RELEASE_ADVICE = `**What to do.** ${inlineTextToMarkdown(
+export const INCOMPLETE_RELEASE_ADVICE = `**What to do.** ${toMarkdown(
   inlineText`Stable has the new version and all traffic, and no rollout is open. Fix the cause and run the workflow again to apply the rest, or undo the release with ${inlineCode('command: rollback')}.`,
 )}`;

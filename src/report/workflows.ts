@@ -1,5 +1,5 @@
 import { markdownTable } from 'markdown-table';
-import { buildCheckJobRef } from '../base/kube/objects/check-job.ts';
+import { buildCheckJobRef } from '../base/kube/check-job.ts';
 import { describeCheckKind, isJobCheck, type RequestedCheck } from '../base/model/checks.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
@@ -10,9 +10,9 @@ import {
   EMPTY_INLINE_TEXT,
   type InlineText,
   inlineCode,
+  inlineMessage,
   inlineText,
-  inlineTextToMarkdown,
-  messageToInlineText,
+  toMarkdown,
 } from './inline.ts';
 import { formatIsoTimestamp } from './numbers.ts';
 
@@ -53,8 +53,8 @@ export const describeRunningChecks = ({ checks: { workflows = [] }, phase }: Rol
     .filter(({ endedAt }) => endedAt === null && ['preparing', 'progressing'].includes(phase))
     .map((check) => {
       const run = check.run === null ? EMPTY_INLINE_TEXT : inlineText` (${buildLinkToCheckWorkflowRun(check)})`;
-      const reasonText = check.why === null ? EMPTY_INLINE_TEXT : inlineText`: ${messageToInlineText(check.why)}`;
-      return inlineTextToMarkdown(
+      const reasonText = check.why === null ? EMPTY_INLINE_TEXT : inlineText`: ${inlineMessage(check.why)}`;
+      return toMarkdown(
         inlineText`The ${describeCheckKind(check)} ${inlineCode(check.file)} is testing the canary${run}${reasonText}.`,
       );
     });
@@ -65,10 +65,10 @@ export const buildCheckWorkflowsSection = (rollout: Rollout): ReportSection | nu
   if (workflows.length === 0) return null;
   const rows = workflows.map((check) => [
     formatWeight(getCheckStepWeight(rollout, check)),
-    inlineTextToMarkdown(inlineText`${inlineCode(check.file)}`),
+    toMarkdown(inlineText`${inlineCode(check.file)}`),
     CHECK_STATE_LABELS[check.state],
     check.endedAt === null ? '' : formatDuration(check.endedAt - check.requestedAt),
-    inlineTextToMarkdown(
+    toMarkdown(
       isJobCheck(check)
         ? inlineText`${inlineCode(getCheckJobName(rollout, check))}`
         : buildLinkToCheckWorkflowRun(check),

@@ -5,13 +5,14 @@
 //   npx node test/bench/scale.ts [--before COMMIT] [--prometheus PROGRAM] [--sizes 3x4,10x10,50x50]
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { PRESETS } from '../../src/adapters/providers/presets/index.ts';
 import type { createPrometheusProvider } from '../../src/adapters/providers/prometheus/index.ts';
 import { createHttpClient } from '../../src/adapters/system/http/http.ts';
-import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import { ObjectCache, POD } from '../../src/base/kube/objects.ts';
+import { createListRef } from '../../src/base/kube/refs.ts';
 import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
 import { validateMetrics } from '../../src/preflight/validate-metrics.ts';
 import { startRealPrometheus, type WrittenSeries, writeSeries } from '../conformance/prometheus/server.ts';
@@ -90,7 +91,14 @@ for (const size of options.sizes.split(',')) {
   const [pods = 0, routes = 0] = size.split('x').map(Number);
   for (let pod = 0; pod < pods; pod += 1) await writeSeries(prometheus.url, buildPodSeries(size, pod, routes));
   const matchers = `namespace="${size}", pod=~"${PODS}"`;
-  const common = { version: 'stable', replicaLabels: [], pods: createListRef(POD, size), probePaths: [] } as const;
+  // Version 1.0.0 reads the version from `arm`, and has its providers directly in src/.
+  const common = {
+    version: 'stable',
+    arm: 'stable',
+    replicaLabels: [],
+    pods: createListRef(POD, size),
+    probePaths: [],
+  } as const;
   const queries: BoundQuery[] = [
     {
       ...common,
@@ -102,8 +110,9 @@ for (const size of options.sizes.split(',')) {
     { ...common, metric: 'web: latency', kind: 'latency', histogram: `${NAME}_bucket{${matchers}}` },
   ];
   for (const [code, folder] of sources) {
+    const adapters = join(folder, existsSync(join(folder, 'src/adapters')) ? 'src/adapters' : 'src');
     const module: { createPrometheusProvider: typeof createPrometheusProvider } = await import(
-      join(folder, 'src/adapters/providers/prometheus/index.ts')
+      join(adapters, 'providers/prometheus/index.ts')
     );
     const client = createHttpClient({ environment: {} });
     let [bytes, series] = [0, 0];
@@ -126,7 +135,11 @@ for (const size of options.sizes.split(',')) {
       'pre-flight': async () => {
         const input = { spec: SPEC, provider, presets: PRESETS, workload: WORKLOAD, now: NOW, signal };
         const target = { ...buildThreeStepPlan().target, namespace: size };
-        const { findings } = await validateMetrics(input, target, { objects: new Map(), lists: new Map() });
+        const { findings } = await validateMetrics(
+          input,
+          target,
+          new ObjectCache({ objects: new Map(), lists: new Map() }),
+        );
         return findings.map(({ severity, rule }) => `${severity} ${rule}`);
       },
       poll: async () => listErrors(await provider.sample(queries, NOW - 75_000, NOW, signal)),

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import type { KubeObject } from '../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../src/base/kube/objects.ts';
 import { formatWorkflowExpression } from '../../src/config/inputs/input-definition.ts';
 import { tellsMoreThanRouter } from '../../src/front-ends/cli/init/choose-metrics.ts';
 import { withLastAppliedAnnotation } from '../../src/releases/whole-release/objects/apply.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { withValueAtPath } from '../../src/base/kube/objects/workloads.ts';
+import { withValueAtPath } from '../../src/base/kube/workloads.ts';
 import type { UnknownRecord } from '../../src/base/util/shape.ts';
 import { createSecretMasker } from '../../src/config/secrets/masker.ts';
 import { runInit } from '../../src/front-ends/cli/init/init.ts';

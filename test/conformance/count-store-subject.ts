@@ -3,7 +3,8 @@ import { createAuthenticators } from '../../src/adapters/providers/auth/index.ts
 import { createMetricsProvider, type MetricsProviderOptions } from '../../src/adapters/providers/index.ts';
 import { METRICS_VENDORS } from '../../src/adapters/providers/vendors/index.ts';
 import type { Finding } from '../../src/base/findings/finding.ts';
-import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import { POD } from '../../src/base/kube/objects.ts';
+import { createListRef } from '../../src/base/kube/refs.ts';
 import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
 import type { Spec } from '../../src/base/model/spec.ts';
 import type { Http, HttpOptions } from '../../src/base/ports/http.ts';

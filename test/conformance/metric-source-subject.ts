@@ -1,4 +1,5 @@
-import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import { POD } from '../../src/base/kube/objects.ts';
+import { createListRef } from '../../src/base/kube/refs.ts';
 import type { MetricEndpoint } from '../../src/base/model/endpoint.ts';
 import type { BoundQuery, Sample } from '../../src/base/model/sample.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../../src/base/ports/metrics-provider.ts';

@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { createPrometheusProvider } from '../../src/adapters/providers/prometheus/index.ts';
 import { createHttpClient } from '../../src/adapters/system/http/http.ts';
-import { createListRef, POD } from '../../src/base/kube/objects/objects.ts';
+import { POD } from '../../src/base/kube/objects.ts';
+import { createListRef } from '../../src/base/kube/refs.ts';
 import type { BoundQuery, BucketSeries, Sample, Series } from '../../src/base/model/sample.ts';
 import type { MetricsProvider } from '../../src/base/ports/metrics-provider.ts';
 

@@ -1,6 +1,7 @@
 import { routers } from '../../src/adapters/routers/index.ts';
-import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../src/base/kube/refs.ts';
 import type { BasisPoints } from '../../src/base/util/units.ts';
 import { buildRouterTarget } from '../unit/adapters/routers/routes.ts';
 import { createRouterDriver, removeFencingTokens } from './router-fixture.ts';
@@ -35,7 +36,7 @@ export const simulateRouteRelease = (
   const router = routers.find((candidate) => candidate.name === name);
   if (router === undefined) throw new Error(`there is no router ${name}`);
   const target = buildRouterTarget([route], { router: name });
-  const guard = createRolloutFencingTokens('shop', 'checkout', 'token', 'r-1');
+  const guard = createFencingGuard('shop', 'checkout', 'token', 'r-1');
   const driver = createRouterDriver({ router, target, written: [route] }, guard);
   const before = createClusterSnapshot(entries);
   const captureStage = (label: string, weight: BasisPoints, world: ClusterSnapshot): RouteStage => ({

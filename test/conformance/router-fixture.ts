@@ -2,15 +2,12 @@ import type fc from 'fast-check';
 import { expect } from 'vitest';
 import type { RuleId } from '../../src/base/findings/catalog/index.ts';
 import type { Finding } from '../../src/base/findings/finding.ts';
-import {
-  ANNOTATION_PREFIX,
-  type FencingGuard,
-  getFencingTokenField,
-} from '../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../src/base/kube/objects/objects.ts';
+import { ANNOTATION_PREFIX, type FencingGuard, getFencingTokenField } from '../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject, WriteRequest } from '../../src/base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../src/base/kube/refs.ts';
 import type { ReasonCode } from '../../src/base/model/reason.ts';
 import type { Target } from '../../src/base/model/target.ts';
-import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../src/base/ports/traffic-router.ts';
 import type { BasisPoints, Json } from '../../src/base/util/units.ts';
 import type { SecondBackendEffects } from './router-one-backend.ts';
@@ -117,7 +114,7 @@ export const createRouterDriver = (
       });
     }, world);
   const planWeight = (world: ClusterSnapshot, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
-    const result = router.planTraffic(readCache(world), target, buildTrafficSplitFromWeight(weight), guard, original);
+    const result = router.planTraffic(readCache(world), target, toTrafficSplit(weight), guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };

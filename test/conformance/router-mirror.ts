@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
-import type { ObjectRef } from '../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../src/base/kube/fencing-tokens.ts';
+import type { ObjectRef } from '../../src/base/kube/refs.ts';
 import type { Target } from '../../src/base/model/target.ts';
 import type { Traffic } from '../../src/base/model/traffic.ts';
 import type { Json } from '../../src/base/util/units.ts';
@@ -20,7 +20,7 @@ export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
   const { router, world, weights, written } = fixture;
   const target: Target = { ...fixture.target, mirrors: true };
   const onWrite = createValidatingWriteHook(fixture);
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ ...fixture, target }, guard);
   const userRefs: readonly ObjectRef[] = fixture.kept ?? written;
   const [firstWeight = 0] = weights;

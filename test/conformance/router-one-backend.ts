@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/base/kube/fencing-tokens.ts';
 import {
   buildFindingMatcher,
   createRouterDriver,
@@ -61,7 +61,7 @@ export const defineSecondBackendTests = (fixture: RouterFixture): void => {
 const defineBackendSettingTests = (fixture: RouterFixture, settings: SecondBackendEffects): void => {
   const { router, target, weights } = fixture;
   const { service, canaryService } = target;
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver(fixture, guard);
   const listFindings = (world: ClusterSnapshot, severity: 'error' | 'warning') =>
     router.check(driver.read(world), target).filter((finding) => finding.severity === severity);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
-import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../src/base/kube/fencing-tokens.ts';
+import type { WriteRequest } from '../../src/base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../src/base/kube/refs.ts';
 import type { Target } from '../../src/base/model/target.ts';
 import type { HeaderRouting, Traffic } from '../../src/base/model/traffic.ts';
 import type { Json } from '../../src/base/util/units.ts';
@@ -47,7 +48,7 @@ const defineHeaderRoutingTests = (
         : { headerRouting, pod: router.preview?.supportsPreviewPod === true ? PREVIEW_POD : null },
   };
   const onWrite = createValidatingWriteHook(fixture);
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ ...fixture, target }, guard);
   const createdRefs: readonly ObjectRef[] = router.listCreatedObjects?.(target) ?? [];
   const userRefs: readonly ObjectRef[] = kept ?? written;
@@ -247,7 +248,7 @@ export const defineRouterPreviewTests = (fixture: RouterFixture): void => {
   const { router, target, world } = fixture;
   if (router.preview === undefined) return;
   const previewPod = router.preview.supportsPreviewPod ? PREVIEW_POD : null;
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   for (const headerRouting of ROUTINGS) {
     if (
       headerRouting.pattern !== undefined &&

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../src/base/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../src/base/kube/fencing-tokens.ts';
 import type { Target } from '../../src/base/model/target.ts';
-import { buildTrafficSplitFromWeight, type Traffic } from '../../src/base/model/traffic.ts';
+import { type Traffic, toTrafficSplit } from '../../src/base/model/traffic.ts';
 import type { Json } from '../../src/base/util/units.ts';
 import {
   createRouterDriver,
@@ -16,7 +16,7 @@ import { applyRequestsOrThrow, type ClusterSnapshot, tryApplyRequest } from './w
 export const TEST_STICKY_COOKIE = { name: 'canary-0123456789', maxAge: 90_000 } as const;
 
 export const buildStickyTraffic = (canary: number): Traffic => ({
-  ...buildTrafficSplitFromWeight(canary),
+  ...toTrafficSplit(canary),
   sticky: true,
 });
 
@@ -26,7 +26,7 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
   if (router.sticky === undefined) return;
   const target: Target = { ...fixture.target, sticky: TEST_STICKY_COOKIE };
   const onWrite = createValidatingWriteHook(fixture);
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ ...fixture, target }, guard);
   const [firstWeight = 0, secondWeight = 0] = weights;
   const listErrorRules = (snapshot: ClusterSnapshot): readonly string[] =>
@@ -70,11 +70,11 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
       runOnValidSnapshots((started, original) => {
         let snapshot = started;
         for (const traffic of [
-          buildTrafficSplitFromWeight(0),
+          toTrafficSplit(0),
           buildStickyTraffic(firstWeight),
           buildStickyTraffic(secondWeight),
-          buildTrafficSplitFromWeight(10_000),
-          buildTrafficSplitFromWeight(firstWeight),
+          toTrafficSplit(10_000),
+          toTrafficSplit(firstWeight),
         ]) {
           snapshot = setTraffic(snapshot, traffic, original);
           expect(readTraffic(snapshot, original)).toEqual(traffic);
@@ -87,16 +87,16 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
 
     test("ends sticky sessions on rollback, and with the watchdog's patch from before the first weight", () =>
       runOnValidSnapshots((started, original) => {
-        const entered = setTraffic(started, buildTrafficSplitFromWeight(0), original);
+        const entered = setTraffic(started, toTrafficSplit(0), original);
         const deferredRollback = router.planDeferredRollback(driver.read(entered), target, guard);
         const split = setTraffic(entered, buildStickyTraffic(firstWeight), original);
-        for (const snapshot of [split, setTraffic(split, buildTrafficSplitFromWeight(10_000), original)]) {
+        for (const snapshot of [split, setTraffic(split, toTrafficSplit(10_000), original)]) {
           for (const requests of [
             deferredRollback,
             router.planRollback(driver.read(snapshot), target, guard, original),
           ]) {
             const rolledBack = applyRequestsOrThrow(snapshot, requests, onWrite);
-            expect(readTraffic(rolledBack, original)).toEqual(buildTrafficSplitFromWeight(0));
+            expect(readTraffic(rolledBack, original)).toEqual(toTrafficSplit(0));
             expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
             const committed = removeFencingTokens(snapshot, written, [guard.rollbackPatch.key]);
             for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
@@ -111,7 +111,7 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
         for (const end of [
           snapshot,
           driver.back(snapshot, original),
-          setTraffic(snapshot, buildTrafficSplitFromWeight(0), original),
+          setTraffic(snapshot, toTrafficSplit(0), original),
         ]) {
           const restored = driver.restore(end, original);
           expect(getRestorableContent(restored, refs)).toEqual(getRestorableContent(initial, refs));
@@ -123,9 +123,7 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
       runOnValidSnapshots((started, original) => {
         const getVerificationKind = (snapshot: ClusterSnapshot): string =>
           router.verify(driver.read(fixture.settle(snapshot)), target, buildStickyTraffic(firstWeight), original).kind;
-        expect(getVerificationKind(setTraffic(started, buildTrafficSplitFromWeight(firstWeight), original))).toBe(
-          'pending',
-        );
+        expect(getVerificationKind(setTraffic(started, toTrafficSplit(firstWeight), original))).toBe('pending');
         expect(getVerificationKind(setTraffic(started, buildStickyTraffic(firstWeight), original))).toBe('reached');
       }));
   });

@@ -1,11 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { RuleId } from '../../src/base/findings/catalog/index.ts';
-import { createRolloutFencingTokens, readFencingToken } from '../../src/base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../src/base/kube/objects/managed.ts';
-import { type ObjectRef, toCacheKey, type WriteRequest } from '../../src/base/kube/objects/objects.ts';
+import { createFencingGuard, readFencingToken } from '../../src/base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../src/base/kube/managed.ts';
+import type { WriteRequest } from '../../src/base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../src/base/kube/refs.ts';
 import type { ReasonCode } from '../../src/base/model/reason.ts';
-import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../src/base/ports/traffic-router.ts';
 import { asArray, asRecord } from '../../src/base/util/shape.ts';
 import type { BasisPoints, Json } from '../../src/base/util/units.ts';
@@ -37,7 +38,7 @@ import {
 const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly ObjectRef[]): void => {
   const { router, target, written, world, weights } = fixture;
   const onWrite = createValidatingWriteHook(fixture);
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver(fixture, guard);
   const [firstWeight = 0] = weights;
   const filterCreateRequests = (requests: readonly WriteRequest[]) => requests.filter(({ verb }) => verb === 'create');
@@ -160,7 +161,7 @@ const REASON_CODE_BY_RULE: Partial<Record<RuleId, ReasonCode>> = {
 /** Defines the tests of the routes that a router must reject before the first write, and of its declared limits. */
 const defineRouteRejectionTests = (fixture: RouterFixture): void => {
   const { router, target, world, weights } = fixture;
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver(fixture, guard);
   const [firstWeight = 0] = weights;
 
@@ -180,11 +181,11 @@ const defineRouteRejectionTests = (fixture: RouterFixture): void => {
 
       expect(() => {
         router.readTraffic(cache, target, original);
-        router.planTraffic(cache, target, buildTrafficSplitFromWeight(firstWeight), guard, original);
+        router.planTraffic(cache, target, toTrafficSplit(firstWeight), guard, original);
         router.planRollback(cache, target, guard, original);
         router.planDeferredRollback(cache, target, guard);
         router.restore(cache, target, original, guard);
-        router.verify(cache, target, buildTrafficSplitFromWeight(firstWeight), original);
+        router.verify(cache, target, toTrafficSplit(firstWeight), original);
         router.listWrittenFields(cache, target);
         router.settleMs?.(cache, target);
       }).not.toThrow();
@@ -208,13 +209,7 @@ const defineRouteRejectionTests = (fixture: RouterFixture): void => {
     test('plans 100% canary traffic only if its capabilities include `allTraffic`', () => {
       const { world: snapshot, original } = driver.start(world);
 
-      const result = router.planTraffic(
-        driver.read(snapshot),
-        target,
-        buildTrafficSplitFromWeight(10_000),
-        guard,
-        original,
-      );
+      const result = router.planTraffic(driver.read(snapshot), target, toTrafficSplit(10_000), guard, original);
 
       expect(result.ok).toBe(router.capabilities.supportsAllTraffic);
     });
@@ -241,7 +236,7 @@ const withNonNumericWeights = (body: unknown): readonly unknown[] =>
 export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
   const { router, target, written, kept, world, weights, refuse } = fixture;
   const onWrite = createValidatingWriteHook(fixture);
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver(fixture, guard);
   const [firstWeight = 0, secondWeight = 0] = weights;
   const lastWeight = weights.at(-1) ?? 0;
@@ -560,13 +555,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
 
         expect(driver.share(rolledBack, original)).toBe(0);
         expect(() =>
-          router.planTraffic(
-            driver.read(snapshot),
-            target,
-            buildTrafficSplitFromWeight(secondWeight),
-            guard,
-            corruptOriginal,
-          ),
+          router.planTraffic(driver.read(snapshot), target, toTrafficSplit(secondWeight), guard, corruptOriginal),
         ).not.toThrow();
         expectNeverEmpty(driver.restore(rolledBack, corruptOriginal));
       });
@@ -600,7 +589,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
 
     describe('verifying a weight', () => {
       const verifyWeight = (snapshot: ClusterSnapshot, weight: BasisPoints, original: Json) =>
-        router.verify(driver.read(snapshot), target, buildTrafficSplitFromWeight(weight), original);
+        router.verify(driver.read(snapshot), target, toTrafficSplit(weight), original);
 
       test('reports `pending` until the weight is written', () => {
         const { world: snapshot, original } = driver.start(world);

@@ -1,13 +1,6 @@
 import { expect, test } from 'vitest';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestAbsentOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../src/base/kube/objects/json-patch.ts';
-import { createObjectRef } from '../../src/base/kube/objects/objects.ts';
+import { JsonPatch, type PatchOperation } from '../../src/base/kube/json-patch.ts';
+import { createObjectRef } from '../../src/base/kube/refs.ts';
 import { createValidatingWriteHook } from './router-fixture.ts';
 import { applyRequestsOrThrow, type ClusterSnapshot, createClusterSnapshot } from './world.ts';
 
@@ -26,21 +19,21 @@ const snapshot: ClusterSnapshot = createClusterSnapshot([
 const buildPatchAttempt =
   (...operations: readonly PatchOperation[]) =>
   () =>
-    applyRequestsOrThrow(snapshot, [buildJsonPatchRequest(routeRef, operations)]);
+    applyRequestsOrThrow(snapshot, [JsonPatch.request(routeRef, operations)]);
 
 test('names the failing operation and the actual value when a JSON Patch is rejected', () => {
-  const passingTest = buildTestOperation('/spec/backends/0/name', 'search');
+  const passingTest = JsonPatch.test('/spec/backends/0/name', 'search');
 
-  expect(buildPatchAttempt(passingTest, buildTestOperation('/spec/backends/0/name', 'checkout'))).toThrow(
+  expect(buildPatchAttempt(passingTest, JsonPatch.test('/spec/backends/0/name', 'checkout'))).toThrow(
     'patch refused: the test of /spec/backends/0/name does not hold: there is "search", and not "checkout"',
   );
-  expect(buildPatchAttempt(passingTest, buildTestAbsentOperation('/metadata/annotations/a~1b'))).toThrow(
+  expect(buildPatchAttempt(passingTest, JsonPatch.testAbsent('/metadata/annotations/a~1b'))).toThrow(
     'there is "1", and not null',
   );
-  expect(buildPatchAttempt(passingTest, buildRemoveOperation('/spec/weight'))).toThrow(
+  expect(buildPatchAttempt(passingTest, JsonPatch.remove('/spec/weight'))).toThrow(
     'remove has no place at /spec/weight: there is nothing',
   );
-  expect(buildPatchAttempt(passingTest, buildAddOperation('/spec/rules/0/name', 'x'))).toThrow(
+  expect(buildPatchAttempt(passingTest, JsonPatch.add('/spec/rules/0/name', 'x'))).toThrow(
     'add has no place at /spec/rules/0/name',
   );
 });
@@ -49,6 +42,6 @@ test('throws if the API server accepts a write that the controller would reject'
   const onWrite = createValidatingWriteHook({ faults: () => ['the sum is 99'] });
 
   expect(() =>
-    applyRequestsOrThrow(snapshot, [buildJsonPatchRequest(routeRef, [buildAddOperation('/spec/weight', 99)])], onWrite),
+    applyRequestsOrThrow(snapshot, [JsonPatch.request(routeRef, [JsonPatch.add('/spec/weight', 99)])], onWrite),
   ).toThrow('Route would be refused: the sum is 99');
 });

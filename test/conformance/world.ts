@@ -1,12 +1,5 @@
-import {
-  isListRef,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type ReadRef,
-  toCacheKey,
-  type WriteRequest,
-} from '../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache, type WriteRequest } from '../../src/base/kube/objects.ts';
+import { isListRef, type ObjectRef, type ReadRef, toCacheKey } from '../../src/base/kube/refs.ts';
 import { toCanonicalJson } from '../../src/base/util/shape.ts';
 import { applyJsonPatchLikeApiServer } from '../fakes/json-patch.ts';
 
@@ -40,25 +33,26 @@ const matchesLabelSelector = (object: KubeObject, selector: string): boolean =>
     });
 
 /** Builds an object cache from the objects and lists that the router asked to read. */
-export const readSnapshotIntoCache = (snapshot: ClusterSnapshot, reads: readonly ReadRef[]): ObjectCache => ({
-  objects: new Map(
-    reads.filter((ref) => !isListRef(ref)).map((ref) => [toCacheKey(ref), snapshot.get(toCacheKey(ref)) ?? null]),
-  ),
-  lists: new Map(
-    reads
-      .filter(isListRef)
-      .map((ref) => [
-        toCacheKey(ref),
-        [...snapshot.values()].filter(
-          (object) =>
-            object.apiVersion === ref.apiVersion &&
-            object.kind === ref.kind &&
-            object.metadata.namespace === ref.namespace &&
-            matchesLabelSelector(object, ref.labelSelector),
-        ),
-      ]),
-  ),
-});
+export const readSnapshotIntoCache = (snapshot: ClusterSnapshot, reads: readonly ReadRef[]): ObjectCache =>
+  new ObjectCache({
+    objects: new Map(
+      reads.filter((ref) => !isListRef(ref)).map((ref) => [toCacheKey(ref), snapshot.get(toCacheKey(ref)) ?? null]),
+    ),
+    lists: new Map(
+      reads
+        .filter(isListRef)
+        .map((ref) => [
+          toCacheKey(ref),
+          [...snapshot.values()].filter(
+            (object) =>
+              object.apiVersion === ref.apiVersion &&
+              object.kind === ref.kind &&
+              object.metadata.namespace === ref.namespace &&
+              matchesLabelSelector(object, ref.labelSelector),
+          ),
+        ]),
+    ),
+  });
 
 /** Updates an object. Every write increments its resourceVersion, and a changed spec also increments its generation. */
 export const withUpdatedObject = (

@@ -12,13 +12,14 @@ const GROUPS = [['base'], ['core'], ['report'], ['config'], ['preflight'], ['ada
 
 // The layers within those folders, from the bottom. A folder may import only from lower layers, and not from other
 // folders in its own layer.
-const MODEL = ['base/findings', 'base/kube/objects', 'base/promql', 'base/model'];
+const MODEL = ['base/findings', 'base/kube', 'base/promql', 'base/model'];
 const LAYERS: readonly (readonly string[])[] = [
   ['base/util'],
   // These four folders refer to each other's types, and count as one.
   MODEL,
-  ['base/ports', 'base/stored', 'base/kube/kubeconfig', 'base/kube/manifests'],
+  ['base/ports', 'base/kubeconfig', 'base/kube/manifests'],
   ['base/calls', 'core/analysis', 'core/workloads'],
+  ['base/stored'],
   ['core/rollout/machine'],
   ['core/rollout/reconciler'],
   ['core/rollout'],
@@ -54,12 +55,12 @@ const FORBIDDEN_IMPORTS: Readonly<Record<string, RegExp>> = {
 const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
   '@actions/core': ['front-ends/action', 'adapters/github'],
   '@actions/github': ['adapters/github'],
-  '@kubernetes/client-node': ['base/kube/kubeconfig'],
+  '@kubernetes/client-node': ['base/kubeconfig'],
   'node-fetch': ['adapters/system'],
   hpagent: ['adapters/system'],
   // Only reads are retried here. The reconciler retries writes, after a fresh read.
   'p-retry': ['adapters/system', 'adapters/cluster'],
-  yaml: ['config', 'config/migrate', 'base/kube/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
+  yaml: ['config', 'config/migrate', 'base/kubeconfig', 'base/kube/manifests', 'front-ends/cli'],
   zod: [
     'base/model',
     'adapters/state',
@@ -80,7 +81,7 @@ const FOLDERS_BY_LIBRARY: Readonly<Record<string, readonly string[]>> = {
 
 // These folders may use a library only with `import type`, so that it is not loaded.
 const FOLDERS_BY_TYPE_LIBRARY: Readonly<Record<string, readonly string[]>> = {
-  '@kubernetes/client-node': ['base/kube/objects'],
+  '@kubernetes/client-node': ['base/kube'],
   '@lezer/common': ['base/promql', 'config'],
 };
 

@@ -3,7 +3,7 @@ import { PRESET_NAMES } from '../../src/adapters/providers/presets/index.ts';
 import { METRICS_VENDORS } from '../../src/adapters/providers/vendors/index.ts';
 import { routeKinds } from '../../src/adapters/routers/index.ts';
 import { formatFindingWithPosition } from '../../src/base/findings/position.ts';
-import { getApiGroup } from '../../src/base/kube/objects/objects.ts';
+import { getApiGroup } from '../../src/base/kube/objects.ts';
 import { parseConfigToSpec } from '../../src/config/read.ts';
 import {
   asYamlMap,

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { routers } from '../../src/adapters/routers/index.ts';
-import { createObjectRef } from '../../src/base/kube/objects/objects.ts';
-import type { ManagingTool } from '../../src/base/kube/objects/owner.ts';
+import { ObjectCache } from '../../src/base/kube/objects.ts';
+import type { ManagingTool } from '../../src/base/kube/owner.ts';
+import { createObjectRef } from '../../src/base/kube/refs.ts';
 import { buildGitOpsIgnoreSnippet } from '../../src/preflight/rules/gitops/ignore-snippets.ts';
 import { buildThreeStepPlan } from '../unit/core/rollout/plan.ts';
 
@@ -66,7 +67,7 @@ describe(PAGE, () => {
     const key = `${ROUTE.apiVersion}/${ROUTE.kind}/shop/checkout`;
     const { target: planTarget } = buildThreeStepPlan();
     const target = { ...planTarget, service: 'checkout', canaryService: 'checkout-canary', routes: [ROUTE] };
-    const cache = { objects: new Map([[key, route]]), lists: new Map() };
+    const cache = new ObjectCache({ objects: new Map([[key, route]]), lists: new Map() });
     const fields = routers
       .filter(({ kinds }) => kinds.some(({ kind }) => kind === ROUTE.kind))
       .map((router) => router.listWrittenFields(cache, target)[key]);

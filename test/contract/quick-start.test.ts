@@ -1,7 +1,7 @@
 // Checks that the snippets that a reader copies from the docs work unchanged.
 import { describe, expect, test } from 'vitest';
 import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
-import { loadKubeconfig } from '../../src/base/kube/kubeconfig/load.ts';
+import { loadKubeconfig } from '../../src/base/kubeconfig/load.ts';
 import {
   asYamlList,
   asYamlMap,

@@ -3,7 +3,7 @@ import { findRouterDocs } from '../../scripts/doc-sections.ts';
 import { listImportSpecifiers, listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.ts';
 import { routeKinds, routers } from '../../src/adapters/routers/index.ts';
 import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../src/adapters/routers/unsupported.ts';
-import { getApiGroup } from '../../src/base/kube/objects/objects.ts';
+import { getApiGroup } from '../../src/base/kube/objects.ts';
 import { asRecord } from '../../src/base/util/shape.ts';
 import { readRouteInputEntries } from '../../src/config/release/routes.ts';
 import { createInputTree } from '../../src/config/text/tree.ts';

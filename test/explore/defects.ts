@@ -54,7 +54,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the analysis always passes',
     file: 'src/core/rollout/machine/metrics.ts',
-    find: 'verdict: applyPresetChecksToVerdict(rollout, spec, metric, withErrors) }',
+    find: 'verdict: applyPresetChecks(rollout, spec, metric, withErrors) }',
     put: "verdict: { kind: 'pass', evidenceScore: byName.size, explanation: '' } }",
   },
   {
@@ -72,8 +72,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'weights are never verified',
     file: 'src/core/rollout/machine/phases/progressing.ts',
-    find: 'if (isTrafficSplitByRouter(rollout)) return describeWeightVerificationWait(rollout, now);',
-    put: 'if (isTrafficSplitByRouter(rollout)) return describeWaitForApiWrite(rollout);',
+    find: 'if (isSplitByRouter(rollout)) return describeWeightWait(rollout, now);',
+    put: 'if (isSplitByRouter(rollout)) return describeWriteWait(rollout);',
   },
   {
     name: 'a weight is not held',
@@ -198,8 +198,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the wrong weights are restored',
     file: 'src/adapters/routers/base/weighted/restore.ts',
-    find: 'return [buildAddOperation(backend.weightPointer, written)];',
-    put: 'return [buildAddOperation(backend.weightPointer, written + 1)];',
+    find: 'return [JsonPatch.add(backend.weightPointer, written)];',
+    put: 'return [JsonPatch.add(backend.weightPointer, written + 1)];',
   },
   {
     name: 'failures are not counted',

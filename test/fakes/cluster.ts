@@ -1,5 +1,6 @@
-import type { KubeObject, ListRef, ObjectRef, WriteRequest } from '../../src/base/kube/objects/objects.ts';
-import { toCacheKey } from '../../src/base/kube/objects/objects.ts';
+import type { KubeObject, WriteRequest } from '../../src/base/kube/objects.ts';
+import type { ListRef, ObjectRef } from '../../src/base/kube/refs.ts';
+import { toCacheKey } from '../../src/base/kube/refs.ts';
 import type {
   AccessReviewRequest,
   CallProblem,

@@ -2,7 +2,7 @@ import { createConfigFinding } from '../../src/base/findings/position.ts';
 import type { JournalEntry } from '../../src/base/model/journal.ts';
 import type { RunOutcome } from '../../src/base/model/outcome.ts';
 import type { Rollout } from '../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../src/base/model/traffic.ts';
 import { updateRollout } from '../../src/base/model/update-rollout.ts';
 import type { PodNote } from '../../src/base/ports/reporter.ts';
 import { FIRST_RELEASE_FIXTURES } from './first-release-fixtures.ts';
@@ -61,8 +61,8 @@ const failedErrorMetric = buildErrorStepMetric([31, 1204], [4, 4811], {
 });
 
 const rolledBackTraffic = {
-  desired: buildTrafficSplitFromWeight(0),
-  verified: buildTrafficSplitFromWeight(0),
+  desired: toTrafficSplit(0),
+  verified: toTrafficSplit(0),
   verificationLevel: 'V1',
   firstTrafficAt: toEpochMs('10:02:10'),
   rollbackSentAt: toEpochMs('10:04:24') + 450,
@@ -260,8 +260,8 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         metric: null,
       },
       traffic: {
-        desired: buildTrafficSplitFromWeight(10_000),
-        verified: buildTrafficSplitFromWeight(10_000),
+        desired: toTrafficSplit(10_000),
+        verified: toTrafficSplit(10_000),
       },
       observation: buildTestObservation({
         stable: {

@@ -1,6 +1,8 @@
+import type { RequestCounts } from '../../src/base/model/metric.ts';
+import type { Observation } from '../../src/base/model/observation.ts';
 import type { Plan } from '../../src/base/model/plan.ts';
-import type { Observation, RequestCounts, Rollout, StepMetric, StepRecord } from '../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../src/base/model/traffic.ts';
+import type { Rollout, StepMetric, StepRecord } from '../../src/base/model/rollout.ts';
+import { toTrafficSplit } from '../../src/base/model/traffic.ts';
 import type { RolloutChanges } from '../../src/base/model/update-rollout.ts';
 import { updateRollout } from '../../src/base/model/update-rollout.ts';
 import { formatRate } from '../../src/base/util/format.ts';
@@ -196,8 +198,8 @@ export const buildStepRecord = (weight: number, start: string, changes: Partial<
 
 export const buildTestObservation = (changes: Partial<Observation> = {}): Observation => ({
   at: toEpochMs('10:08:00'),
-  desiredTraffic: buildTrafficSplitFromWeight(0),
-  traffic: buildTrafficSplitFromWeight(0),
+  desiredTraffic: toTrafficSplit(0),
+  traffic: toTrafficSplit(0),
   trafficProblem: null,
   changedBy: null,
   hasDesiredTraffic: true,
@@ -237,7 +239,7 @@ export const buildTestRollout = (changes: RolloutChanges = {}): Rollout => {
     buildStepRecord(1000, '10:03:12'),
     buildStepRecord(2000, '10:04:14', { endedAt: null, heldMs: 24_300, verdict: 'running' }),
   ];
-  const desiredTraffic = buildTrafficSplitFromWeight(steps.at(-1)?.weight ?? 0);
+  const desiredTraffic = toTrafficSplit(steps.at(-1)?.weight ?? 0);
   const initialRollout = createInitialRollout(plan, toEpochMs('10:02:00'));
   return updateRollout(
     initialRollout,

@@ -11,7 +11,7 @@ import {
   SERVED_DEPLOYMENT_REF,
   startDeploymentApiServer,
 } from '../unit/adapters/state/one-deployment.ts';
-import { buildTestKubeconfig, createTestClusterClient } from '../unit/base/kube/kubeconfig/fixtures.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../unit/base/kubeconfig/fixtures.ts';
 import { startTestHttpProxy } from './http/server.ts';
 
 const cleanups: (() => unknown)[] = [];

@@ -1,16 +1,10 @@
 import type { Finding } from '../../base/findings/finding.ts';
-import { quoteNameIfPrintable } from '../../base/kube/kubeconfig/context.ts';
-import type { KubeconfigProblem } from '../../base/kube/kubeconfig/document.ts';
-import { type LoadedKubeconfig, loadKubeconfig } from '../../base/kube/kubeconfig/load.ts';
-import { toGoEscapedJson } from '../../base/kube/objects/json-patch.ts';
-import {
-  isListRef,
-  type KubeObject,
-  type ListRef,
-  type Metadata,
-  type ReadRef,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
+import { toGoEscapedJson } from '../../base/kube/json-patch.ts';
+import type { KubeObject, Metadata, WriteRequest } from '../../base/kube/objects.ts';
+import { isListRef, type ListRef, type ReadRef } from '../../base/kube/refs.ts';
+import { quoteNameIfPrintable } from '../../base/kubeconfig/context.ts';
+import type { KubeconfigProblem } from '../../base/kubeconfig/document.ts';
+import { type LoadedKubeconfig, loadKubeconfig } from '../../base/kubeconfig/load.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import { asRecord, asString } from '../../base/util/shape.ts';
 import { type Json, ok, type Result } from '../../base/util/units.ts';

@@ -3,10 +3,10 @@ import { spawn, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { RequestOptions } from 'node:https';
-import type { ProcessEnvironment } from '../../base/kube/kubeconfig/files.ts';
-import { type LoadedKubeconfig, OWN_AUTH_PROVIDER } from '../../base/kube/kubeconfig/load.ts';
-import { decodeTextFile } from '../../base/kube/kubeconfig/text.ts';
-import type { RenewableCredential } from '../../base/kube/kubeconfig/user.ts';
+import type { ProcessEnvironment } from '../../base/kubeconfig/files.ts';
+import { type LoadedKubeconfig, OWN_AUTH_PROVIDER } from '../../base/kubeconfig/load.ts';
+import { decodeTextFile } from '../../base/kubeconfig/text.ts';
+import type { RenewableCredential } from '../../base/kubeconfig/user.ts';
 
 /** A credential plugin that runs for this long is assumed to be hung or waiting for user input. */
 const PLUGIN_TIMEOUT_MS = 30_000;

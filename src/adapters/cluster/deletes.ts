@@ -1,7 +1,7 @@
 // Wraps the cluster client so that it logs each delete, and refuses a delete without a UID precondition. The
 // precondition prevents deleting a newer object with the same name. Dry runs are exempt.
 
-import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { Cluster } from '../../base/ports/cluster.ts';
 import { asRecord, asString } from '../../base/util/shape.ts';
 

@@ -1,6 +1,7 @@
 // Discovers the API versions and kinds that the cluster serves.
 
-import { getApiGroup, type ResourceKind } from '../../base/kube/objects/objects.ts';
+import { getApiGroup } from '../../base/kube/objects.ts';
+import type { ResourceKind } from '../../base/kube/refs.ts';
 import type { CallResult, ServedKind } from '../../base/ports/cluster.ts';
 import { isRecord, type UnknownRecord } from '../../base/util/shape.ts';
 import { buildGroupDiscoveryPath, buildVersionDiscoveryPath } from './paths.ts';

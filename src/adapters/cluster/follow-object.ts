@@ -1,4 +1,5 @@
-import { createListRef, type KubeObject, type ObjectRef } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { createListRef, type ObjectRef } from '../../base/kube/refs.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Cluster, WatchEvent } from '../../base/ports/cluster.ts';
 import type { Ms } from '../../base/util/units.ts';

@@ -1,4 +1,4 @@
-import type { ListRef, ObjectRef, ResourceKind } from '../../base/kube/objects/objects.ts';
+import type { ListRef, ObjectRef, ResourceKind } from '../../base/kube/refs.ts';
 
 type Query = Readonly<Record<string, string | number | null>>;
 

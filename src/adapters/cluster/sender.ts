@@ -1,6 +1,6 @@
-import { listKubeconfigCredentials } from '../../base/kube/kubeconfig/credentials.ts';
-import type { KubeconfigProblem } from '../../base/kube/kubeconfig/document.ts';
-import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../../base/kube/kubeconfig/load.ts';
+import { listKubeconfigCredentials } from '../../base/kubeconfig/credentials.ts';
+import type { KubeconfigProblem } from '../../base/kubeconfig/document.ts';
+import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../../base/kubeconfig/load.ts';
 import type { LocalFault } from '../../base/ports/cluster.ts';
 import { readJwtExpiry } from '../../base/util/jwt.ts';
 import { createSecretRedactor } from '../../base/util/redact.ts';

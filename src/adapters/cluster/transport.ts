@@ -2,7 +2,7 @@
 
 import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http';
 import { type RequestOptions, request as requestHttps } from 'node:https';
-import type { LoadedKubeconfig } from '../../base/kube/kubeconfig/load.ts';
+import type { LoadedKubeconfig } from '../../base/kubeconfig/load.ts';
 import type { LocalFault } from '../../base/ports/cluster.ts';
 import { parseRetryAfter } from '../../base/util/retry-after.ts';
 import { CredentialError } from './credentials.ts';

@@ -1,7 +1,8 @@
 // Streams the events of a Kubernetes watch.
 
 import type { IncomingMessage } from 'node:http';
-import type { KubeObject, ListRef } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import type { ListRef } from '../../base/kube/refs.ts';
 import type { WatchEvent } from '../../base/ports/cluster.ts';
 import { parseJson } from '../../base/util/shape.ts';
 import { buildListPath } from './paths.ts';

@@ -6,10 +6,10 @@ import {
   type InlineText,
   inlineCode,
   inlineLink,
+  inlineMessage,
   inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  messageToInlineText,
+  joinInline,
+  toMarkdown,
 } from '../../report/inline.ts';
 import { createGitHubErrorTracker, type GitHubClient } from './client.ts';
 import type { RunContext } from './context.ts';
@@ -108,7 +108,7 @@ interface CommandRequest {
  * the workflow in a loop.
  */
 const buildReplyComment = (outcome: RunOutcome, request: CommandRequest, now: Ms): string | null => {
-  if (outcome.kind === 'rejected') return inlineTextToMarkdown(formatRefusalReply(outcome.reason.text, request));
+  if (outcome.kind === 'rejected') return toMarkdown(formatRefusalReply(outcome.reason.text, request));
   if (outcome.kind !== 'accepted' || request.command !== 'status') return null;
   return renderPullRequestComment(outcome, {
     now,
@@ -132,12 +132,12 @@ const formatRefusalReply = (why: string, { command, context, cluster }: CommandR
 /** Turns the current workflow's URL in a message into a link. Any other URL stays plain text. */
 const withWorkflowLink = (text: string, url: string | null): InlineText => {
   const sentence = text.replace(/\.$/, '');
-  if (url === null || !sentence.includes(url)) return messageToInlineText(sentence);
-  return joinInlineText(
+  if (url === null || !sentence.includes(url)) return inlineMessage(sentence);
+  return joinInline(
     sentence
       .split(url)
       .flatMap((part, index) =>
-        index === 0 ? [messageToInlineText(part)] : [inlineLink('this workflow', url), messageToInlineText(part)],
+        index === 0 ? [inlineMessage(part)] : [inlineLink('this workflow', url), inlineMessage(part)],
       ),
     '',
   );

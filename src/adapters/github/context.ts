@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { computeShortHash } from '../../base/kube/objects/fencing-tokens.ts';
+import { computeShortHash } from '../../base/kube/fencing-tokens.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import { pickWorkflowRunAttemptFields, type RunAttempt, type RunOrder } from '../../base/model/run-order.ts';
 import type { EnvironmentVariables } from '../../base/ports/host.ts';

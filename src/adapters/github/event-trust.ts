@@ -116,11 +116,5 @@ const classifyUpstreamRunSender = (run: unknown): EventSender => {
   const eventDescription = isLongChain
     ? 'the event that started this chain of runs'
     : `\`${event}\`, which started the previous run`;
-  return {
-    kind: 'anybody',
-    eventDescription,
-    user,
-    mayBeFork: EVENTS_THAT_HIDE_FORKS.has(event),
-    isLongChain,
-  };
+  return { kind: 'anybody', eventDescription, user, mayBeFork: EVENTS_THAT_HIDE_FORKS.has(event), isLongChain };
 };

@@ -1,4 +1,4 @@
-import { computeShortHash } from '../../base/kube/objects/fencing-tokens.ts';
+import { computeShortHash } from '../../base/kube/fencing-tokens.ts';
 import type { RunContext } from './context.ts';
 
 /**

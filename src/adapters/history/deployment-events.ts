@@ -1,12 +1,13 @@
 // Builds the Kubernetes Events of a release. They are derived from its whole state, so a report that was skipped or a
 // run that was killed leaves no gap.
-import { computeShortHash, truncateNameWithHash } from '../../base/kube/objects/fencing-tokens.ts';
-import { createObjectRef, type KubeObject, type WriteRequest } from '../../base/kube/objects/objects.ts';
+import { computeShortHash, truncateNameWithHash } from '../../base/kube/fencing-tokens.ts';
+import type { KubeObject, WriteRequest } from '../../base/kube/objects.ts';
+import { createObjectRef } from '../../base/kube/refs.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
-import { describeReleasedVersion, formatMatchOrMirrorSuffix } from '../../report/subject.ts';
+import { describeReleasedVersion, formatStepSuffix } from '../../report/subject.ts';
 import type { ReleaseRecord } from './release-record.ts';
 
 export interface DeploymentEvent {
@@ -32,7 +33,7 @@ export const listProgressEvents = (rollout: Rollout): readonly DeploymentEvent[]
   add(startedAt, 'CanaryStarted', `Release of ${version} started${formatBySuffix(plan.run.actor)}${link}`);
   for (const [index, { weight, verifiedAt }] of steps.entries()) {
     if (verifiedAt === null) continue;
-    const traffic = `${formatWeight(weight)}${formatMatchOrMirrorSuffix(plan.steps[index] ?? {})}`;
+    const traffic = `${formatWeight(weight)}${formatStepSuffix(plan.steps[index] ?? {})}`;
     const step = index < plan.steps.length ? ` (step ${index + 1} of ${plan.steps.length})` : '';
     add(verifiedAt, 'CanaryStep', `Canary weight is ${traffic}${step}`);
   }

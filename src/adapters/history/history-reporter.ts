@@ -1,5 +1,6 @@
 // Reports a release to the cluster: its steps as Events on the Deployment, and its outcome in the release history too.
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../base/kube/refs.ts';
 import { listMembers } from '../../base/model/group.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';

@@ -1,16 +1,9 @@
 // Keeps a Deployment's last releases in a ConfigMap. Each release has its own key, so concurrent merge patches never
 // lose one.
-import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../base/kube/objects/managed.ts';
-import {
-  CONFIG_MAP,
-  createListRef,
-  createObjectRef,
-  formatObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
+import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../base/kube/managed.ts';
+import { CONFIG_MAP, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
+import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import { asRecord, asString, parseJson } from '../../base/util/shape.ts';
 import { type ReleaseRecord, releaseRecordSchema } from './release-record.ts';

@@ -10,7 +10,7 @@ import { DEFAULT_SLACK_API_URL } from '../../config/inputs/notifier-inputs.ts';
 import { createTextSpan } from '../../report/notification/blocks.ts';
 import { appendUrlPath } from './shared/address.ts';
 import {
-  buildChatPayloadWithinSizeLimit,
+  buildBoundedPayload,
   type ChatClient,
   type ChatMessage,
   createChatNotifier,
@@ -50,7 +50,7 @@ const toSlackBlock = (block: NotificationBlock): object => {
 const MAX_BLOCKS = 50;
 
 const buildSlackPayload = (message: ChatMessage, mention: string | undefined): object =>
-  buildChatPayloadWithinSizeLimit(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, needsAttention }) => {
+  buildBoundedPayload(message, MAX_PAYLOAD_BYTES, ({ headline, blocks, needsAttention }) => {
     const mentions = (needsAttention ? (mention?.split(' ') ?? []) : []).flatMap((mentionId) => [
       toSlackTextElement(createTextSpan(' ')),
       toSlackMention(mentionId),

@@ -12,12 +12,7 @@ import {
 import type { NotificationOutbox, NotificationTarget } from '../../base/ports/notification-target.ts';
 import { parseJsonObject } from '../../base/util/shape.ts';
 import { createTextSpan } from '../../report/notification/blocks.ts';
-import {
-  buildChatPayloadWithinSizeLimit,
-  type ChatMessage,
-  createChatNotifier,
-  mergeAdjacentTextSpans,
-} from './shared/chat.ts';
+import { buildBoundedPayload, type ChatMessage, createChatNotifier, mergeAdjacentTextSpans } from './shared/chat.ts';
 
 const MAX_CARD_BYTES = 20_000;
 
@@ -69,7 +64,7 @@ export const teamsTarget: NotificationTarget = {
       action: string,
       messageId?: string,
     ): Promise<string> => {
-      const content = buildChatPayloadWithinSizeLimit(message, MAX_CARD_BYTES, buildAdaptiveCard);
+      const content = buildBoundedPayload(message, MAX_CARD_BYTES, buildAdaptiveCard);
       const attachments = [{ contentType: 'application/vnd.microsoft.card.adaptive', contentUrl: null, content }];
       return outbox.post(url, { type: 'message', attachments, action, messageId });
     };

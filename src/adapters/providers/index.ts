@@ -1,6 +1,6 @@
 import { collectFindings, type Finding, type ReportFinding } from '../../base/findings/finding.ts';
-import type { Permission } from '../../base/kube/objects/objects.ts';
-import { buildServiceProxyPermission } from '../../base/kube/objects/rbac.ts';
+import type { Permission } from '../../base/kube/objects.ts';
+import { buildServiceProxyPermission } from '../../base/kube/rbac.ts';
 import type { PrometheusSpec, ProvidersSpec } from '../../base/model/providers-spec.ts';
 import type { Authenticate } from '../../base/ports/auth.ts';
 import type { Clock } from '../../base/ports/clock.ts';

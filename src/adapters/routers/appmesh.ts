@@ -1,14 +1,8 @@
 import type { ReportFinding } from '../../base/findings/finding.ts';
-import { findStatusCondition, isConditionTrue } from '../../base/kube/objects/conditions.ts';
-import { buildAddOperation } from '../../base/kube/objects/json-patch.ts';
-import {
-  createObjectRef,
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectRef,
-  type ResourceKind,
-} from '../../base/kube/objects/objects.ts';
+import { findStatusCondition, isConditionTrue } from '../../base/kube/conditions.ts';
+import { JsonPatch } from '../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { createObjectRef, formatObjectRef, type ObjectRef, type ResourceKind } from '../../base/kube/refs.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, isRecord, toCanonicalJson } from '../../base/util/shape.ts';
@@ -18,10 +12,10 @@ import { createRouteKind } from './base/kinds.ts';
 import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  buildInsertAfterOperation,
-  buildRemoveBackendOperations,
-  classifyBackendService,
-  cloneJsonWithChanges,
+  buildBackendRemoval,
+  classifyBackend,
+  cloneWith,
+  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from './base/weighted/entries.ts';
@@ -92,7 +86,7 @@ const createWeightedTargetParser =
     return {
       // A VirtualNode is assumed to have the same name as its Service. A pod's sidecar proxy is configured from its
       // VirtualNode when the pod starts.
-      role: classifyBackendService({ name, namespace }, serviceNames),
+      role: classifyBackend({ name, namespace }, serviceNames),
       name,
       pairKey: String(port ?? null),
       key,
@@ -156,11 +150,11 @@ const virtualRouterAdapter: RouteAdapter = {
   insert: (_rule, stable, { canary }, { canaryService }) => {
     const stableTarget: WeightedTarget = stable.fields;
     const virtualNodeRef = { ...stableTarget.virtualNodeRef, name: canaryService };
-    return [buildInsertAfterOperation(stable, cloneJsonWithChanges(stable.fields, { virtualNodeRef, weight: canary }))];
+    return [insertAfterBackend(stable, cloneWith(stable.fields, { virtualNodeRef, weight: canary }))];
   },
-  remove: buildRemoveBackendOperations,
+  remove: buildBackendRemoval,
   rename: ({ pointer }, { service }) =>
-    service === null ? [] : [buildAddOperation(`${pointer}/virtualNodeRef/name`, service)],
+    service === null ? [] : [JsonPatch.add(`${pointer}/virtualNodeRef/name`, service)],
   check: checkVirtualRouter,
   readStatus: verifyVirtualRouterStatus,
   listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {
@@ -209,7 +203,7 @@ const reportEndOfSupport = (report: ReportFinding): void =>
 const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target, report) => {
   const canaryRef = buildVirtualNodeRef(target, target.canaryService);
   if (canaryRef === null) return;
-  const canaryNode = getCachedObject(cache, canaryRef);
+  const canaryNode = cache.get(canaryRef);
   if (canaryNode === null) {
     report('appmesh-node-missing', {
       where: formatObjectRef(canaryRef),
@@ -219,7 +213,7 @@ const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated
     return;
   }
   const stableRef = buildVirtualNodeRef(target, target.service);
-  const stableNode = stableRef === null ? null : getCachedObject(cache, stableRef);
+  const stableNode = stableRef === null ? null : cache.get(stableRef);
   if (stableNode !== null) checkVirtualNodeSettings(stableNode, canaryNode, canaryRef, report);
 };
 

@@ -1,6 +1,7 @@
 import type { ReportFinding } from '../../base/findings/finding.ts';
-import { findStatusCondition, isConditionTrue } from '../../base/kube/objects/conditions.ts';
-import { formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
+import { findStatusCondition, isConditionTrue } from '../../base/kube/conditions.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { Verification } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, asString } from '../../base/util/shape.ts';
@@ -13,8 +14,8 @@ import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './ba
 import {
   type BackendDescription,
   type BackendListFormat,
-  classifyBackendService,
-  createBackendListWriters,
+  classifyBackend,
+  createListWriters,
   parseBackendList,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
@@ -77,7 +78,7 @@ const createConsulSplitParser =
     return {
       role: targetsOtherNamespaceOrPartition(split, namespace)
         ? 'foreign'
-        : classifyBackendService({ name, namespace }, serviceNames),
+        : classifyBackend({ name, namespace }, serviceNames),
       name,
       pairKey: '',
       key: [name, split.serviceSubset, split.namespace, split.partition].join('/'),
@@ -218,7 +219,7 @@ const serviceSplitter: RouteAdapter = {
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseServiceSplitterRules,
-  ...createBackendListWriters('service', ({ text }) => text),
+  ...createListWriters('service', ({ text }) => text),
   check: checkServiceSplitter,
   readStatus: verifyServiceSplitterStatus,
 };

@@ -1,10 +1,11 @@
 import type { ReportFinding } from '../../base/findings/finding.ts';
-import { findStatusCondition } from '../../base/kube/objects/conditions.ts';
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
-import { formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
+import { findStatusCondition } from '../../base/kube/conditions.ts';
+import { JsonPatch } from '../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import { buildHeaderPatternRegex } from '../../base/model/header-pattern.ts';
 import { buildCookieHeaderRegex } from '../../base/model/header-routing.ts';
-import { findServiceForHeaderOrCookieRoute } from '../../base/model/matched-users.ts';
+import { findHeaderRouteService } from '../../base/model/matched-users.ts';
 import type { HeaderRouting, Verification } from '../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../../base/util/shape.ts';
@@ -25,10 +26,10 @@ import type {
 } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  buildInsertAfterOperation,
-  classifyBackendService,
-  cloneJsonWithChanges,
-  createBackendListWriters,
+  classifyBackend,
+  cloneWith,
+  createListWriters,
+  insertAfterBackend,
   parseBackendList,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
@@ -147,7 +148,7 @@ const buildPreviewRoute = (
   targetService: string,
   headerRouting: HeaderRouting,
 ): Json =>
-  cloneJsonWithChanges({
+  cloneWith({
     ...route,
     conditions: [...(route.conditions ?? []), ...buildPreviewMatchConditions(headerRouting)],
     services: [
@@ -222,10 +223,10 @@ const readPreviewRoute = (
   }
   return {
     service: entries.find(({ weight }) => weight > 0)?.name ?? '',
-    identityTests: entries.map(({ at, name }) => buildTestOperation(`${at}/name`, name)),
+    identityTests: entries.map(({ at, name }) => JsonPatch.test(`${at}/name`, name)),
     pointAtService: (targetService) =>
-      entries.map(({ at, name }) => buildAddOperation(`${at}/weight`, name === targetService ? 1 : 0)),
-    remove: [buildRemoveOperation(pointer)],
+      entries.map(({ at, name }) => JsonPatch.add(`${at}/weight`, name === targetService ? 1 : 0)),
+    remove: [JsonPatch.remove(pointer)],
   };
 };
 
@@ -264,7 +265,7 @@ const previewRules: PreviewRulesAdapter = {
       );
     return ok(
       stableRoutes.map(({ route, entry }) =>
-        buildAddOperation('/spec/routes/-', buildPreviewRoute(route, entry, targetService, headerRouting)),
+        JsonPatch.add('/spec/routes/-', buildPreviewRoute(route, entry, targetService, headerRouting)),
       ),
     );
   },
@@ -291,7 +292,7 @@ const createHttpProxyBackendParser =
   ({ name, port, protocol }: HttpProxyService): BackendDescription | null => {
     if (name === undefined) return null;
     return {
-      role: classifyBackendService({ name, namespace }, serviceNames),
+      role: classifyBackend({ name, namespace }, serviceNames),
       name,
       pairKey: toCanonicalJson([port ?? null, protocol ?? null]),
       key: toCanonicalJson([name, port ?? null]),
@@ -328,8 +329,7 @@ const parseHttpProxyRules: RouteAdapter['parseRules'] = (object, serviceNames) =
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const routeRules: RouteRule[] = [];
   for (const [index, route] of listHttpProxyRoutes(object).entries()) {
-    if (isPreviewRoute(route, findServiceForHeaderOrCookieRoute(serviceNames), serviceNames.preview?.headerRouting))
-      continue;
+    if (isPreviewRoute(route, findHeaderRouteService(serviceNames), serviceNames.preview?.headerRouting)) continue;
     const text = `spec.routes[${index}].services`;
     const services = isRecord(routes[index]) ? (route.services ?? []) : null;
     const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);
@@ -434,9 +434,9 @@ const checkHttpProxy: RouteCheck = (route, _serviceNames, isRolloutStarted, repo
 };
 
 const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }) => [
-  buildInsertAfterOperation(
+  insertAfterBackend(
     stable,
-    cloneJsonWithChanges(expandServiceNamePlaceholder(stable.fields), { name: canaryService, weight: canary }),
+    cloneWith(expandServiceNamePlaceholder(stable.fields), { name: canaryService, weight: canary }),
   ),
 ];
 
@@ -446,7 +446,7 @@ const httpProxyAdapter: RouteAdapter = {
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseHttpProxyRules,
-  ...createBackendListWriters('name', ({ text }) => text),
+  ...createListWriters('name', ({ text }) => text),
   insert: insertCanaryBackend,
   check: checkHttpProxy,
   readStatus: verifyHttpProxyStatus,

@@ -1,7 +1,7 @@
 import type { ReportFinding } from '../../base/findings/finding.ts';
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
-import { parseServiceHost, replaceServiceInHost } from '../../base/kube/objects/service-host.ts';
-import { buildLabelsForCanaryObject } from '../../base/kube/objects/tracking.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../base/kube/service-host.ts';
+import { buildLabelsForCanaryObject } from '../../base/kube/tracking.ts';
 import { toHeaderCondition } from '../../base/model/header-routing.ts';
 import type { HeaderRouting } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
@@ -15,7 +15,7 @@ import { withPreviewRoutes } from './base/preview/sibling.ts';
 import type { SiblingRouteAdapter, UserRoute } from './base/sibling/adapter.ts';
 import { asRouteChangedWarnings, createSiblingRouter } from './base/sibling/router.ts';
 import { truncateQuotedText } from './base/status.ts';
-import { cloneJsonWithChanges } from './base/weighted/entries.ts';
+import { cloneWith } from './base/weighted/entries.ts';
 import { EMISSARY_DATA_PLANE } from './data-planes/envoy.ts';
 
 /**
@@ -149,7 +149,7 @@ const previewRoute: PreviewRouteAdapter = {
     if (sizeProblem !== null) return problem(sizeProblem);
     // The preview needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
     const stats = typeof stats_name === 'string' ? { stats_name: `${stats_name}_preview` } : {};
-    const copy = cloneJsonWithChanges({ ...withPreviewHeaderMatch(spec, headerRouting), ...stats });
+    const copy = cloneWith({ ...withPreviewHeaderMatch(spec, headerRouting), ...stats });
     return ok({ labels: buildLabelsForCanaryObject(object), fields: { spec: copy } });
   },
   findAddress: (object) => {

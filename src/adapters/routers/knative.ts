@@ -1,13 +1,7 @@
 import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
-import { formatReasonAndMessage, isConditionTrue } from '../../base/kube/objects/conditions.ts';
-import { type FencingGuard, readFencingToken } from '../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../base/kube/objects/json-patch.ts';
+import { formatReasonAndMessage, isConditionTrue } from '../../base/kube/conditions.ts';
+import { type FencingGuard, readFencingToken } from '../../base/kube/fencing-tokens.ts';
+import { JsonPatch, type PatchOperation } from '../../base/kube/json-patch.ts';
 import {
   findConditionOfCurrentGeneration,
   findTrafficEntryIndexes,
@@ -20,17 +14,11 @@ import {
   pinTrafficEntryToRevision,
   readKnativeTraffic,
   type TrafficEntryIndexes,
-} from '../../base/kube/objects/knative.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-} from '../../base/kube/objects/objects.ts';
+} from '../../base/kube/knative.ts';
+import type { KubeObject, ObjectCache } from '../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef, toCacheKey } from '../../base/kube/refs.ts';
 import type { Target } from '../../base/model/target.ts';
-import { buildTrafficSplitFromWeight, type Verification } from '../../base/model/traffic.ts';
+import { toTrafficSplit, type Verification } from '../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import { asRecord, toCanonicalJson } from '../../base/util/shape.ts';
@@ -83,7 +71,7 @@ const findOriginalTrafficTarget = (original: Json | undefined, ref: ObjectRef): 
 const readKnativeRoute = (cache: ObjectCache, target: Target, original?: Json): Result<KnativeRoute, string> => {
   const [ref] = target.routes;
   if (ref === undefined) return problem('no Knative Service is specified');
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null) return problem(`${formatObjectRef(ref)} does not exist`);
   const entries = readKnativeTraffic(object);
   if (entries === null)
@@ -118,11 +106,11 @@ const buildTrafficListPatch = (
   { holder }: Pick<FencingGuard, 'holder'>,
   list: readonly Json[],
 ) =>
-  buildJsonPatchRequest(ref, [
-    buildTestOperation('/metadata/uid', object.metadata.uid ?? ''),
-    buildTestOperation('/metadata/generation', object.metadata.generation ?? 0),
+  JsonPatch.request(ref, [
+    JsonPatch.test('/metadata/uid', object.metadata.uid ?? ''),
+    JsonPatch.test('/metadata/generation', object.metadata.generation ?? 0),
     buildFencingTokenTest(ref, holder),
-    buildAddOperation(TRAFFIC_POINTER, list),
+    JsonPatch.add(TRAFFIC_POINTER, list),
   ]);
 
 const trafficEntryToJson = ({ fields }: KnativeTrafficEntry): Json => JSON.parse(JSON.stringify(fields));
@@ -169,7 +157,7 @@ const planKnativeTraffic: TrafficRouter['planTraffic'] = (cache, target, desired
 };
 
 const buildRevisionNameTest = (index: number, name: string): PatchOperation =>
-  buildTestOperation(`${TRAFFIC_POINTER}/${index}/revisionName`, name);
+  JsonPatch.test(`${TRAFFIC_POINTER}/${index}/revisionName`, name);
 
 /**
  * Builds the operations that give stable the canary's traffic and remove the canary's entry, whatever the percentages
@@ -178,12 +166,12 @@ const buildRevisionNameTest = (index: number, name: string): PatchOperation =>
 const buildRollbackOperations = (route: KnativeRoute, target: Target, canary: number): readonly PatchOperation[] => {
   const { stable, total } = route;
   const { stable: name = '' } = target.revisions ?? {};
-  const setStablePercent = buildAddOperation(`${TRAFFIC_POINTER}/${stable}/percent`, total);
+  const setStablePercent = JsonPatch.add(`${TRAFFIC_POINTER}/${stable}/percent`, total);
   return [
     buildRevisionNameTest(stable, name),
     buildRevisionNameTest(canary, target.canaryDeployment),
     setStablePercent,
-    buildRemoveOperation(`${TRAFFIC_POINTER}/${canary}`),
+    JsonPatch.remove(`${TRAFFIC_POINTER}/${canary}`),
   ];
 };
 
@@ -197,17 +185,17 @@ const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard
   const currentEntry = entries[stable < 0 ? canary : stable];
   if (currentEntry === undefined) return [];
   if (stable >= 0 && canary >= 0 && currentEntry.revision !== '')
-    return [buildJsonPatchRequest(ref, [rollbackTokenTest, ...buildRollbackOperations(route, target, canary)])];
+    return [JsonPatch.request(ref, [rollbackTokenTest, ...buildRollbackOperations(route, target, canary)])];
   // The Knative traffic entries for stable and the canary were edited outside the rollout. The rollback therefore
   // replaces the whole `spec.traffic` list, provided that it has not changed since it was read.
   const list = replaceStableAndCanaryEntries(route, [
     pinTrafficEntryToRevision(currentEntry, target.revisions?.stable ?? '', total),
   ]);
   return [
-    buildJsonPatchRequest(ref, [
+    JsonPatch.request(ref, [
       rollbackTokenTest,
-      buildTestOperation(TRAFFIC_POINTER, entries.map(trafficEntryToJson)),
-      buildAddOperation(TRAFFIC_POINTER, list),
+      JsonPatch.test(TRAFFIC_POINTER, entries.map(trafficEntryToJson)),
+      JsonPatch.add(TRAFFIC_POINTER, list),
     ]),
   ];
 };
@@ -218,7 +206,7 @@ const planDeferredKnativeRollback: TrafficRouter['planDeferredRollback'] = (cach
   const { ref, stable, canary } = route.value;
   const canaryIndex = canary < 0 ? stable + 1 : canary;
   return [
-    buildJsonPatchRequest(ref, [
+    JsonPatch.request(ref, [
       buildFencingTokenTest(ref, guard.rollbackPatch),
       ...buildRollbackOperations(route.value, target, canaryIndex),
     ]),
@@ -306,7 +294,7 @@ const checkKnativeService = (cache: ObjectCache, target: Target, report: ReportF
   const route = readKnativeRoute(cache, target);
   if (!route.ok) {
     const where = target.routes.map(formatObjectRef).join(', ');
-    const exists = target.routes.some((ref) => getCachedObject(cache, ref) !== null);
+    const exists = target.routes.some((ref) => cache.get(ref) !== null);
     report(exists ? 'route-unreadable' : 'route-missing', { where, message: route.problem });
     return;
   }
@@ -378,14 +366,14 @@ export const knativeRouter: TrafficRouter = {
     Object.fromEntries(
       routes.map((ref) => [
         toCacheKey(ref),
-        JSON.parse(JSON.stringify(getKnativeServiceSpec(getCachedObject(cache, ref)).traffic ?? null)),
+        JSON.parse(JSON.stringify(getKnativeServiceSpec(cache.get(ref)).traffic ?? null)),
       ]),
     ),
   readTraffic: (cache, target, original) => {
     const route = readKnativeRoute(cache, target, original);
     if (!route.ok) return route;
     const share = readCanaryShare(route.value);
-    return share.ok ? ok(buildTrafficSplitFromWeight(share.value)) : share;
+    return share.ok ? ok(toTrafficSplit(share.value)) : share;
   },
   planTraffic: planKnativeTraffic,
   planRollback: planKnativeRollback,

@@ -1,8 +1,8 @@
 import type { ReportFinding } from '../../base/findings/finding.ts';
-import { buildAddOperation } from '../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
-import type { ServiceHost } from '../../base/kube/objects/service-host.ts';
-import { buildLabelsForCanaryObject } from '../../base/kube/objects/tracking.ts';
+import { JsonPatch } from '../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import type { ServiceHost } from '../../base/kube/service-host.ts';
+import { buildLabelsForCanaryObject } from '../../base/kube/tracking.ts';
 import { toHeaderCondition } from '../../base/model/header-routing.ts';
 import type { HeaderRouting } from '../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
@@ -21,10 +21,10 @@ import { withPreviewRoutes } from './base/preview/sibling.ts';
 import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  buildInsertAfterOperation,
-  buildRemoveBackendOperations,
-  classifyBackendService,
-  cloneJsonWithChanges,
+  buildBackendRemoval,
+  classifyBackend,
+  cloneWith,
+  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from './base/weighted/entries.ts';
@@ -227,7 +227,7 @@ const previewRoute: PreviewRouteAdapter = {
     const labels = Object.entries(buildLabelsForCanaryObject(object)).filter(([key]) => !isKumaGeneratedLabel(key));
     return ok({
       labels: Object.fromEntries(labels),
-      fields: { spec: cloneJsonWithChanges({ ...spec, to: previewDestinations }) },
+      fields: { spec: cloneWith({ ...spec, to: previewDestinations }) },
     });
   },
   listServiceFields: (copy) => {
@@ -254,7 +254,7 @@ const createKumaBackendRefParser =
     const serviceRef = resolveMeshServiceRef(backendRef, namespace);
     const tagPort = SERVICE_TAG_PATTERN.exec(backendRef.name ?? '')?.[3];
     return {
-      role: classifyBackendService(serviceRef, serviceNames),
+      role: classifyBackend(serviceRef, serviceNames),
       name: serviceRef?.name ?? backendRef.name ?? backendRef.kind ?? '?',
       pairKey: toCanonicalJson([
         backendRef.port ?? null,
@@ -294,7 +294,7 @@ const listStableRulesWithoutBackendRefs = (object: KubeObject, serviceNames: Ser
   (listPolicyRulesWithPaths(object) ?? []).filter(({ destination, rule }) => {
     if (listBackendRefs(rule).length > 0 || isRedirectRule(rule)) return false;
     const namespace = object.metadata.namespace ?? serviceNames.namespace;
-    return classifyBackendService(resolveMeshServiceRef(destination.targetRef, namespace), serviceNames) === 'stable';
+    return classifyBackend(resolveMeshServiceRef(destination.targetRef, namespace), serviceNames) === 'stable';
   });
 
 const checkRulesWithoutBackendRefs = (
@@ -319,7 +319,7 @@ const checkMeshServiceSubsets = (route: WeightedRoute, serviceNames: ServiceName
   const isSubsetOfStable = (backendRef: KumaBackendRef): boolean => {
     if (backendRef.kind !== 'MeshServiceSubset') return false;
     const serviceRef = resolveMeshServiceRef({ ...backendRef, kind: 'MeshService' }, route.ref.namespace);
-    return classifyBackendService(serviceRef, serviceNames) === 'stable';
+    return classifyBackend(serviceRef, serviceNames) === 'stable';
   };
   for (const { rule, text } of listPolicyRulesWithPaths(route.object) ?? []) {
     if (!listBackendRefs(rule).some(isSubsetOfStable)) continue;
@@ -381,13 +381,13 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
     if (serviceRef !== null && canaryService !== null) {
       entry[serviceRef.field] = serviceRef.valueForService(canaryService);
     }
-    return [buildInsertAfterOperation(stable, cloneJsonWithChanges(entry, { weight: canary }))];
+    return [insertAfterBackend(stable, cloneWith(entry, { weight: canary }))];
   },
-  remove: buildRemoveBackendOperations,
+  remove: buildBackendRemoval,
   rename: ({ pointer, fields }, { namespace, service }) => {
     const serviceRef = resolveMeshServiceRef(fields, namespace);
     if (serviceRef === null || service === null) return [];
-    return [buildAddOperation(`${pointer}/${serviceRef.field}`, serviceRef.valueForService(service))];
+    return [JsonPatch.add(`${pointer}/${serviceRef.field}`, serviceRef.valueForService(service))];
   },
   check: checkKumaRoute,
   listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {

@@ -1,12 +1,8 @@
 import type { ReportFinding } from '../../base/findings/finding.ts';
-import { findStatusCondition, isConditionTrue } from '../../base/kube/objects/conditions.ts';
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../base/kube/objects/json-patch.ts';
-import { formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
+import { findStatusCondition, isConditionTrue } from '../../base/kube/conditions.ts';
+import { JsonPatch, type PatchOperation } from '../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../base/util/shape.ts';
 import { ok, problem } from '../../base/util/units.ts';
@@ -24,8 +20,8 @@ import type {
 import {
   type BackendDescription,
   type BackendListFormat,
-  classifyBackendService,
-  cloneJsonWithChanges,
+  classifyBackend,
+  cloneWith,
   parseBackendList,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
@@ -230,7 +226,7 @@ const createOpenShiftBackendParser =
     const name = asString(entry.name);
     if (name === null) return null;
     const isService = !entry.kind || entry.kind === 'Service';
-    const role = classifyBackendService(isService ? { name, namespace } : null, serviceNames);
+    const role = classifyBackend(isService ? { name, namespace } : null, serviceNames);
     return { role, name, pairKey: '', key: name, identityTests: ['/name'] };
   };
 
@@ -283,10 +279,10 @@ const parseOpenShiftRouteRules: RouteAdapter['parseRules'] = (object, serviceNam
 };
 
 const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {
-  const entry = cloneJsonWithChanges(stable.fields, { name: canaryService, weight: canary });
+  const entry = cloneWith(stable.fields, { name: canaryService, weight: canary });
   return Array.isArray(getOpenShiftRouteSpec(object).alternateBackends)
-    ? [buildAddOperation(`${ALTERNATES_POINTER}/-`, entry)]
-    : [buildAddOperation(ALTERNATES_POINTER, [entry])];
+    ? [JsonPatch.add(`${ALTERNATES_POINTER}/-`, entry)]
+    : [JsonPatch.add(ALTERNATES_POINTER, [entry])];
 };
 
 /**
@@ -295,9 +291,9 @@ const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, 
  * backend was added in the meantime.
  */
 const removeAlternateBackend = (object: KubeObject, { pointer }: Backend): readonly PatchOperation[] => {
-  const operations = [buildRemoveOperation(pointer)];
+  const operations = [JsonPatch.remove(pointer)];
   if (getOpenShiftRouteSpec(object).alternateBackends?.length === 1) {
-    operations.push(buildTestOperation(ALTERNATES_POINTER, []), buildRemoveOperation(ALTERNATES_POINTER));
+    operations.push(JsonPatch.test(ALTERNATES_POINTER, []), JsonPatch.remove(ALTERNATES_POINTER));
   }
   return operations;
 };
@@ -311,7 +307,7 @@ const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, objec
   const stable = backends.find(({ role }) => role === 'stable');
   if (stable === undefined) return [];
   return [
-    buildAddOperation(TO_POINTER, cloneJsonWithChanges(stable.fields, { weight: stable.weight + backend.weight })),
+    JsonPatch.add(TO_POINTER, cloneWith(stable.fields, { weight: stable.weight + backend.weight })),
     ...removeAlternateBackend(object, stable),
   ];
 };
@@ -324,7 +320,7 @@ const openshiftRouteAdapter: RouteAdapter = {
   parseRules: parseOpenShiftRouteRules,
   insert: insertCanaryBackend,
   remove: removeRouteBackend,
-  rename: ({ pointer }, { service }) => (service === null ? [] : [buildAddOperation(`${pointer}/name`, service)]),
+  rename: ({ pointer }, { service }) => (service === null ? [] : [JsonPatch.add(`${pointer}/name`, service)]),
   check: checkOpenShiftRoute,
   readStatus: verifyRouteAdmission,
   listWrittenFields: ({ backends }, { service, canaryService }, isScaled) => {

@@ -1,27 +1,27 @@
 import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../base/kube/objects/built-in.ts';
-import type { FencingToken } from '../../base/kube/objects/fencing-tokens.ts';
-import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
+import { asBuiltInKind } from '../../base/kube/built-in.ts';
+import type { FencingToken } from '../../base/kube/fencing-tokens.ts';
+import { JsonPatch } from '../../base/kube/json-patch.ts';
+import {
+  DEPLOYMENT,
+  ENDPOINT_SLICE,
+  type KubeObject,
+  type ObjectCache,
+  SERVICE,
+  type WriteRequest,
+} from '../../base/kube/objects.ts';
+import { isExistingCanaryOnOriginalImages } from '../../base/kube/pair.ts';
 import {
   createListRef,
   createObjectRef,
-  DEPLOYMENT,
-  ENDPOINT_SLICE,
   formatObjectRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
   type ListRef,
-  type ObjectCache,
   type ObjectRef,
-  SERVICE,
   toCacheKey,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
-import { isExistingCanaryOnOriginalImages } from '../../base/kube/objects/pair.ts';
+} from '../../base/kube/refs.ts';
 import { computeCanaryShareOfPods, countCanaryPodsForWeight } from '../../base/model/pod-share.ts';
 import type { Target } from '../../base/model/target.ts';
-import { buildTrafficSplitFromWeight, type Verification } from '../../base/model/traffic.ts';
+import { toTrafficSplit, type Verification } from '../../base/model/traffic.ts';
 import { getWorkloadKind } from '../../base/model/workload-kind.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../base/util/format.ts';
@@ -68,7 +68,7 @@ const readOriginalStableReplicas = (original: Json | undefined): number =>
 const computeBaselineStableReplicas = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
   Math.max(
     readOriginalStableReplicas(original),
-    readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target))) ?? 0,
+    readDeploymentReplicas(cache.get(buildStableDeploymentRef(target))) ?? 0,
   );
 
 /**
@@ -93,10 +93,10 @@ const computePlannedCanaryShare = (
 };
 
 const readCurrentReplicaShare: TrafficRouter['readTraffic'] = (cache, target, original) => {
-  const stableReplicas = readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target)));
+  const stableReplicas = readDeploymentReplicas(cache.get(buildStableDeploymentRef(target)));
   if (stableReplicas === null) return problem(`${formatObjectRef(buildStableDeploymentRef(target))} does not exist`);
-  const canaryReplicas = countDesiredCanaryPods(target, getCachedObject(cache, buildCanaryDeploymentRef(target)));
-  return ok(buildTrafficSplitFromWeight(computePlannedCanaryShare(canaryReplicas, stableReplicas, original)));
+  const canaryReplicas = countDesiredCanaryPods(target, cache.get(buildCanaryDeploymentRef(target)));
+  return ok(toTrafficSplit(computePlannedCanaryShare(canaryReplicas, stableReplicas, original)));
 };
 
 const buildScaleCanaryPatch = (
@@ -107,9 +107,9 @@ const buildScaleCanaryPatch = (
 ): WriteRequest => {
   const ref = buildCanaryDeploymentRef(target);
   const tests = [buildFencingTokenTest(ref, token)];
-  if (canary.metadata.uid !== undefined) tests.push(buildTestOperation('/metadata/uid', canary.metadata.uid));
-  tests.push(buildTestOperation('/metadata/name', target.canaryDeployment));
-  return buildJsonPatchRequest(ref, [...tests, buildAddOperation('/spec/replicas', replicas)]);
+  if (canary.metadata.uid !== undefined) tests.push(JsonPatch.test('/metadata/uid', canary.metadata.uid));
+  tests.push(JsonPatch.test('/metadata/name', target.canaryDeployment));
+  return JsonPatch.request(ref, [...tests, JsonPatch.add('/spec/replicas', replicas)]);
 };
 
 const planCanaryReplicas: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard, original) => {
@@ -123,7 +123,7 @@ const planCanaryReplicas: TrafficRouter['planTraffic'] = (cache, target, desired
     return problem(
       `\`route: replicas\` cannot reach ${formatWeight(desiredTraffic.canary)} because stable keeps all its pods`,
     );
-  const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
+  const canary = cache.get(buildCanaryDeploymentRef(target));
   if (canary === null)
     return replicas === 0 ? ok([]) : problem(`${formatObjectRef(buildCanaryDeploymentRef(target))} does not exist`);
   if (countDesiredCanaryPods(target, canary) === replicas) return ok([]);
@@ -160,7 +160,7 @@ export const countReadyEndpointPods = (
 const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTraffic, original) => {
   const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
   const canaryRef = buildCanaryDeploymentRef(target);
-  const canary = getCachedObject(cache, canaryRef);
+  const canary = cache.get(canaryRef);
   const desiredReplicas = countCanaryPodsForWeight(
     desiredTraffic.canary,
     computeBaselineStableReplicas(cache, target, original),
@@ -186,7 +186,7 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
   if (slicesRef === null) return { kind: 'reached', level: 'V2' };
   // If the poll did not read the EndpointSlices, only the Deployment's status confirms the change.
   if (!cache.lists.has(toCacheKey(slicesRef))) return { kind: 'reached', level: 'V1' };
-  const endpoints = countReadyEndpointPods(getCachedList(cache, slicesRef), target).canary;
+  const endpoints = countReadyEndpointPods(cache.list(slicesRef), target).canary;
   if (endpoints !== desiredReplicas)
     return createPendingVerification(
       `${desiredReplicas} canary endpoints in Service ${target.service} (currently ${endpoints})`,
@@ -197,7 +197,7 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
 /** Warns about Service settings that make the canary's share of traffic differ from its share of pods. */
 const checkServiceRoutingSettings = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const ref = buildServiceRef(target);
-  const service = ref === null ? null : getCachedObject(cache, ref);
+  const service = ref === null ? null : cache.get(ref);
   if (ref === null || service === null) return;
   const spec = asBuiltInKind('Service', service).spec ?? {};
   const reportTopology = (field: string): void => {
@@ -222,7 +222,7 @@ const checkServiceRoutingSettings = (cache: ObjectCache, target: Target, report:
 
 const checkReplicaSplit = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const ref = buildStableDeploymentRef(target);
-  const stable = getCachedObject(cache, ref);
+  const stable = cache.get(ref);
   const replicas = readDeploymentReplicas(stable);
   if (stable === null) {
     report('replicas-stable-missing', aboutRoute({ ref }, ' does not exist'));
@@ -282,17 +282,17 @@ export const replicasRouter: TrafficRouter = {
     ].filter((ref) => ref !== null),
   check: (cache, target) => collectFindings((report) => checkReplicaSplit(cache, target, report)),
   recordOriginal: (cache, target) => ({
-    stableReplicas: readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target))) ?? 0,
+    stableReplicas: readDeploymentReplicas(cache.get(buildStableDeploymentRef(target))) ?? 0,
   }),
   readTraffic: readCurrentReplicaShare,
   planTraffic: planCanaryReplicas,
   planRollback: (cache, target, guard) => {
-    const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
+    const canary = cache.get(buildCanaryDeploymentRef(target));
     if (canary === null || countDesiredCanaryPods(target, canary) === 0) return [];
     return [buildScaleCanaryPatch(canary, target, 0, guard.rollbackPatch)];
   },
   planDeferredRollback: (cache, target, guard) => {
-    const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
+    const canary = cache.get(buildCanaryDeploymentRef(target));
     return canary === null ? [] : [buildScaleCanaryPatch(canary, target, 0, guard.rollbackPatch)];
   },
   restore: () => [],

@@ -3,34 +3,27 @@
 // The Service is never without endpoints. One patch changes all selector keys, and the EndpointSlice controller swaps
 // the old endpoints for the new ones in one update (kubernetes/endpointslice@daa4d01, reconciler.go, `finalize`).
 import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../base/kube/objects/built-in.ts';
-import type { FencingToken } from '../../base/kube/objects/fencing-tokens.ts';
+import { asBuiltInKind } from '../../base/kube/built-in.ts';
+import type { FencingToken } from '../../base/kube/fencing-tokens.ts';
+import { escapePointerSegment, JsonPatch, type PatchOperation } from '../../base/kube/json-patch.ts';
 import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestOperation,
-  escapePointerSegment,
-  type PatchOperation,
-} from '../../base/kube/objects/json-patch.ts';
+  ENDPOINT_SLICE,
+  type KubeObject,
+  type ObjectCache,
+  SERVICE,
+  type WriteRequest,
+} from '../../base/kube/objects.ts';
 import {
   createListRef,
   createObjectRef,
-  ENDPOINT_SLICE,
   formatObjectRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
   type ListRef,
-  type ObjectCache,
   type ObjectRef,
-  SERVICE,
   toCacheKey,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
-import { getServiceSelector, type Labels } from '../../base/kube/objects/selecting.ts';
+} from '../../base/kube/refs.ts';
+import { getServiceSelector, type Labels } from '../../base/kube/selecting.ts';
 import type { Target } from '../../base/model/target.ts';
-import { buildTrafficSplitFromWeight, type Verification } from '../../base/model/traffic.ts';
+import { toTrafficSplit, type Verification } from '../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
 import { ALL_TRAFFIC, ok, problem, type Result, type VersionRole } from '../../base/util/units.ts';
@@ -46,7 +39,7 @@ const buildEndpointSlicesRef = ({ namespace, service }: Target): ListRef =>
 const getVersionSelector = ({ selectors }: Target, version: VersionRole): Labels => selectors?.[version] ?? {};
 
 const readServiceSelector = (cache: ObjectCache, target: Target): Labels | null => {
-  const service = getCachedObject(cache, buildServiceRef(target));
+  const service = cache.get(buildServiceRef(target));
   return service && (getServiceSelector(service)?.matchLabels ?? null);
 };
 
@@ -65,15 +58,13 @@ const buildSelectorSwitchOperations = (target: Target, version: VersionRole): re
   listDifferingSelectorKeys(target).flatMap((key) => {
     const path = `/spec/selector/${escapePointerSegment(key)}`;
     const value = getVersionSelector(target, version)[key];
-    return value === undefined
-      ? [buildAddOperation(path, ''), buildRemoveOperation(path)]
-      : [buildAddOperation(path, value)];
+    return value === undefined ? [JsonPatch.add(path, ''), JsonPatch.remove(path)] : [JsonPatch.add(path, value)];
   });
 
 const readSelectedVersion = (cache: ObjectCache, target: Target): Result<VersionRole, string> => {
   const ref = buildServiceRef(target);
   const currentSelector = readServiceSelector(cache, target);
-  if (getCachedObject(cache, ref) === null) return problem(`${formatObjectRef(ref)} does not exist`);
+  if (cache.get(ref) === null) return problem(`${formatObjectRef(ref)} does not exist`);
   if (currentSelector === null) return problem(`${formatObjectRef(ref)} has no selector`);
   if (toCanonicalJson(currentSelector) === toCanonicalJson(getVersionSelector(target, 'canary'))) return ok('canary');
   // Only the keys that differ between the versions are compared, so that an outside edit to another key does not block
@@ -101,14 +92,14 @@ const planSelectorSwitch: TrafficRouter['planTraffic'] = (cache, target, desired
   // A Service has no `metadata.generation`, so the patch detects concurrent edits by testing the selector itself.
   const guards = [
     buildFencingTokenTest(ref, guard.holder),
-    buildTestOperation('/metadata/uid', getCachedObject(cache, ref)?.metadata.uid ?? ''),
-    buildTestOperation('/spec/selector', expectedSelector),
+    JsonPatch.test('/metadata/uid', cache.get(ref)?.metadata.uid ?? ''),
+    JsonPatch.test('/spec/selector', expectedSelector),
   ];
-  return ok([buildJsonPatchRequest(ref, [...guards, ...buildSelectorSwitchOperations(target, desiredVersion)])]);
+  return ok([JsonPatch.request(ref, [...guards, ...buildSelectorSwitchOperations(target, desiredVersion)])]);
 };
 
 const buildSwitchToStablePatch = (target: Target, token: FencingToken): WriteRequest =>
-  buildJsonPatchRequest(buildServiceRef(target), [
+  JsonPatch.request(buildServiceRef(target), [
     buildFencingTokenTest(buildServiceRef(target), token),
     ...buildSelectorSwitchOperations(target, 'stable'),
   ]);
@@ -131,7 +122,7 @@ const verifySelectorSwitch: TrafficRouter['verify'] = (cache, target, desiredTra
   const selectedVersion = readSelectedVersion(cache, target);
   if (!selectedVersion.ok || selectedVersion.value !== desiredVersion)
     return createPendingVerification(`Service ${target.service} to select the ${desiredVersion} pods`);
-  const { canary, others } = countReadyEndpointPods(getCachedList(cache, buildEndpointSlicesRef(target)), target);
+  const { canary, others } = countReadyEndpointPods(cache.list(buildEndpointSlicesRef(target)), target);
   const isDone = desiredVersion === 'stable' ? canary === 0 : canary > 0 && others === 0;
   if (isDone) return { kind: 'reached', level: 'V1' };
   return createPendingVerification(
@@ -178,7 +169,7 @@ const checkServiceDelaysSelectorSwitch = (ref: ObjectRef, service: KubeObject, r
 
 const checkServiceSelector = (cache: ObjectCache, target: Target, report: ReportFinding): void => {
   const ref = buildServiceRef(target);
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null) {
     report('route-missing', aboutRoute({ ref }, ' does not exist'));
     return;
@@ -234,7 +225,7 @@ export const selectorRouter: TrafficRouter = {
   readTraffic: (cache, target) => {
     const selectedVersion = readSelectedVersion(cache, target);
     if (!selectedVersion.ok) return selectedVersion;
-    return ok(buildTrafficSplitFromWeight(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0));
+    return ok(toTrafficSplit(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0));
   },
   planTraffic: planSelectorSwitch,
   planRollback: (cache, target, guard) =>

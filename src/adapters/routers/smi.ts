@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../base/ports/traffic-router.ts';
 import { asRecord, toCanonicalJson } from '../../base/util/shape.ts';
 import { ok, problem } from '../../base/util/units.ts';
@@ -6,8 +6,8 @@ import { aboutRoute } from './base/findings.ts';
 import type { RouteAdapter, RouteCheck, RouteRule, ServiceNames } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  classifyBackendService,
-  createBackendListWriters,
+  classifyBackend,
+  createListWriters,
   DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
   parseBackendList,
 } from './base/weighted/entries.ts';
@@ -42,7 +42,7 @@ const createTrafficSplitBackendParser =
   ({ service: name }: TrafficSplitBackend): BackendDescription | null => {
     if (name === undefined) return null;
     return {
-      role: classifyBackendService({ name, namespace }, serviceNames),
+      role: classifyBackend({ name, namespace }, serviceNames),
       name,
       pairKey: '',
       key: name,
@@ -104,7 +104,7 @@ const trafficSplitAdapter: RouteAdapter = {
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseTrafficSplitRules,
-  ...createBackendListWriters('service', () => 'spec.backends'),
+  ...createListWriters('service', () => 'spec.backends'),
   check: checkTrafficSplit,
 };
 

@@ -8,13 +8,10 @@ import {
   joinCommandTextAndId,
   readCommandAnnotation,
   sanitizeAnnotationText,
-} from '../../base/kube/objects/command-annotation.ts';
-import {
-  buildAnnotationPointer,
-  buildJsonPatchRequest,
-  type PatchOperation,
-} from '../../base/kube/objects/json-patch.ts';
-import type { KubeObject, ObjectRef } from '../../base/kube/objects/objects.ts';
+} from '../../base/kube/command-annotation.ts';
+import { buildAnnotationPointer, JsonPatch, type PatchOperation } from '../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import type { ObjectRef } from '../../base/kube/refs.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import type { RolloutCommand, StateStore } from '../../base/ports/state-store.ts';
@@ -109,7 +106,7 @@ const patchWithConflictRetry = async <Value>(
     if (readResult.kind !== 'ok') return readResult;
     const { operations, done } = planPatch(readResult.value);
     if (operations.length === 0) return { kind: 'ok', value: done };
-    const response = await cluster.send(buildJsonPatchRequest(ref, operations), { dryRun: false, signal });
+    const response = await cluster.send(JsonPatch.request(ref, operations), { dryRun: false, signal });
     if (response.kind === 'ok') return { kind: 'ok', value: done };
     if (response.kind !== 'conflict') return response;
     readResult = await cluster.read(ref, signal);

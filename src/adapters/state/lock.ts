@@ -1,15 +1,6 @@
-import {
-  buildAnnotationPointer,
-  buildJsonPatchRequest,
-  type PatchOperation,
-} from '../../base/kube/objects/json-patch.ts';
-import {
-  createObjectRef,
-  type KubeObject,
-  LEASE,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
+import { buildAnnotationPointer, JsonPatch, type PatchOperation } from '../../base/kube/json-patch.ts';
+import { type KubeObject, LEASE, type WriteRequest } from '../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { CallProblem, Cluster } from '../../base/ports/cluster.ts';
 import type { LockHolder, StateWriteResult } from '../../base/ports/state-store.ts';
@@ -73,7 +64,7 @@ export const createLeaseLock = (cluster: Cluster, namespace: string, name: strin
   };
   const patchLease = async (operations: readonly PatchOperation[], signal: AbortSignal): Promise<LeaseRenewal> => {
     const sentAt = clock.now();
-    const response = await cluster.send(buildJsonPatchRequest(ref, operations), { dryRun: false, signal });
+    const response = await cluster.send(JsonPatch.request(ref, operations), { dryRun: false, signal });
     if (response.kind === 'ok') return { kind: 'saved', sentAt };
     const isRefused = response.kind === 'conflict' || response.kind === 'missing';
     return isRefused ? diagnoseRejectedLeasePatch(readLease, signal) : { kind: 'failed', problem: response };

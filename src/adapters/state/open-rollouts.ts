@@ -1,5 +1,6 @@
-import { CONFIG_MAP, createListRef, type KubeObject, LEASE } from '../../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import { CONFIG_MAP, type KubeObject, LEASE } from '../../base/kube/objects.ts';
+import { createListRef } from '../../base/kube/refs.ts';
+import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import type { CallResult, Cluster } from '../../base/ports/cluster.ts';
 import type { OpenRollout } from '../../base/ports/state-store.ts';
 import { asRecord, asString, parseJson, type UnknownRecord } from '../../base/util/shape.ts';

@@ -1,8 +1,10 @@
-import { canRouteAcrossNamespaces } from '../../base/kube/objects/cross-namespace.ts';
-import { withEnvValuesHashed } from '../../base/kube/objects/env-digests.ts';
-import { formatObjectRef, getApiGroup, type ResourceKind, SERVICE } from '../../base/kube/objects/objects.ts';
+import { canRouteAcrossNamespaces } from '../../base/kube/cross-namespace.ts';
+import { withEnvValuesHashed } from '../../base/kube/env-digests.ts';
+import { getApiGroup, SERVICE } from '../../base/kube/objects.ts';
+import { formatObjectRef, type ResourceKind } from '../../base/kube/refs.ts';
 import { getStateOwner, listNamedDeployments } from '../../base/model/group.ts';
-import type { MetricState, Rollout } from '../../base/model/rollout.ts';
+import type { MetricState } from '../../base/model/metric.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { SavedRollout } from '../../base/ports/state-store.ts';
 import { parseStoredRollout, toStoredRollout } from '../../base/stored/rollout.ts';

@@ -1,13 +1,7 @@
-import { buildAnnotationPointer, buildJsonPatchRequest } from '../../base/kube/objects/json-patch.ts';
-import {
-  CONFIG_MAP,
-  createObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  type ResourceKind,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import { buildAnnotationPointer, JsonPatch } from '../../base/kube/json-patch.ts';
+import { CONFIG_MAP, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef, type ResourceKind } from '../../base/kube/refs.ts';
+import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { CallProblem, Cluster } from '../../base/ports/cluster.ts';
@@ -313,7 +307,7 @@ const writeLockTokenToStateConfigMap = async (
     if (readResult.kind !== 'ok' || readResult.value === null) return readResult;
     const { uid, resourceVersion, annotations } = readResult.value.metadata;
     const claimed = await context.cluster.send(
-      buildJsonPatchRequest(context.ref, [
+      JsonPatch.request(context.ref, [
         { op: 'test', path: '/metadata/uid', value: uid ?? '' },
         { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion ?? '' },
         { op: 'add', path: '/metadata/annotations', value: { ...annotations, ...buildLockAnnotations(claim) } },
@@ -346,7 +340,7 @@ const saveConfigMapData = async (
   data: ConfigMapData,
   signal: AbortSignal,
 ): Promise<StateWriteResult> => {
-  const patch = buildJsonPatchRequest(context.ref, [
+  const patch = JsonPatch.request(context.ref, [
     { op: 'test', path: buildAnnotationPointer(LOCK_TOKEN_ANNOTATION), value: claim.token },
     { op: 'add', path: '/data', value: data },
   ]);

@@ -1,12 +1,12 @@
 // Finds and reads the manifest files of a release on this machine.
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
-import { detectTextEncoding } from '../../base/kube/kubeconfig/text.ts';
 import {
   MAX_MANIFEST_BYTES,
   MAX_MANIFEST_MIB,
   measureSizeWithAliasesExpanded,
 } from '../../base/kube/manifests/read.ts';
+import { detectTextEncoding } from '../../base/kubeconfig/text.ts';
 import type { ManifestFiles } from '../../base/ports/whole-release.ts';
 
 /** The folders from which manifests may be read. */

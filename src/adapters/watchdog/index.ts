@@ -1,11 +1,6 @@
-import { asBuiltInKind } from '../../base/kube/objects/built-in.ts';
-import { findStatusCondition, isConditionTrue } from '../../base/kube/objects/conditions.ts';
-import {
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../base/kube/built-in.ts';
+import { findStatusCondition, isConditionTrue } from '../../base/kube/conditions.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../base/kube/objects.ts';
 import type { WatchdogSpec } from '../../base/model/spec.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { Watchdog, WatchdogHealth, WatchdogOrders } from '../../base/ports/watchdog.ts';
@@ -23,8 +18,8 @@ const hasCanaryRolloutManagedByLabel = (job: KubeObject): boolean =>
  * rollout, or is being deleted.
  */
 const findCurrentWatchdogJob = (cache: ObjectCache, target: Target): KubeObject | null => {
-  const job = getCachedObject(cache, getWatchdogJobRef(target));
-  const uid = getCachedObject(cache, getStateConfigMapRef(target))?.metadata.uid;
+  const job = cache.get(getWatchdogJobRef(target));
+  const uid = cache.get(getStateConfigMapRef(target))?.metadata.uid;
   const isOwned = job?.metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false;
   return job !== null && hasCanaryRolloutManagedByLabel(job) && isOwned && job.metadata.deletionTimestamp === undefined
     ? job
@@ -59,7 +54,7 @@ const getWatchdogHealth = (job: KubeObject): WatchdogHealth => {
 };
 
 const buildWatchdogRemovalRequests = (cache: ObjectCache, target: Target): readonly WriteRequest[] => {
-  const job = getCachedObject(cache, getWatchdogJobRef(target));
+  const job = cache.get(getWatchdogJobRef(target));
   if (job === null || !hasCanaryRolloutManagedByLabel(job) || job.metadata.deletionTimestamp !== undefined) return [];
   return [buildJobDeleteRequest(job, target)];
 };
@@ -85,7 +80,7 @@ const buildWatchdogReplaceRequests = (
   orders: WatchdogOrders,
 ): readonly WriteRequest[] => {
   const { target } = orders.plan;
-  const stateUid = getCachedObject(cache, getStateConfigMapRef(target))?.metadata.uid;
+  const stateUid = cache.get(getStateConfigMapRef(target))?.metadata.uid;
   if (stateUid === undefined) return [];
   const job = findCurrentWatchdogJob(cache, target);
   if (job !== null && getWatchdogHealth(job).kind !== 'dead') return [];

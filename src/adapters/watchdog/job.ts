@@ -1,17 +1,10 @@
 // Builds the manifest of the watchdog Job.
 
-import { getFencingTokenField, truncateNameWithHash } from '../../base/kube/objects/fencing-tokens.ts';
-import { toGoEscapedJson } from '../../base/kube/objects/json-patch.ts';
-import {
-  CONFIG_MAP,
-  createObjectRef,
-  getApiGroup,
-  JOB,
-  type KubeObject,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import { getFencingTokenField, truncateNameWithHash } from '../../base/kube/fencing-tokens.ts';
+import { toGoEscapedJson } from '../../base/kube/json-patch.ts';
+import { CONFIG_MAP, getApiGroup, JOB, type KubeObject, type WriteRequest } from '../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
+import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import { getStateOwner } from '../../base/model/group.ts';
 import type { Plan } from '../../base/model/plan.ts';
 import type { WatchdogSpec } from '../../base/model/spec.ts';

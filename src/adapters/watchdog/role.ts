@@ -1,14 +1,7 @@
 // Formats the RBAC permissions that the watchdog's ServiceAccount needs.
-import {
-  CONFIG_MAP,
-  createObjectRef,
-  DEPLOYMENT,
-  getApiGroup,
-  LEASE,
-  type ObjectRef,
-  SERVICE,
-} from '../../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import { CONFIG_MAP, DEPLOYMENT, getApiGroup, LEASE, SERVICE } from '../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
+import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import { getStateOwner } from '../../base/model/group.ts';
 import type { Target } from '../../base/model/target.ts';
 import type { Watchdog } from '../../base/ports/watchdog.ts';

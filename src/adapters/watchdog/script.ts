@@ -1,4 +1,4 @@
-import { WATCHDOG_FIELD_MANAGER } from '../../base/kube/objects/field-managers.ts';
+import { WATCHDOG_FIELD_MANAGER } from '../../base/kube/field-managers.ts';
 
 /**
  * The script that the watchdog Job runs. It needs only a POSIX shell and kubectl. Values from cluster objects arrive in

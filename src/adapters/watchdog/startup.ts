@@ -1,11 +1,12 @@
 // Decides whether a new watchdog has started, and explains a delay or a failure.
 
-import { isReadyConditionTrue } from '../../base/kube/objects/conditions.ts';
-import { describeWhyPodIsPending } from '../../base/kube/objects/job-outcome.ts';
-import { formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
-import { findPermanentStartFailure } from '../../base/kube/objects/pod-start.ts';
+import { isReadyConditionTrue } from '../../base/kube/conditions.ts';
+import { describeWhyPodIsPending } from '../../base/kube/job-outcome.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
+import { findPermanentStartFailure } from '../../base/kube/pod-start.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
+import type { StageProgress } from '../../base/model/observation.ts';
 import type { Plan } from '../../base/model/plan.ts';
-import type { StageProgress } from '../../base/model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../base/ports/watchdog.ts';
 import { truncateWithEllipsis } from '../../base/util/shorten.ts';
 import { getWatchdogJobRef } from './job.ts';

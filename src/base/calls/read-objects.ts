@@ -1,13 +1,7 @@
 // Reads a set of Kubernetes objects and lists at once.
-import {
-  formatObjectRef,
-  isListRef,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type ReadRef,
-  toCacheKey,
-} from '../kube/objects/objects.ts';
+
+import { type KubeObject, ObjectCache } from '../kube/objects.ts';
+import { formatObjectRef, isListRef, type ObjectRef, type ReadRef, toCacheKey } from '../kube/refs.ts';
 import type { CallProblem, CallResult, Cluster } from '../ports/cluster.ts';
 
 type ReadResult =
@@ -21,7 +15,7 @@ type ReadResult =
  * A route that is served only in other API versions still exists, and may send traffic to the canary. It is left out of
  * the cache, as if it had not been read.
  */
-export const readObjectsIntoCache = async (
+export const readObjects = async (
   cluster: Cluster,
   refs: readonly ReadRef[],
   signal: AbortSignal,
@@ -39,7 +33,7 @@ export const readObjectsIntoCache = async (
     else objects.set(toCacheKey(ref), response.kind === 'ok' ? (response.value as KubeObject) : null);
   }
   const missingRoutes = routes.filter((ref) => objects.get(toCacheKey(ref)) === null);
-  if (missingRoutes.length === 0) return { kind: 'read', cache: { objects, lists } };
+  if (missingRoutes.length === 0) return { kind: 'read', cache: new ObjectCache({ objects, lists }) };
 
   const discovery = await cluster.discover(missingRoutes, signal);
   if (discovery.kind !== 'ok') return { kind: 'failed', problem: discovery, what: 'the route APIs' };
@@ -47,7 +41,7 @@ export const readObjectsIntoCache = async (
     const versions = discovery.value[index] ?? [];
     if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(toCacheKey(ref));
   }
-  return { kind: 'read', cache: { objects, lists } };
+  return { kind: 'read', cache: new ObjectCache({ objects, lists }) };
 };
 
 const describeReadRef = (ref: ReadRef): string =>

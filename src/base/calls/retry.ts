@@ -2,7 +2,7 @@ import type { Clock } from '../ports/clock.ts';
 import type { Ms, Result } from '../util/units.ts';
 
 /** Sleeps without reacting to a cancellation, because cleanup must continue after one. */
-export const sleepIgnoringCancellation = (clock: Clock, ms: Ms): Promise<void> =>
+export const sleepUncancelled = (clock: Clock, ms: Ms): Promise<void> =>
   clock.sleepUntil(clock.now() + ms, new AbortController().signal);
 
 /** Calls `attempt` until it succeeds or `tries` is reached, and returns its last result. */
@@ -14,8 +14,8 @@ export const retryUntilOk = async <Value>(
   for (let attemptIndex = 0; ; attemptIndex += 1) {
     const result = await attempt(attemptIndex > 0);
     if (result.ok || attemptIndex + 1 >= tries) return result;
-    await sleepIgnoringCancellation(clock, pauseMs);
+    await sleepUncancelled(clock, pauseMs);
   }
 };
 
-export const createApiTimeoutSignal = (): AbortSignal => AbortSignal.timeout(15_000);
+export const createApiTimeout = (): AbortSignal => AbortSignal.timeout(15_000);

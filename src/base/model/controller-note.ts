@@ -1,4 +1,4 @@
-import { ANNOTATION_PREFIX } from '../kube/objects/fencing-tokens.ts';
+import { ANNOTATION_PREFIX } from '../kube/fencing-tokens.ts';
 import { toCanonicalJson } from '../util/shape.ts';
 import type { Ms } from '../util/units.ts';
 import type { ReleaseCommands } from './controller.ts';
@@ -74,7 +74,7 @@ export interface ReleaseNote
   readonly notifierState?: Readonly<Record<string, string>>;
 }
 
-export const isReleaseRecordForRevision = (
+export const isNoteForRevision = (
   { revision }: ReleaseNote,
   other: Pick<ControllerRevision, 'images' | 'annotationValue'>,
 ): boolean =>

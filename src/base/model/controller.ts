@@ -1,4 +1,4 @@
-import type { ObjectRef } from '../kube/objects/objects.ts';
+import type { ObjectRef } from '../kube/refs.ts';
 import type { BasisPoints, Ms } from '../util/units.ts';
 import type { CommandName, RecordedCommand } from './command.ts';
 import type { Reason } from './reason.ts';
@@ -92,5 +92,5 @@ export const UNNOTICED_STATUS: ControllerStatus = {
 export const isControllerReleaseOver = ({ phase }: ControllerStatus): boolean =>
   phase === 'promoted' || phase === 'rolled-back' || phase === 'superseded';
 
-export const isControllerReleaseInProgress = ({ phase }: ControllerStatus): boolean =>
+export const isControllerBusy = ({ phase }: ControllerStatus): boolean =>
   phase === 'starting' || phase === 'stepping' || phase === 'promoting';

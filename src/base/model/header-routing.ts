@@ -41,7 +41,7 @@ export const describeHeaderPatternType = ({ type }: HeaderPattern): string =>
 /**
  * Describes the header or cookie that routes to the canary, as in `header x-canary: always` or `cookie canary=always`.
  */
-export const describeRoutingHeaderOrCookie = ({ kind, name, value, pattern }: HeaderRouting): string => {
+export const describeHeaderRouting = ({ kind, name, value, pattern }: HeaderRouting): string => {
   if (pattern !== undefined) return `header ${name} ${describeHeaderPatternType(pattern)} \`${pattern.text}\``;
   return kind === 'header' ? `header ${name}: ${value}` : `cookie ${name}=${value}`;
 };
@@ -68,5 +68,5 @@ export const toHeaderCondition = (headerRouting: HeaderRouting): HeaderCondition
 };
 
 /** Returns the curl option that sends the header or cookie which routes a request to the canary. */
-export const formatCurlHeaderOrCookieOption = ({ kind, name, value }: HeaderRouting): string =>
+export const formatCurlOption = ({ kind, name, value }: HeaderRouting): string =>
   kind === 'header' ? `-H '${name}: ${value}'` : `-b '${name}=${value}'`;

@@ -146,7 +146,6 @@ const historySchema = z.object({
   requestsPerSecond: countSchema,
   failureRatio: ratioSchema,
 });
-export type StableHistory = Infer<typeof historySchema>;
 
 const calibrationSchema = z.object({
   /**

@@ -1,5 +1,6 @@
-import type { KubeObject, ResourceKind } from '../kube/objects/objects.ts';
-import { parseResourceQuantity } from '../kube/objects/quantity.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { parseResourceQuantity } from '../kube/quantity.ts';
+import type { ResourceKind } from '../kube/refs.ts';
 import { asArray, asRecord } from '../util/shape.ts';
 import type { BasisPoints, VersionRole } from '../util/units.ts';
 

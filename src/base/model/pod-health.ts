@@ -1,7 +1,7 @@
-import { asBuiltInKind, type ContainerStatus } from '../kube/objects/built-in.ts';
-import { findStatusCondition, isConditionTrue, isReadyConditionTrue } from '../kube/objects/conditions.ts';
-import type { KubeObject } from '../kube/objects/objects.ts';
-import { getPodSpec, listContainerStatuses, listObjectItems } from '../kube/objects/pods.ts';
+import { asBuiltInKind, type ContainerStatus } from '../kube/built-in.ts';
+import { findStatusCondition, isConditionTrue, isReadyConditionTrue } from '../kube/conditions.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { getPodSpec, listContainerStatuses, listObjectItems } from '../kube/pods.ts';
 import { asString } from '../util/shape.ts';
 import type { Ms } from '../util/units.ts';
 import type { OomKill, TrackedPod } from './pods-state.ts';

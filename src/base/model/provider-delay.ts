@@ -1,6 +1,6 @@
 import type { Ms } from '../util/units.ts';
 import type { PlannedProvider } from './buckets.ts';
-import { routesUsersByHeaderOrCookie } from './matched-users.ts';
+import { hasMatchStep } from './matched-users.ts';
 import type { Plan } from './plan.ts';
 import { isCanaryAnalysedAtFullLoad } from './serving.ts';
 
@@ -8,7 +8,7 @@ import { isCanaryAnalysedAtFullLoad } from './serving.ts';
  * Returns the metrics provider that reports late and in time buckets, and that each step must therefore wait for.
  * Returns null if no metric of such a provider can fail the rollout.
  */
-export const findDelayedMetricsProviderToAwait = ({ metrics, analysis }: Plan): PlannedProvider | null =>
+export const findDelayedProvider = ({ metrics, analysis }: Plan): PlannedProvider | null =>
   analysis.mode === 'dry-run'
     ? null
     : (metrics.find(({ provider, dryRun }) => provider !== undefined && !dryRun)?.provider ?? null);
@@ -18,19 +18,18 @@ export const findDelayedMetricsProviderToAwait = ({ metrics, analysis }: Plan): 
  * index, or the return of traffic to stable.
  */
 export const computeMinHoldForProviderDelay = (plan: Plan, hold: number | 'return'): Ms => {
-  const provider = findDelayedMetricsProviderToAwait(plan);
+  const provider = findDelayedProvider(plan);
   const step = hold === 'return' ? undefined : plan.steps[hold];
-  const hasNoTraffic = step?.weight === 0 && step.mirror === undefined && !routesUsersByHeaderOrCookie(plan.target);
+  const hasNoTraffic = step?.weight === 0 && step.mirror === undefined && !hasMatchStep(plan.target);
   return provider === null || hasNoTraffic ? 0 : Math.max(step?.intervalMs ?? 0, provider.bucketMs) + provider.delayMs;
 };
 
 /** A weight can start anywhere within a provider's time bucket, so a step may last up to one bucket longer. */
-export const getMaxMetricsBucketWaitPerStep = (plan: Plan): Ms =>
-  findDelayedMetricsProviderToAwait(plan)?.bucketMs ?? 0;
+export const getStepBucketWaitMs = (plan: Plan): Ms => findDelayedProvider(plan)?.bucketMs ?? 0;
 
 /** Returns the extra time that waiting for bucket boundaries can add to the whole rollout. */
-export const getMaxMetricsBucketWaitPerRollout = (plan: Plan): Ms =>
-  getMaxMetricsBucketWaitPerStep(plan) *
+export const getTotalBucketWaitMs = (plan: Plan): Ms =>
+  getStepBucketWaitMs(plan) *
   (plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) + (plan.capabilities.supportsAllTraffic ? 2 : 0));
 
 type ProviderSettings = Omit<PlannedProvider, 'requests'>;
@@ -53,7 +52,7 @@ export const describeMissingProviderInputs = (
  * Returns the error metrics' provider if they all use a provider that reports late, and null otherwise. At a rollback,
  * that provider has not yet reported the last failed requests.
  */
-export const findDelayedErrorCountProvider = ({ metrics }: Plan): PlannedProvider | null => {
+export const findDelayedErrorProvider = ({ metrics }: Plan): PlannedProvider | null => {
   const counterMetrics = metrics.filter(({ kind }) => kind === 'counted');
   return counterMetrics.some(({ provider }) => provider === undefined) ? null : (counterMetrics[0]?.provider ?? null);
 };

@@ -28,29 +28,26 @@ export interface ScrapeReading {
   readonly counts: RouteCounts;
 }
 
-export const toRouteCountKey = (kind: string, route: string): string => `${kind} ${route}`;
+export const toCountKey = (kind: string, route: string): string => `${kind} ${route}`;
 
-export const parseRouteCountKey = (key: string): readonly [kind: string, route: string] => {
+export const parseCountKey = (key: string): readonly [kind: string, route: string] => {
   const separatorIndex = key.indexOf(' ');
   return [key.slice(0, separatorIndex), key.slice(separatorIndex + 1)];
 };
 
 export const getRouteCount = (counts: RouteCounts, kind: string, route: string): number =>
-  counts[toRouteCountKey(kind, route)] ?? 0;
+  counts[toCountKey(kind, route)] ?? 0;
 
-export const sumMatchingRouteCounts = (
-  counts: RouteCounts,
-  matches: (kind: string, route: string) => boolean,
-): number =>
-  Object.entries(counts).reduce((sum, [key, count]) => (matches(...parseRouteCountKey(key)) ? sum + count : sum), 0);
+export const sumMatchingCounts = (counts: RouteCounts, matches: (kind: string, route: string) => boolean): number =>
+  Object.entries(counts).reduce((sum, [key, count]) => (matches(...parseCountKey(key)) ? sum + count : sum), 0);
 
 /** Sums one kind of count over all HTTP routes. */
-export const sumCountsOverHttpRoutes = (counts: RouteCounts, kind: string): number =>
-  sumMatchingRouteCounts(counts, (countKind) => countKind === kind);
+export const sumOverRoutes = (counts: RouteCounts, kind: string): number =>
+  sumMatchingCounts(counts, (countKind) => countKind === kind);
 
-export const listHttpRoutesInRequestCounts = (counts: RouteCounts): readonly string[] =>
+export const listCountedRoutes = (counts: RouteCounts): readonly string[] =>
   Object.keys(counts)
-    .map(parseRouteCountKey)
+    .map(parseCountKey)
     .filter(([kind]) => kind === REQUESTS_KEY)
     .map(([, route]) => route);
 
@@ -64,10 +61,10 @@ export const addRouteCounts = (countsList: readonly RouteCounts[]): RouteCounts 
 export const scaleRouteCounts = (counts: RouteCounts, factor: number): RouteCounts =>
   Object.fromEntries(Object.entries(counts).map(([key, count]) => [key, count * factor]));
 
-export const toSlowRequestCountKey = (bound: number): string => `>${bound}`;
+export const toSlowCountKey = (bound: number): string => `>${bound}`;
 
 /** Returns the histogram bounds that occur in the counts, in ascending order. */
-export const listHistogramBoundsInCounts = (counts: RouteCounts): readonly number[] => {
+export const listCountedBounds = (counts: RouteCounts): readonly number[] => {
   const bounds = Object.keys(counts)
     .filter((key) => key.startsWith('>'))
     .map((key) => Number.parseFloat(key.slice(1)));

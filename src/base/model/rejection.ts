@@ -25,22 +25,19 @@ export const buildKubeconfigRejection = (problem: {
   readonly message: string;
   readonly advice?: string;
 }): RunOutcome =>
-  buildRejectionFromFindings(
+  rejectWithFindings(
     [createFinding(problem.rule, { where: 'kubeconfig', message: problem.message, advice: problem.advice ?? null })],
     null,
   );
 
 /** Rejects a run because of errors in the inputs or the config file. */
-export const buildInvalidConfigRejection = (findings: readonly ConfigFinding[]): RunOutcome => {
+export const rejectInvalidConfig = (findings: readonly ConfigFinding[]): RunOutcome => {
   const text = `${findings.length} configuration ${findings.length === 1 ? 'error' : 'errors'}`;
   return { kind: 'rejected', reason: { code: 'invalid-config', text, metric: null }, findings, subject: null };
 };
 
 /** Rejects a run because of pre-flight findings. The first error becomes the reason. */
-export const buildRejectionFromFindings = (
-  findings: readonly Finding[],
-  subject: ReleaseSubject | null,
-): RunOutcome => {
+export const rejectWithFindings = (findings: readonly Finding[], subject: ReleaseSubject | null): RunOutcome => {
   const firstError = findings.find(({ severity }) => severity === 'error');
   const text = firstError?.message ?? 'Rejected without a reason';
   return {

@@ -1,6 +1,6 @@
 // The content of a rollback record, which has the objects that a release replaced.
 import { z } from 'zod';
-import type { KubeObject } from '../kube/objects/objects.ts';
+import type { KubeObject } from '../kube/objects.ts';
 import { isRecord } from '../util/shape.ts';
 import { type ReleaseRecord, releasedRefSchema } from './whole-release.ts';
 

@@ -5,23 +5,8 @@ import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './c
 import type { ControllerState } from './controller.ts';
 import { loadStateSchema } from './load.ts';
 import { logsStateSchema } from './logs.ts';
-import {
-  bypassCountSchema,
-  type EvidenceStream,
-  type MetricState,
-  type MetricVerdict,
-  metricStateSchema,
-  type RequestCounts,
-  type SuspectedCounterReset,
-  verdictSchema,
-} from './metric.ts';
-import {
-  imageDigestsSchema,
-  type Observation,
-  observationSchema,
-  type StageProgress,
-  type VersionStatus,
-} from './observation.ts';
+import { bypassCountSchema, type MetricState, metricStateSchema, verdictSchema } from './metric.ts';
+import { imageDigestsSchema, type Observation, observationSchema } from './observation.ts';
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
 import { podsStateSchema } from './pods-state.ts';
 import { reasonCodeSchema, reasonSchema } from './reason.ts';
@@ -40,24 +25,12 @@ import {
   widenSchemaType,
 } from './schema.ts';
 import { serviceProfileSchema } from './service-profile.ts';
-import { STAGE_NAMES, type StageName } from './stages.ts';
+import { STAGE_NAMES } from './stages.ts';
 import { weightChangesSchema } from './timeline.ts';
 import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.ts';
 import { type WholeReleaseStep, wholeReleaseProgressSchema } from './whole-release.ts';
 
 // Types and schemas for the state of a rollout, and for the effects of its state machine.
-
-export type {
-  EvidenceStream,
-  MetricState,
-  MetricVerdict,
-  Observation,
-  RequestCounts,
-  StageName,
-  StageProgress,
-  SuspectedCounterReset,
-  VersionStatus,
-};
 
 // --- phases and stages ------------------------------------------------------
 

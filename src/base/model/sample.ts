@@ -1,4 +1,4 @@
-import type { ListRef } from '../kube/objects/objects.ts';
+import type { ListRef } from '../kube/refs.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import type { PlannedProvider } from './buckets.ts';
 import type { MetricEndpoint } from './endpoint.ts';

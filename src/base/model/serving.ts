@@ -42,7 +42,7 @@ export const isStableOnOldVersion = ({ stableTemplateHash }: Plan, stable: Versi
  * Describes the router's failure if it is known to fail every request while stable has no ready pod, at any canary
  * weight. Returns null if the router has no such limit, or if a controller setting may lift it.
  */
-export const findRouterNeedForReadyStablePod = ({ capabilities }: Plan): StableRequirement | null => {
+export const findStableRequirement = ({ capabilities }: Plan): StableRequirement | null => {
   const requirement = capabilities.needsReadyStable;
   return requirement == null || requirement.workaround !== undefined ? null : requirement;
 };
@@ -51,7 +51,7 @@ export const findRouterNeedForReadyStablePod = ({ capabilities }: Plan): StableR
  * Describes the router's need for a ready stable pod, as in `ingress-nginx answers 503 to every request while stable
  * has no ready pod, at any canary weight`.
  */
-export const describeRouterNeedForReadyStablePod = ({ controller, status, workaround }: StableRequirement): string =>
+export const describeStableRequirement = ({ controller, status, workaround }: StableRequirement): string =>
   `${controller} answers ${status} to every request while stable has no ready pod, at any canary weight${workaround === undefined ? '' : `, unless ${workaround}`}`;
 
 /** Counts a version's ready pods that a request can reach. The count is 0 if its Service has no endpoints. */
@@ -62,7 +62,7 @@ export const countServingPods = (version: VersionStatus | null | undefined): num
  * Describes the router's failure if it needs a ready stable pod and the last poll showed none. Even sending all traffic
  * to the canary does not help users then. Returns null otherwise.
  */
-export const findUnmetNeedForReadyStablePod = ({
+export const findUnmetRequirement = ({
   plan,
   observation,
 }: {
@@ -79,3 +79,6 @@ export const isCanaryAnalysedAtFullLoad = (plan: Plan): boolean =>
   plan.steps.at(-1)?.weight !== ALL_TRAFFIC &&
   plan.analysis.mode === 'decide' &&
   plan.metrics.some(({ dryRun }) => !dryRun);
+
+export const isSplitByRouter = ({ plan }: { readonly plan: Plan }): boolean =>
+  plan.capabilities.splitUnit === 'requests';

@@ -1,6 +1,7 @@
 import { z } from 'zod';
-import { ATTACHED_POLICY_KINDS } from '../kube/objects/attached-kinds.ts';
-import type { KubeObject, ObjectRef } from '../kube/objects/objects.ts';
+import { ATTACHED_POLICY_KINDS } from '../kube/attached-kinds.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import type { ObjectRef } from '../kube/refs.ts';
 import type { BasisPoints, Json, Ms } from '../util/units.ts';
 import type { JobCheck, SmokeCheck, WorkflowCheck } from './checks.ts';
 import type { CommandName } from './command.ts';

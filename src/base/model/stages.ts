@@ -1,14 +1,14 @@
 // Every stage of the state machine, with its name, section, flags and log line. The name is saved, and must not change.
 // What a stage does, and the order of the stages, are defined in core/rollout/machine/phases/.
-import { listCopiedResources } from '../kube/objects/managed.ts';
-import { formatObjectRef } from '../kube/objects/objects.ts';
+import { listCopiedResources } from '../kube/managed.ts';
+import { formatObjectRef } from '../kube/refs.ts';
 import { formatDuration, formatPodCount, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
-import { describeRoutingHeaderOrCookie } from './header-routing.ts';
+import { describeHeaderRouting } from './header-routing.ts';
 import { formatLoadRequest, LOAD_ROUND_MS } from './load.ts';
-import { routesUsersByHeaderOrCookie } from './matched-users.ts';
+import { hasMatchStep } from './matched-users.ts';
 import type { Plan } from './plan.ts';
-import { findRouterNeedForReadyStablePod, isStableOnOldVersion, isStableUpdatedInPlace } from './serving.ts';
+import { findStableRequirement, isStableOnOldVersion, isStableUpdatedInPlace } from './serving.ts';
 import type { StageFlag, StageProperties, StageStart } from './stage-properties.ts';
 import type { VerificationLevel } from './traffic.ts';
 import { describeCanaryStart } from './workload-kind.ts';
@@ -22,8 +22,8 @@ const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
 };
 
 const describeTrafficShift = ({ traffic, plan: { target } }: StageStart): string => {
-  if (routesUsersByHeaderOrCookie(target) && traffic.headerRouting !== null)
-    return `Routing requests with ${describeRoutingHeaderOrCookie(traffic.headerRouting)} to the canary`;
+  if (hasMatchStep(target) && traffic.headerRouting !== null)
+    return `Routing requests with ${describeHeaderRouting(traffic.headerRouting)} to the canary`;
   if (traffic.mirror > 0) return `Mirroring ${formatWeight(traffic.mirror)} of requests to the canary`;
   if (target.selectors === undefined) return `Setting canary weight to ${formatWeight(traffic.canary)}`;
   if (traffic.canary === 0) return `Service ${target.service} still selects stable. The canary has no users yet`;
@@ -106,7 +106,7 @@ const STAGES = {
     describe: ({ plan: { target } }) =>
       target.preview === undefined
         ? ''
-        : `Routing requests with ${describeRoutingHeaderOrCookie(target.preview.headerRouting)} to the preview`,
+        : `Routing requests with ${describeHeaderRouting(target.preview.headerRouting)} to the preview`,
   },
   watchdog: {
     section: 'canaryStart',
@@ -299,7 +299,7 @@ const STAGES = {
     isFailover: true,
     isOutOfSequence: true,
     describe: ({ plan }) =>
-      findRouterNeedForReadyStablePod(plan) === null
+      findStableRequirement(plan) === null
         ? 'Stable has no ready pods. Shifting all traffic to the canary'
         : 'Stable has no ready pods. Setting canary weight to 100%, which takes effect once a stable pod is ready',
   },

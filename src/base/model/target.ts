@@ -2,14 +2,9 @@
 // creates and patches whatever a saved plan lists.
 
 import { z } from 'zod';
-import { COPIED_RESOURCE_KINDS } from '../kube/objects/copied-kinds.ts';
-import {
-  HORIZONTAL_POD_AUTOSCALER,
-  type ObjectRef,
-  type ResourceKind,
-  SCALED_OBJECT,
-  SERVICE,
-} from '../kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../kube/copied-kinds.ts';
+import { HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, SERVICE } from '../kube/objects.ts';
+import type { ObjectRef, ResourceKind } from '../kube/refs.ts';
 import type { Json } from '../util/units.ts';
 import { headerRoutingSchema, SHELL_SAFE_ADDRESS_PATTERN } from './header-routing.ts';
 import {

@@ -37,11 +37,7 @@ export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
   a.headerRouting?.name === b.headerRouting?.name &&
   a.headerRouting?.value === b.headerRouting?.value;
 
-export const buildTrafficSplitFromWeight = (canary: BasisPoints): Traffic => ({
-  canary,
-  headerRouting: null,
-  mirror: 0,
-});
+export const toTrafficSplit = (canary: BasisPoints): Traffic => ({ canary, headerRouting: null, mirror: 0 });
 
 export const verificationLevelSchema = z.enum(['V0', 'V1', 'V2', 'V3', 'V4']);
 /**

@@ -18,3 +18,6 @@ export const updateRollout = (rollout: Rollout, ...changes: readonly RolloutChan
   }
   return updated;
 };
+
+export const withWarnings = (rollout: Rollout, ...warnings: readonly string[]): Rollout =>
+  updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, ...warnings] } });

@@ -1,4 +1,5 @@
-import type { KubeObject, ListRef, ObjectRef, ResourceKind, WriteRequest } from '../kube/objects/objects.ts';
+import type { KubeObject, WriteRequest } from '../kube/objects.ts';
+import type { ListRef, ObjectRef, ResourceKind } from '../kube/refs.ts';
 
 /** The cause of a failure on the runner itself, before any request reached the API server. */
 export type LocalFault = 'credential-plugin' | 'kubeconfig-file';

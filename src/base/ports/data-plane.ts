@@ -1,4 +1,5 @@
-import type { KubeObject, ObjectCache, ObjectRef } from '../kube/objects/objects.ts';
+import type { KubeObject, ObjectCache } from '../kube/objects.ts';
+import type { ObjectRef } from '../kube/refs.ts';
 import type { Target } from '../model/target.ts';
 import type { StableRequirement } from '../model/traffic.ts';
 

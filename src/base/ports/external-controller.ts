@@ -1,14 +1,6 @@
 import type { Finding } from '../findings/finding.ts';
-import type {
-  KubeObject,
-  ListRef,
-  ObjectCache,
-  ObjectRef,
-  Permission,
-  ReadRef,
-  ResourceKind,
-  WriteRequest,
-} from '../kube/objects/objects.ts';
+import type { KubeObject, ObjectCache, Permission, WriteRequest } from '../kube/objects.ts';
+import type { ListRef, ObjectRef, ReadRef, ResourceKind } from '../kube/refs.ts';
 import type { CommandName } from '../model/command.ts';
 import type { ControllerStatus, ControllerStep } from '../model/controller.ts';
 import type { ControllerRevision } from '../model/controller-note.ts';

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../kube/objects/objects.ts';
+import type { KubeObject } from '../kube/objects.ts';
 import type { Target } from '../model/target.ts';
 import type { MetricsGap } from './data-plane.ts';
 

@@ -1,6 +1,7 @@
 import type { Finding } from '../findings/finding.ts';
-import type { KubeObject, ListRef, ObjectCache, Permission, ResourceKind } from '../kube/objects/objects.ts';
-import type { ServiceHost } from '../kube/objects/service-host.ts';
+import type { KubeObject, ObjectCache, Permission } from '../kube/objects.ts';
+import type { ListRef, ResourceKind } from '../kube/refs.ts';
+import type { ServiceHost } from '../kube/service-host.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
 import type { Target } from '../model/target.ts';

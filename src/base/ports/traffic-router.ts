@@ -1,15 +1,7 @@
 import type { Finding } from '../findings/finding.ts';
-import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
-import type {
-  KubeObject,
-  ListRef,
-  ObjectCache,
-  ObjectRef,
-  Permission,
-  ReadRef,
-  ResourceKind,
-  WriteRequest,
-} from '../kube/objects/objects.ts';
+import type { FencingGuard } from '../kube/fencing-tokens.ts';
+import type { KubeObject, ObjectCache, Permission, WriteRequest } from '../kube/objects.ts';
+import type { ListRef, ObjectRef, ReadRef, ResourceKind } from '../kube/refs.ts';
 import type { Target } from '../model/target.ts';
 import type { RouterCapabilities, Traffic, Verification } from '../model/traffic.ts';
 import type { BasisPoints, Json, Ms, Result } from '../util/units.ts';

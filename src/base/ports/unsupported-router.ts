@@ -1,4 +1,4 @@
-import type { ResourceKind } from '../kube/objects/objects.ts';
+import type { ResourceKind } from '../kube/refs.ts';
 
 /**
  * A mesh or ingress that can split traffic, but that this action does not support. Pre-flight checks report it and

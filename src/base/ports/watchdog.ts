@@ -1,7 +1,8 @@
-import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectCache, ObjectRef, Permission, WriteRequest } from '../kube/objects/objects.ts';
+import type { FencingGuard } from '../kube/fencing-tokens.ts';
+import type { KubeObject, ObjectCache, Permission, WriteRequest } from '../kube/objects.ts';
+import type { ObjectRef } from '../kube/refs.ts';
+import type { StageProgress } from '../model/observation.ts';
 import type { Plan } from '../model/plan.ts';
-import type { StageProgress } from '../model/rollout.ts';
 import type { Target } from '../model/target.ts';
 
 /**

@@ -1,17 +1,11 @@
 import type { Finding } from '../findings/finding.ts';
-import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
-import type {
-  KubeObject,
-  ListRef,
-  ObjectCache,
-  ObjectRef,
-  Permission,
-  ReadRef,
-  WriteRequest,
-} from '../kube/objects/objects.ts';
+import type { FencingGuard } from '../kube/fencing-tokens.ts';
+import type { KubeObject, ObjectCache, Permission, WriteRequest } from '../kube/objects.ts';
+import type { ListRef, ObjectRef, ReadRef } from '../kube/refs.ts';
+import type { StageProgress, VersionStatus } from '../model/observation.ts';
 import type { PeakResources } from '../model/outcome.ts';
 import type { Plan } from '../model/plan.ts';
-import type { StageProgress, VersionStatus, WorkloadStage } from '../model/rollout.ts';
+import type { WorkloadStage } from '../model/rollout.ts';
 import type { CopiedKind, ImageChange, Manifest } from '../model/spec.ts';
 import type { CopiedResource, Target, UnroutedTarget } from '../model/target.ts';
 import type { HeaderRouting } from '../model/traffic.ts';

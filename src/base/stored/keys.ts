@@ -46,6 +46,7 @@ const TARGET: StoredKeys<Target> = {
 const METRIC_SPEC: StoredKeys<MetricSpec> = {
   provider: 'store',
   intervalMs: 'everyMs',
+  writtenThresholds: 'written',
   signals: { disabledChecks: 'off', directScrape: 'direct', probes: { intervalMs: 'everyMs' } },
 };
 
@@ -65,7 +66,7 @@ const PLANNED_ANALYSIS: StoredKeys<PlannedAnalysis> = {
   metrics: {
     '*': {
       learnsDispersion: 'learns',
-      dispersion: 'dispersion',
+      dispersion: 'phi',
       latencyBounds: 'bounds',
       evidenceShare: 'part',
       history: { durationMs: 'ms' },
@@ -120,7 +121,7 @@ const METRIC_STATE: StoredKeys<MetricState> = {
     overdispersion: [
       'clumps',
       {
-        dispersion: 'dispersion',
+        dispersion: 'phi',
         groupings: ['views', { sums: 'split', windowIndex: 'block', currentWindow: 'open' }],
       },
     ],

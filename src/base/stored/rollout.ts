@@ -46,7 +46,8 @@ export const parseStoredRollout = (stored: UnknownRecord): Result<Rollout, strin
     const { data, error } = rolloutSchema.safeParse({ ...fields, ...parts });
     if (isKnownVersion && data !== undefined) return { ok: true, value: data };
     const issues = isKnownVersion ? [] : ['schemaVersion: Invalid input: expected 1'];
-    for (const { path, message } of error?.issues ?? []) issues.push(`${toStoredRolloutPath(path).join('.')}: ${message}`);
+    for (const { path, message } of error?.issues ?? [])
+      issues.push(`${toStoredRolloutPath(path).join('.')}: ${message}`);
     return { ok: false, problem: `the state is invalid (${issues.slice(0, 3).join('; ')})` };
   } catch (error) {
     if (error instanceof RangeError) return { ok: false, problem: 'the state is nested too deeply' };

@@ -1,4 +1,4 @@
-import { describeLikelyImageMistake } from '../../base/kube/objects/unlikely-image.ts';
+import { describeLikelyImageMistake } from '../../base/kube/unlikely-image.ts';
 import { describeUnexpandedVariable, quoteUserValue } from '../text/words.ts';
 
 // These patterns follow the image reference grammar, `[domain/]path[:tag][@digest]`, from

@@ -80,11 +80,7 @@ const convertCookieMatcher = (matcher: HeaderMatcher, router: string): string | 
 };
 
 /** Returns null if the input would be rejected. `router` is the other tool's name for the router that it configured. */
-export const convertHeaderMatcherToMatchInput = (
-  header: string,
-  matcher: HeaderMatcher,
-  router: string,
-): string | null => {
+export const toMatchInput = (header: string, matcher: HeaderMatcher, router: string): string | null => {
   if (RESERVED_HEADERS.includes(header.toLowerCase())) return null;
   if (header.toLowerCase() === 'cookie') return convertCookieMatcher(matcher, router);
   // An ALB reads `*` in an exact value as a wildcard, and the `alb` router takes no regex.

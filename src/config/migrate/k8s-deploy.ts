@@ -1,5 +1,5 @@
-import { stripImageTagAndDigest } from '../../base/kube/objects/image-name.ts';
-import { DEPLOYMENT } from '../../base/kube/objects/objects.ts';
+import { stripImageTagAndDigest } from '../../base/kube/image-name.ts';
+import { DEPLOYMENT } from '../../base/kube/objects.ts';
 import { getRootField, getSpecField, parseFiniteNumber, type SourceField, type SourceObject } from './read/field.ts';
 import { isSourceOfKind } from './read/sources.ts';
 import { buildImageInputRow, type MigrationContext, type SourceRelease } from './release.ts';

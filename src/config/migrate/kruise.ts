@@ -1,4 +1,4 @@
-import { convertHeaderMatcherToMatchInput, SINGLE_MATCH_NOTE } from './header-match.ts';
+import { SINGLE_MATCH_NOTE, toMatchInput } from './header-match.ts';
 import { getSpecField, parseFiniteNumber, type SourceField, type SourceObject } from './read/field.ts';
 import {
   buildIncompleteObjectRow,
@@ -63,10 +63,9 @@ const convertKruiseMatchToMatchInput = (condition: SourceField, router: string):
   const [name, value, type] = [header.text('name'), header.text('value'), header.text('type')];
   // On ingress-nginx, Kruise reads this header's value as a cookie's name
   // (lua_configuration/trafficrouting_ingress/nginx.lua).
-  if (router === 'nginx' && name === 'canary-by-cookie')
-    return convertHeaderMatcherToMatchInput('cookie', { exact: value }, router);
-  if (type === 'RegularExpression') return convertHeaderMatcherToMatchInput(name, { regex: value }, router);
-  return ['', 'Exact'].includes(type) ? convertHeaderMatcherToMatchInput(name, { exact: value }, router) : null;
+  if (router === 'nginx' && name === 'canary-by-cookie') return toMatchInput('cookie', { exact: value }, router);
+  if (type === 'RegularExpression') return toMatchInput(name, { regex: value }, router);
+  return ['', 'Exact'].includes(type) ? toMatchInput(name, { exact: value }, router) : null;
 };
 
 const convertKruiseMatch = (condition: SourceField, isFirstOfSeveralSteps: boolean, router: string): Row => {

@@ -1,5 +1,5 @@
-import { stripImageTagAndDigest } from '../../base/kube/objects/image-name.ts';
-import { DEPLOYMENT } from '../../base/kube/objects/objects.ts';
+import { stripImageTagAndDigest } from '../../base/kube/image-name.ts';
+import { DEPLOYMENT } from '../../base/kube/objects.ts';
 import type { AdapterCatalog } from '../release/routes.ts';
 import { getRootField, getSpecField, type SourceField, type SourceObject } from './read/field.ts';
 import { findReferencedSource } from './read/sources.ts';

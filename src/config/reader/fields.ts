@@ -1,6 +1,6 @@
 import { buildWholeInputPosition } from '../../base/findings/position.ts';
 import type { FindConversions } from '../../base/kube/manifests/read.ts';
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
 import { getOwnValue } from '../../base/util/shape.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { getInputDefinition, type InputChoice, type InputName, type InputNameWith } from '../inputs/inputs.ts';

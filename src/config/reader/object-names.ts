@@ -4,7 +4,7 @@ import {
   findNonDeploymentWorkloadKind,
   formatNotDeploymentMessage,
   type OtherWorkload,
-} from '../../base/kube/objects/other-workloads.ts';
+} from '../../base/kube/other-workloads.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import { findRandomLookingStrings } from '../text/credentials.ts';
 import { findObjectNameProblem, type NameForm, readObjectName } from '../text/names.ts';

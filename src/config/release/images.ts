@@ -1,4 +1,4 @@
-import { getImageRepository, normalizeImageName } from '../../base/kube/objects/image-name.ts';
+import { getImageRepository, normalizeImageName } from '../../base/kube/image-name.ts';
 import type { ImageChange } from '../../base/model/spec.ts';
 import {
   findImageProblem,

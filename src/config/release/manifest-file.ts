@@ -1,6 +1,6 @@
 // Reads the file that `manifest` names, and explains a path that is not one file in the workspace.
 
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
 import { formatNameList } from '../../base/util/name-suggestions.ts';
 import { type ConfigReader, getValidInput } from '../reader/fields.ts';
 import { describeMissingFile, findContentInsteadOfPathProblem, findWorkspacePathProblem } from '../text/path.ts';

@@ -1,9 +1,9 @@
 // Finds the Deployment to release among the objects of `manifest`, or explains why there is none.
 
 import { type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
-import { getImageRepository } from '../../base/kube/objects/image-name.ts';
-import { getApiGroup } from '../../base/kube/objects/objects.ts';
-import { findNonDeploymentWorkloadKind, formatNotDeploymentMessage } from '../../base/kube/objects/other-workloads.ts';
+import { getImageRepository } from '../../base/kube/image-name.ts';
+import { getApiGroup } from '../../base/kube/objects.ts';
+import { findNonDeploymentWorkloadKind, formatNotDeploymentMessage } from '../../base/kube/other-workloads.ts';
 import type { ImageChange } from '../../base/model/spec.ts';
 import { asArray, asRecord, asString, isRecord } from '../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';

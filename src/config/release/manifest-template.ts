@@ -1,10 +1,10 @@
-import { getImageRepository } from '../../base/kube/objects/image-name.ts';
+import { getImageRepository } from '../../base/kube/image-name.ts';
 import {
   CONTAINER_FIELDS,
   POD_FIELDS_BY_PARENT,
   POD_METADATA_FIELDS,
   POD_SPEC_FIELDS,
-} from '../../base/kube/objects/pod-fields.ts';
+} from '../../base/kube/pod-fields.ts';
 import type { ImageChange } from '../../base/model/spec.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../base/util/shape.ts';
 import type { Json } from '../../base/util/units.ts';

@@ -1,6 +1,6 @@
 // Builds the part of the spec that comes from the `manifest` input.
 
-import { getManifestPodTemplate } from '../../base/kube/objects/manifest.ts';
+import { getManifestPodTemplate } from '../../base/kube/manifest.ts';
 import type { Manifest, ManifestObject } from '../../base/model/spec.ts';
 import { asRecord, asString } from '../../base/util/shape.ts';
 import type { ConfigReader } from '../reader/fields.ts';

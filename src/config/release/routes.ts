@@ -1,4 +1,4 @@
-import { CROSS_NAMESPACE_GROUPS } from '../../base/kube/objects/cross-namespace.ts';
+import { CROSS_NAMESPACE_GROUPS } from '../../base/kube/cross-namespace.ts';
 import type { ProviderKind } from '../../base/model/provider-kind.ts';
 import type { RouteChoice } from '../../base/model/spec.ts';
 import { getOwnValue } from '../../base/util/shape.ts';

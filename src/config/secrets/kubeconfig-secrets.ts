@@ -1,6 +1,6 @@
 import { parseAllDocuments } from 'yaml';
-import { listKubeconfigCredentials } from '../../base/kube/kubeconfig/credentials.ts';
-import { classifyKubeconfigInput } from '../../base/kube/kubeconfig/text.ts';
+import { listKubeconfigCredentials } from '../../base/kubeconfig/credentials.ts';
+import { classifyKubeconfigInput } from '../../base/kubeconfig/text.ts';
 
 /** In a kubeconfig that cannot be parsed, any fragment of this length or more may be part of a credential. */
 const MIN_FRAGMENT_LENGTH = 12;

@@ -1,6 +1,6 @@
 // Collects the values of a run that may be secret. `front-ends/bootstrap/exits.ts` hides them where text leaves the
 // program.
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
 import { mapTextFields } from '../../base/model/text-fields.ts';
 import { asRecord, isRecord } from '../../base/util/shape.ts';
 import { findCredentialsInText, findRandomLookingStrings, isCredentialName } from '../text/credentials.ts';

@@ -1,10 +1,6 @@
 // Hides the secrets whose values the action does not know, by their label or their format.
 import { MASK } from '../../base/util/redact.ts';
-import {
-  findCredentialsAfterEqualsSign,
-  findCredentialsInText,
-  findRandomLookingStrings,
-} from '../text/credentials.ts';
+import { findAssignedSecrets, findCredentialsInText, findRandomLookingStrings } from '../text/credentials.ts';
 
 /** Matches the end of a key that names a credential, such as `apiKey`, `DB_PASS` or `password_confirmation`. */
 const LABEL =
@@ -64,7 +60,7 @@ const QUOTED_OBJECT_PATTERN = /(?<=Invalid value): (?:\S*\{.*\}"?|"map\[.*\]")|(
  */
 export const hideCredentialsInMessage = (message: string, publicNames?: ReadonlySet<string>): string => {
   const text = message.replace(QUOTED_OBJECT_PATTERN, '').replace(URL_USERINFO_PATTERN, MASK);
-  return [...findCredentialsInText(text.replaceAll('@sha256:', ' ')), ...findCredentialsAfterEqualsSign(text)]
+  return [...findCredentialsInText(text.replaceAll('@sha256:', ' ')), ...findAssignedSecrets(text)]
     .filter((secret) => secret.length >= MIN_CREDENTIAL_LENGTH && !secret.startsWith(MASK))
     .filter((secret) => !publicNames?.has(/^[a-z0-9]+(?=[-./])/.exec(secret)?.[0] ?? secret))
     .reduce((rest, secret) => rest.replaceAll(secret, MASK), text);

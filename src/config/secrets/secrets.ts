@@ -2,7 +2,7 @@ import type { InputName } from '../inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/notifier-inputs.ts';
 import { parseHeaderLines } from '../providers/header-formats.ts';
 import {
-  findCredentialsAfterEqualsSign,
+  findAssignedSecrets,
   findCredentialsInText,
   findRandomLookingStrings,
   isCredentialName,
@@ -102,18 +102,10 @@ const SECRET_EXTRACTORS: Readonly<Record<string, SecretExtractor>> = {
   'github-token': (text) => [text, ...text.split(/\s+/)],
   kubeconfig: listKubeconfigSecrets,
   'prometheus-headers': listSecretsInHeaders,
-  prometheus: (text) => [
-    ...listUrlSecrets(text),
-    ...findCredentialsInText(text),
-    ...findCredentialsAfterEqualsSign(text),
-  ],
+  prometheus: (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedSecrets(text)],
   'prometheus-ca': listSecretsInCaBundle,
   'store-headers': listSecretsInHeaders,
-  'store-url': (text) => [
-    ...listUrlSecrets(text),
-    ...findCredentialsInText(text),
-    ...findCredentialsAfterEqualsSign(text),
-  ],
+  'store-url': (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedSecrets(text)],
   'store-ca': listSecretsInCaBundle,
   'web-headers': listSecretsInHeaders,
   'load-headers': listSecretsInHeaders,
@@ -154,5 +146,5 @@ const createDefaultSecretExtractor =
   (text: string): readonly string[] => {
     const credentials = findCredentialsInText(text);
     if (INPUTS_WITH_ASSIGNMENTS.includes(name)) return credentials;
-    return [...credentials, ...findCredentialsAfterEqualsSign(text)];
+    return [...credentials, ...findAssignedSecrets(text)];
   };

@@ -50,7 +50,7 @@ export const findCredentialsInText = (text: string): readonly string[] => {
 };
 
 /** Finds credentials written as `token=abc`. Do not use it on text that may contain PromQL or `container=image`. */
-export const findCredentialsAfterEqualsSign = (text: string): readonly string[] =>
+export const findAssignedSecrets = (text: string): readonly string[] =>
   listCapturedGroups(ASSIGNED_SECRET, text).filter(hasDigit);
 
 const hasDigit = (text: string): boolean => /\d/.test(text);

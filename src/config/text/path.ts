@@ -1,4 +1,4 @@
-import { classifyKubeconfigInput } from '../../base/kube/kubeconfig/text.ts';
+import { classifyKubeconfigInput } from '../../base/kubeconfig/text.ts';
 import { describeUnexpandedVariable, quoteUserValue } from './words.ts';
 
 /** If the `config` input is unset, the first of these files that exists is used as the config file. */

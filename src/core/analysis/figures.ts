@@ -6,7 +6,7 @@ export {
   hasOnlyMeanLatency,
   RELEVANT_SLOWDOWN,
 } from './comparison/slowdown.ts';
-export { countServedAndExpectedRequests } from './comparison/unanswered.ts';
+export { countExpectedRequests } from './comparison/unanswered.ts';
 export { formatFailureRates, OTHER_BUCKETS_NOTE, POD_NAME_PATTERN } from './comparison/verdict-text.ts';
 export { hasUncountedCanaryGap } from './counting/gap.ts';
 export { hasTooManyFalsePositives } from './forecast/backtest.ts';

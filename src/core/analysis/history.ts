@@ -4,10 +4,10 @@ export { checkMultiWorkerCounters, findNonCounterSelectorKey } from './counting/
 export { buildPlanForecast } from './forecast/forecast.ts';
 export { calibrateMetric, computeMetricWeights } from './service/calibration.ts';
 export { inferHiddenProbes } from './service/hidden-probes.ts';
-export { listPodCountsPerScrapeInterval } from './service/history.ts';
+export { listPodIntervals } from './service/history.ts';
 export { sumRequestCounts } from './service/overdispersion-estimate.ts';
-export { checkForNearlyAllRequestsFailing } from './service/stable-failures.ts';
-export { checkTrafficIsSufficient, computeHistoricalRequestRate } from './service/traffic-estimate.ts';
+export { checkStableFailures } from './service/stable-failures.ts';
+export { checkTrafficIsSufficient, computeRequestRate } from './service/traffic-estimate.ts';
 export {
   detectWhetherScrapesAreCounted,
   selectProbesCountedByApp,

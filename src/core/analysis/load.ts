@@ -1,7 +1,7 @@
 // Compares the responses of both versions to the requests that `load` generates.
 export {
   analyseLoadTestRound,
-  describeLoadResponseError,
+  describeLoadError,
   INITIAL_LOAD_STATE,
   sumLoadCounts,
 } from './comparison/load.ts';

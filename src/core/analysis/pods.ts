@@ -2,7 +2,7 @@
 export { describeOomKill, findCanaryOnlyOomKill, recordOomKills } from './pods/oom-kills.ts';
 export {
   describePodFailures,
-  findPodHealthRollbackReason,
+  findPodFailure,
   INITIAL_PODS_STATE,
   updatePodHealthEvidence,
 } from './pods/pods.ts';

@@ -2,7 +2,7 @@
 export { withoutRecentScrapes } from './comparison/comparing.ts';
 export { addRequestCounts, computeFailureRatio, sanitiseCounts } from './comparison/evidence.ts';
 export { trackUncountedServerErrors } from './comparison/uncounted-errors.ts';
-export { countObservedCanaryPods, recordObservedContainerInstances } from './counting/counting.ts';
+export { countObservedCanaryPods, recordContainers } from './counting/counting.ts';
 export { excludeEarlierCanarySamples } from './counting/earlier-canary.ts';
 export { withUncountedGap } from './counting/gap.ts';
 export { computeMeasuredShare } from './counting/measured-share.ts';
@@ -11,7 +11,7 @@ export {
   createSequentialTestState,
   describeUnusableSample,
   getVersionUnderTest,
-  listAnalysedLatencyBounds,
+  listAnalysedBounds,
   markMetricWithoutData,
   NO_COMPARISON_STATE,
   resetMetricForNewStep,
@@ -22,7 +22,7 @@ export { withoutOtherVersionPods } from './counting/pod-filter.ts';
 export { prepareMetricForSaving } from './counting/saving.ts';
 export { computeScrapedPodShare } from './counting/step-traffic.ts';
 export { addMeasurementToTimeline } from './counting/timeline.ts';
-export { getFirstAnalysedTimeBucketStart, type MetricUpdate, updateCounterMetric } from './counting/update-metric.ts';
+export { getFirstBucketStart, type MetricUpdate, updateCounterMetric } from './counting/update-metric.ts';
 export { withLearnedDispersion } from './service/dispersion-learning.ts';
 export { withMeasuredServiceProfile } from './service/profile.ts';
 export { sumCounterIncreases } from './service/stable-failures.ts';

@@ -2,11 +2,11 @@
 export { isBaselineStep, usesStableBaseline, withBaselineVerdict } from './comparison/baseline.ts';
 export { countAnalysedSteps, getEvidenceStepIndex } from './comparison/comparing.ts';
 export { UPPER_BOUND_MULTIPLES } from './comparison/evidence.ts';
-export { assessFirstResponsesAtFullLoad } from './comparison/full-load-responses.ts';
+export { assessFullLoad } from './comparison/full-load-responses.ts';
 export { analyseMatchStep } from './comparison/match-step.ts';
 export { buildMetricInput } from './comparison/metric-input.ts';
-export { applyPresetChecksToVerdict } from './comparison/preset-verdicts.ts';
-export { applyUncountedErrorsToVerdict } from './comparison/uncounted-errors.ts';
+export { applyPresetChecks } from './comparison/preset-verdicts.ts';
+export { applyUncountedErrors } from './comparison/uncounted-errors.ts';
 export {
   analyseMetrics,
   type EvidenceSpec,
@@ -17,6 +17,6 @@ export {
 } from './comparison/verdict.ts';
 export {
   analyseThresholdMetric,
-  checkValueAgainstThresholds,
+  checkThresholds,
   explainBreachCausedByOldVersion,
 } from './thresholds/threshold.ts';

@@ -1,7 +1,7 @@
 // Lets pre-flight try the reads, writes and checks of a rollout before it starts.
 export { buildTakeOwnershipPatch, withoutFencingTokenTests } from './reconciler/fencing.ts';
 export { listBorrowedObjects } from './reconciler/give-back-fields.ts';
-export { buildJobPlaceholderValues } from './reconciler/jobs.ts';
+export { buildJobValues } from './reconciler/jobs.ts';
 export { findLoadTarget } from './reconciler/load.ts';
 export { listObjectsToPoll } from './reconciler/observe.ts';
 export { isPodReadyAndStaying, listContainersForLogs } from './reconciler/read-logs.ts';
@@ -12,4 +12,4 @@ export {
 } from './reconciler/router-objects.ts';
 export { bindMetricQueries } from './reconciler/sampling.ts';
 export { runSmokeTests } from './reconciler/smoke.ts';
-export { buildWatchdogDryRunRequests } from './reconciler/watchdog.ts';
+export { buildWatchdogDryRun } from './reconciler/watchdog.ts';

@@ -1,5 +1,5 @@
 // Finds the objects and pods of both versions, and predicts what the canary's pods will be and need.
-export { buildCanaryPodLabels, buildDryRunCanaryPodRequest } from './deployment/canary/copy.ts';
+export { buildCanaryPodLabels, buildDryRunPod } from './deployment/canary/copy.ts';
 export {
   findCurrentReplicaSet,
   findVersionDeployment,
@@ -8,6 +8,6 @@ export {
   listVersionPods,
   listVersionReplicaSets,
 } from './deployment/canary/version-objects.ts';
-export { computePeakPodsAndResources, getCanaryPodSpec, type PeakDemand } from './deployment/capacity.ts';
+export { computePeakDemand, getCanaryPodSpec, type PeakDemand } from './deployment/capacity.ts';
 export { buildRegexFromPodNames } from './deployment/pods.ts';
-export { withPreviewPodNamesInPlaceOfCanary } from './deployment/preview/pod.ts';
+export { asPreviewTarget } from './deployment/preview/pod.ts';

@@ -1,10 +1,10 @@
 // Says which policies and monitors cover the canary's pods, and which of them a rollout copies.
 export {
   areSamePolicyExceptSelector,
-  buildCanaryPeerNetworkPolicyRef,
+  buildPeerPolicyRef,
   buildPolicyCopyRef,
   type CoverageTargets,
-  findVersionsCoveredByPolicy,
+  findPolicyCoverage,
   getPolicySelectorLabels,
   listCanaryOnlyNetworkPolicies,
   listPoliciesMissingCanaryPeer,
@@ -14,10 +14,10 @@ export {
 export { toPreviewPodPolicyRef } from './deployment/canary/copies.ts';
 export {
   type Coverage,
-  findVersionsMatchingLabelPredicate,
+  findLabelCoverage,
   getPodLabelsByVersion,
 } from './deployment/canary/coverage.ts';
-export { canDestinationRuleHostMatchService, listSubsetsLosingPods } from './deployment/canary/destination-rules.ts';
+export { canHostMatchService, listSubsetsLosingPods } from './deployment/canary/destination-rules.ts';
 export { adaptCopiesToOtherCanaries } from './deployment/canary/group-copies.ts';
 export {
   buildMetricsServiceCopyRef,

@@ -1,5 +1,5 @@
-import { computeShortHash } from '../../base/kube/objects/fencing-tokens.ts';
-import { CONFIG_MAP } from '../../base/kube/objects/objects.ts';
+import { computeShortHash } from '../../base/kube/fencing-tokens.ts';
+import { CONFIG_MAP } from '../../base/kube/objects.ts';
 import type { Cluster } from '../../base/ports/cluster.ts';
 import type { Ms } from '../../base/util/units.ts';
 

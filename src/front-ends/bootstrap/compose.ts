@@ -14,7 +14,7 @@ import {
 import { createLoadSender } from '../../adapters/providers/load/sender.ts';
 import { PRESETS } from '../../adapters/providers/presets/index.ts';
 import { withDirectScrape } from '../../adapters/providers/scrape/direct/index.ts';
-import { listWebAndExternalMetricPermissions, withWebAndExternalMetrics } from '../../adapters/providers/web/index.ts';
+import { listEndpointPermissions, withWebAndExternalMetrics } from '../../adapters/providers/web/index.ts';
 import { routers } from '../../adapters/routers/index.ts';
 import { UNSUPPORTED_ROUTERS } from '../../adapters/routers/unsupported.ts';
 import { listOpenRollouts } from '../../adapters/state/open-rollouts.ts';
@@ -24,7 +24,7 @@ import { createHttpClient } from '../../adapters/system/http/http.ts';
 import { findProxyForUrl } from '../../adapters/system/http/proxy.ts';
 import { createLocalTools } from '../../adapters/system/tools.ts';
 import { createJobWatchdog } from '../../adapters/watchdog/index.ts';
-import { computeShortHash } from '../../base/kube/objects/fencing-tokens.ts';
+import { computeShortHash } from '../../base/kube/fencing-tokens.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 import type { Cluster } from '../../base/ports/cluster.ts';
 import type { Host } from '../../base/ports/host.ts';
@@ -170,7 +170,7 @@ export const describeMetricSourceNeeds = (
   return {
     providerPermissions: [
       ...listMetricsProviderPermissions(spec.providers),
-      ...listWebAndExternalMetricPermissions(spec, namespace),
+      ...listEndpointPermissions(spec, namespace),
     ],
     providerNotes: listMetricsProviderNotices(spec.providers, namespace),
   };

@@ -4,7 +4,7 @@ import { METRICS_VENDORS } from '../../adapters/providers/vendors/index.ts';
 import { routeKinds } from '../../adapters/routers/index.ts';
 import { MISTAKEN_ROUTE_KINDS, UNSUPPORTED_ROUTERS } from '../../adapters/routers/unsupported.ts';
 import { buildWholeInputPosition, type ConfigFinding, createConfigFinding } from '../../base/findings/position.ts';
-import { getApiGroup } from '../../base/kube/objects/objects.ts';
+import { getApiGroup } from '../../base/kube/objects.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 import type { RawConfigText } from '../../config/create-reader.ts';
 import { selectMemberConfigText, withoutInputsOfNamedDeployments } from '../../config/group.ts';

@@ -4,7 +4,7 @@
 import { createLocalTools } from '../../adapters/system/tools.ts';
 import type { Conversions } from '../../base/kube/manifests/read.ts';
 import type { ConfigResult } from '../../config/result.ts';
-import { convertUnparsedYamlWithKubectlOrHelm } from '../../releases/whole-release/manifests.ts';
+import { convertUnparsedYaml } from '../../releases/whole-release/manifests.ts';
 import { loadConfiguration } from './configure.ts';
 import type { Invocation } from './invocation.ts';
 
@@ -29,7 +29,7 @@ export const loadConfigurationWithConversions = async (
     exportKubeconfig: () => '',
   });
   const conversions = new Map<string, Conversions>();
-  for (const text of unparsedManifests) conversions.set(text, await convertUnparsedYamlWithKubectlOrHelm(tools, text));
+  for (const text of unparsedManifests) conversions.set(text, await convertUnparsedYaml(tools, text));
   const runWithConversions: Invocation = { ...run, findConversions: (text) => conversions.get(text) };
   return { run: runWithConversions, config: loadConfiguration(runWithConversions) };
 };

@@ -8,11 +8,7 @@ import { resolvePullRequestHead } from '../../adapters/github/context.ts';
 import { withRateLimitRetry } from '../../adapters/github/retrying-client.ts';
 import { systemClock } from '../../adapters/system/clock.ts';
 import { type JobResult, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
-import {
-  buildInvalidConfigRejection,
-  buildKubeconfigRejection,
-  buildRejectedRunOutcome,
-} from '../../base/model/rejection.ts';
+import { buildKubeconfigRejection, buildRejectedRunOutcome, rejectInvalidConfig } from '../../base/model/rejection.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 import { runControlCommand, runReleaseCommand } from '../../releases/commands/dispatch.ts';
 import {
@@ -57,7 +53,7 @@ export const executeActionOrCliCommand = async (
     return { reporting, spec: config.spec, result: run.secrets.hide(result) };
   }
   const commandName = run.inputs.values['command'] ?? 'run';
-  const result = await replyWithRejection(run, reporting, commandName, buildInvalidConfigRejection(config.issues));
+  const result = await replyWithRejection(run, reporting, commandName, rejectInvalidConfig(config.issues));
   return { reporting, spec: null, result };
 };
 
@@ -92,7 +88,7 @@ const authoriseAndRunRelease = async (
     // Configuration errors that do not apply under Flagger or Argo Rollouts were deferred until the cluster is read.
     // The connection failed, so they are reported now.
     if (spec.forController?.isKindNamed === false)
-      return toJobResult(buildInvalidConfigRejection(spec.forController.errorsWithoutController));
+      return toJobResult(rejectInvalidConfig(spec.forController.errorsWithoutController));
     return toJobResult(buildKubeconfigRejection(cluster.problem));
   }
 

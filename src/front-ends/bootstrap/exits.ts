@@ -2,7 +2,7 @@
 // masked before any report is rendered, escaped or shortened, and no code that produces text has to mask it.
 
 import type { ConnectedCluster } from '../../adapters/cluster/cluster.ts';
-import type { KubeObject } from '../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../base/kube/objects.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import { isRecord } from '../../base/util/shape.ts';
 import type { SecretMasker } from '../../config/secrets/masker.ts';

@@ -7,11 +7,7 @@ import {
   formatFindingWithPosition,
 } from '../../base/findings/position.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
-import {
-  buildInvalidConfigRejection,
-  buildKubeconfigRejection,
-  buildRejectedRunOutcome,
-} from '../../base/model/rejection.ts';
+import { buildKubeconfigRejection, buildRejectedRunOutcome, rejectInvalidConfig } from '../../base/model/rejection.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { formatMigrationHeadline } from '../../config/migrate/print/report.ts';
 import { readMigrationSourcesFromCluster } from '../../config/migrate/read/cluster.ts';
@@ -73,7 +69,7 @@ const readMigrationSourcesFromFiles = (
     if (result.ok) for (const file of result.value) files.add(file);
     else issues.push(buildSourceNotFoundFinding(result.problem));
   }
-  if (issues.length > 0) return problem(buildInvalidConfigRejection(issues));
+  if (issues.length > 0) return problem(rejectInvalidConfig(issues));
   const readSourceFile = (path: string): SourceReadResult => {
     const fileResult = readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB);
     if (fileResult.kind === 'read') return readSourcesFromFile({ path, text: fileResult.text });
@@ -119,7 +115,7 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
     if (finding.severity === 'note') run.log.headline(formatFindingWithPosition(finding));
     else run.log.warning(formatFindingWithPosition(finding));
   }
-  if (config.kind !== 'control') return problem(buildInvalidConfigRejection(listConfigErrors(config)));
+  if (config.kind !== 'control') return problem(rejectInvalidConfig(listConfigErrors(config)));
   const { namespace, deployment } = config.control;
   const paths = splitOnCommasAndLines(createInputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
   const readsCluster = paths.join().toLowerCase() === CLUSTER_SOURCE;
@@ -146,7 +142,7 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
     `No Canary, Rollout or k8s-deploy step found${filterText}. ${advice}`,
   );
   return problem(
-    buildInvalidConfigRejection([
+    rejectInvalidConfig([
       notFoundFinding,
       ...translation.skipped.map(({ place, why }) => buildSourceNotFoundFinding(`\`${place}\`: ${why}`)),
     ]),

@@ -1,10 +1,6 @@
 import { type ListedRelease, listReleaseRecords } from '../../adapters/history/history-store.ts';
 import type { RunOutcome, SearchScope } from '../../base/model/outcome.ts';
-import {
-  buildInvalidConfigRejection,
-  buildKubeconfigRejection,
-  buildRejectionFromFindings,
-} from '../../base/model/rejection.ts';
+import { buildKubeconfigRejection, rejectInvalidConfig, rejectWithFindings } from '../../base/model/rejection.ts';
 import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { buildSearchScope } from '../../releases/commands/search-scope.ts';
@@ -25,7 +21,7 @@ export const readReleaseHistory = async (invocation: Invocation): Promise<Result
   const { inputs } = invocation;
   const run = { ...invocation, inputs: { ...inputs, values: { ...inputs.values, command: 'status' } } };
   const config = loadConfiguration(run);
-  if (config.kind === 'invalid') return problem(buildInvalidConfigRejection(config.issues));
+  if (config.kind === 'invalid') return problem(rejectInvalidConfig(config.issues));
   const spec = config.kind === 'control' ? config.control : config.spec;
   const earlyWarnings = createEarlyWarningLog(run, config.allow);
   const connection = connectToCluster(run, { settings: config.settings, earlyWarnings }, generateRandomToken());
@@ -39,5 +35,5 @@ export const readReleaseHistory = async (invocation: Invocation): Promise<Result
   const releases = await listReleaseRecords(cluster, searchScope.namespace, searchScope.deployments, signal);
   if (releases.kind === 'ok') return ok({ searchScope, releases: run.secrets.hide(releases.value) });
   const finding = run.secrets.hide(toApiErrorFinding(releases, 'the release history', cluster.server));
-  return problem(buildRejectionFromFindings([finding], { namespace: searchScope.namespace, deployment, images: [] }));
+  return problem(rejectWithFindings([finding], { namespace: searchScope.namespace, deployment, images: [] }));
 };

@@ -3,7 +3,7 @@
 import type { ListedRelease } from '../../adapters/history/history-store.ts';
 import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
 import { toSafeLinkUrl, toSafeSingleLine } from '../../report/escape.ts';
-import { inlineTextToPlain } from '../../report/inline.ts';
+import { toPlainText } from '../../report/inline.ts';
 import { describeSearchScope } from '../../report/searched.ts';
 import { readReleaseHistory } from '../bootstrap/read-history.ts';
 import { EXIT_CODES } from './exit-codes.ts';
@@ -55,6 +55,6 @@ export const runHistorySubcommand = async (cli: CliContext): Promise<number> => 
   if (isJsonOutput(cli)) cli.terminal.out(toLogSafeJson({ releases }, 2));
   else if (releases.length > 0) cli.terminal.out(formatReleaseHistory(releases));
   if (releases.length === 0)
-    cli.terminal.err(`No release is recorded. ${inlineTextToPlain(describeSearchScope(searchScope))}`);
+    cli.terminal.err(`No release is recorded. ${toPlainText(describeSearchScope(searchScope))}`);
   return EXIT_CODES.ok;
 };

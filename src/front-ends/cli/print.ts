@@ -8,7 +8,7 @@ import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
 import { findInputDefinition } from '../../config/inputs/inputs.ts';
 import { buildReportDocument, type ReportOptions, renderJobSummary } from '../../report/comment.ts';
 import { renderReportDocument, SUMMARY_SIZE_LIMIT } from '../../report/document.ts';
-import { inlineTextToPlain } from '../../report/inline.ts';
+import { toPlainText } from '../../report/inline.ts';
 import { markdownToPlainText } from '../../report/plain-text.ts';
 import { buildResultOutput, type ResultJson } from '../../report/result.ts';
 import type { ReportingContext } from '../bootstrap/reporting.ts';
@@ -70,7 +70,7 @@ export const formatTerminalReport = (
     .filter((section) => !sections.includes(section))
     .map(({ title }) => title)
     .filter((title) => title !== null)
-    .map((title) => inlineTextToPlain(title));
+    .map((title) => toPlainText(title));
   const hint = suggestWhereToLook(runResult.outcome, name, run.inputs.values['command'] ?? '');
   if (hint !== null) return `${text}\n\n${hint}`;
   const canRepeat = runResult.outcome.kind !== 'finished';

@@ -6,7 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import type { ConnectedCluster } from '../../adapters/cluster/cluster.ts';
 import { findProxyForUrl } from '../../adapters/system/http/proxy.ts';
-import { createObjectRef, DEPLOYMENT } from '../../base/kube/objects/objects.ts';
+import { DEPLOYMENT } from '../../base/kube/objects.ts';
+import { createObjectRef } from '../../base/kube/refs.ts';
 import type { EnvironmentVariables } from '../../base/ports/host.ts';
 import { asString } from '../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';

@@ -5,7 +5,7 @@ import type { RolloutEntry, RunOutcome } from '../../base/model/outcome.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { toLogSafeJson } from '../../base/util/workflow-commands.ts';
 import { describeAllMetrics } from '../../core/rollout/status.ts';
-import { inlineTextToPlain } from '../../report/inline.ts';
+import { toPlainText } from '../../report/inline.ts';
 import { formatClockTime } from '../../report/numbers.ts';
 import { getOutcomeReason } from '../../report/result.ts';
 import { describeSearchScope } from '../../report/searched.ts';
@@ -27,7 +27,7 @@ const formatRolloutName = ({ namespace, deployment }: RolloutEntry): string => `
 
 const describeNoRollout = (outcome: RunOutcome): string =>
   'searchScope' in outcome
-    ? `No rollout is open. ${inlineTextToPlain(describeSearchScope(outcome.searchScope))}`
+    ? `No rollout is open. ${toPlainText(describeSearchScope(outcome.searchScope))}`
     : 'No rollout is open';
 
 /** Formats one status line for each rollout, with its metrics. */

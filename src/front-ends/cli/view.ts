@@ -7,18 +7,13 @@ import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../base/util/units.ts
 import { hasStepPassedWithoutData } from '../../core/rollout/status.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { buildReportHeadline } from '../../report/headline.ts';
-import { inlineTextToPlain } from '../../report/inline.ts';
+import { toPlainText } from '../../report/inline.ts';
 import { formatMetricValue } from '../../report/numbers.ts';
 import { buildControlCommandHeadline, isRolloutOrphaned } from '../../report/overview.ts';
 import { markdownToPlainText } from '../../report/plain-text.ts';
 import { formatLatencyQuantile } from '../../report/responses.ts';
 import { renderRolloutNameAndVersionsLine } from '../../report/sections.ts';
-import {
-  formatMatchOrMirrorSuffix,
-  getLatestStepRecord,
-  getNewVersionTrafficShare,
-  listMetricColumns,
-} from '../../report/subject.ts';
+import { formatStepSuffix, getLatestStepRecord, getNewVersionShare, listMetricColumns } from '../../report/subject.ts';
 import { formatStepDuration } from '../../report/table.ts';
 import type { Colorize, TerminalStyle } from './terminal.ts';
 
@@ -28,7 +23,7 @@ const VERSIONS = ['canary', 'stable'] as const;
 const UNKNOWN_VALUE = '–';
 
 const formatTrafficBar = (rollout: Rollout, paint: Colorize): string => {
-  const share = getNewVersionTrafficShare(rollout);
+  const share = getNewVersionShare(rollout);
   if (share === null) return 'Traffic  not confirmed yet';
   const filledCells = Math.ceil((share / ALL_TRAFFIC) * TRAFFIC_BAR_WIDTH);
   const bar = paint('yellow', '█'.repeat(filledCells)) + paint('dim', '░'.repeat(TRAFFIC_BAR_WIDTH - filledCells));
@@ -50,7 +45,7 @@ const formatStepsLine = (rollout: Rollout, now: Ms, paint: Colorize): string => 
   const { steps } = rollout.record;
   const cells = Array.from({ length: Math.max(plan.steps.length, steps.length) }, (_, index) => {
     const [plannedStep, record] = [plan.steps[index], steps[index]];
-    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatMatchOrMirrorSuffix(plannedStep ?? {})}`;
+    const weight = `${formatWeight(record?.weight ?? plannedStep?.weight ?? 0)}${formatStepSuffix(plannedStep ?? {})}`;
     if (record === undefined) return paint('dim', `○ ${weight}`);
     const [style, icon] = hasStepPassedWithoutData(rollout, record) ? NOT_ANALYSED_ICON : STEP_ICONS[record.verdict];
     const duration = record.verdict === 'running' ? formatStepDuration(record, now) : null;
@@ -167,9 +162,7 @@ const formatRolloutViewBody = (rollout: Rollout, now: Ms, paint: Colorize): read
 ];
 
 const formatRolloutTitle = (rollout: Rollout, now: Ms): string =>
-  inlineTextToPlain(
-    buildReportHeadline({ kind: rollout.record.finishedAt === null ? 'running' : 'finished', rollout }, now),
-  );
+  toPlainText(buildReportHeadline({ kind: rollout.record.finishedAt === null ? 'running' : 'finished', rollout }, now));
 
 export const renderRolloutView = (rollout: Rollout, now: Ms, paint: Colorize): string =>
   [paint('bold', formatRolloutTitle(rollout, now)), ...formatRolloutViewBody(rollout, now, paint)].join('\n');
@@ -179,7 +172,7 @@ export const formatStatusEntryTitle = (entry: RolloutEntry, now: Ms): string => 
   if (entry.rollout !== null && !isRolloutOrphaned(entry) && !entry.seemsLost)
     return formatRolloutTitle(entry.rollout, now);
   const reason = { code: 'listed', text: '', metric: null } as const;
-  const line = inlineTextToPlain(
+  const line = toPlainText(
     buildControlCommandHeadline({ kind: 'accepted', reason, rollouts: [entry], failed: false }, now),
   );
   if (entry.seemsLost) return `${line}. Its run does not respond`;

@@ -1,16 +1,8 @@
 // Builds a pre-flight check from the Kubernetes kinds that it needs to list, and a function that reports findings.
 
 import { collectFindings, type ReportFinding } from '../../base/findings/finding.ts';
-import {
-  createListRef,
-  getApiGroup,
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-  type Permission,
-  type ResourceKind,
-  toCacheKey,
-} from '../../base/kube/objects/objects.ts';
+import { getApiGroup, type KubeObject, type ObjectCache, type Permission } from '../../base/kube/objects.ts';
+import { createListRef, type ListRef, type ResourceKind, toCacheKey } from '../../base/kube/refs.ts';
 import type { ClusterCheck, RuleContext } from '../../base/ports/rule.ts';
 
 export interface CheckContext extends RuleContext {

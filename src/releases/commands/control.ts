@@ -9,7 +9,7 @@ import {
 import { getLeadMember } from '../../base/model/group.ts';
 import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
 import { describeMissingProviderInputs } from '../../base/model/provider-delay.ts';
-import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import {
   classifyWorkflowRunOrder,
@@ -24,12 +24,13 @@ import type { CallProblem } from '../../base/ports/cluster.ts';
 import type { CommandSender } from '../../base/ports/host.ts';
 import type { ListOpenRollouts, OpenRollout, StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobDependencies, MemberSettings } from '../../core/rollout/run.ts';
 import {
   createContextForRollout,
   findMissingJobManifest,
   findMissingMetricInputs,
+  type JobDependencies,
   loadReleaseState,
+  type MemberSettings,
   readLastRelease,
   runRolloutToEnd,
   type TakeoverOptions,
@@ -63,7 +64,7 @@ const buildCommandTargetForReport = ({ spec, cluster }: ControlInput): ReleaseSu
 /** Rejects a command because the API request for `where` failed. */
 export const rejectCommandForApiError = (input: ControlInput, error: CallProblem, where: string): JobResult => {
   const finding = toApiErrorFinding(error, where, input.cluster.server);
-  return toJobResult(buildRejectionFromFindings([finding], buildCommandTargetForReport(input)));
+  return toJobResult(rejectWithFindings([finding], buildCommandTargetForReport(input)));
 };
 
 interface CommandContext {

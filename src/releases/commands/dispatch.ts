@@ -3,7 +3,7 @@
 
 import type { ConfigFinding } from '../../base/findings/position.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
-import { buildInvalidConfigRejection } from '../../base/model/rejection.ts';
+import { rejectInvalidConfig } from '../../base/model/rejection.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 import type { ExternalController } from '../../base/ports/external-controller.ts';
 import type { CommandSender, Host, SavedRun } from '../../base/ports/host.ts';
@@ -166,7 +166,7 @@ const runReleaseRequiringFlaggerOrArgo = async (
     if (spec !== null && isReleaseSpec(spec)) return runControllerRelease({ ...input, spec }, owner);
   }
 
-  const rejection = toJobResult(buildInvalidConfigRejection(configErrors));
+  const rejection = toJobResult(rejectInvalidConfig(configErrors));
   return withPermissionAdvice(requested, namespace, unread, rejection);
 };
 

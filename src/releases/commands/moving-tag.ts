@@ -2,35 +2,27 @@
 // that it runs. Otherwise a restarted stable pod would pull the build that is still being analysed.
 
 import { createFinding, type Finding } from '../../base/findings/finding.ts';
-import { isReadyConditionTrue } from '../../base/kube/objects/conditions.ts';
+import { isReadyConditionTrue } from '../../base/kube/conditions.ts';
 import {
   type ContainerEntry,
   isDeploymentRolledOut,
   listPodSpecContainers,
   parseDeployment,
-  resolveMaxUnavailableAndSurge,
-} from '../../base/kube/objects/deployment.ts';
-import { giveFieldsToOwners, isDeployToolEntry } from '../../base/kube/objects/field-owners.ts';
-import { findRegistryDigest } from '../../base/kube/objects/image-id.ts';
-import { hasMovingTag, isSameImage } from '../../base/kube/objects/image-name.ts';
-import { buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
-import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectRef,
-  POD,
-} from '../../base/kube/objects/objects.ts';
-import { getPodSpec, listContainerStatuses } from '../../base/kube/objects/pods.ts';
-import { toLabelSelectorQuery } from '../../base/kube/objects/selecting.ts';
+  resolveUpdateLimits,
+} from '../../base/kube/deployment.ts';
+import { giveFieldsToOwners, isDeployToolEntry } from '../../base/kube/field-owners.ts';
+import { findRegistryDigest } from '../../base/kube/image-id.ts';
+import { hasMovingTag, isSameImage } from '../../base/kube/image-name.ts';
+import { JsonPatch } from '../../base/kube/json-patch.ts';
+import { listRequestedImages } from '../../base/kube/manifest.ts';
+import { DEPLOYMENT, type KubeObject, POD } from '../../base/kube/objects.ts';
+import { getPodSpec, listContainerStatuses } from '../../base/kube/pods.ts';
+import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
+import { toLabelSelectorQuery } from '../../base/kube/selecting.ts';
 import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
-import { updateRollout } from '../../base/model/update-rollout.ts';
+import { withWarnings } from '../../base/model/update-rollout.ts';
 import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { releaseLock, runWhileHoldingLease, updateManagedFields } from '../../core/rollout/run.ts';
@@ -90,7 +82,7 @@ const logTagResolution = ({ log, clock }: TagInput, text: string): void =>
  */
 const buildRejectedResult = (input: TagInput, findings: readonly Finding[]): JobResult => {
   const subject = buildReleaseSubject(input);
-  if (!input.cancelled.aborted) return toJobResult(buildRejectionFromFindings(findings, subject));
+  if (!input.cancelled.aborted) return toJobResult(rejectWithFindings(findings, subject));
   const text = 'The workflow run was cancelled before the canary was created';
   return toJobResult(buildRejectedRunOutcome('cancelled', text, subject));
 };
@@ -140,7 +132,7 @@ const planStableDigestPin = async (
   if (spec.policy.until?.kind === 'promotion')
     return refuse('with `until: promotion` the action never writes stable', 'Commit the digest that stable runs.');
   // Pinning causes a rolling update, so the update strategy must not stop all pods at once.
-  if (resolveMaxUnavailableAndSurge(stable).unavailable >= stable.replicas)
+  if (resolveUpdateLimits(stable).unavailable >= stable.replicas)
     return refuse('its update strategy would stop all pods at once', 'Set maxUnavailable: 0 and maxSurge: 1.');
   // Checks that the old digest can still be pulled, because registries delete untagged images. A failed pull would
   // stall stable's rolling update.
@@ -260,10 +252,7 @@ const pinStableImagesAndWaitForUpdate = async (
   const changes = pins.flatMap(({ containers, digest }) =>
     containers.flatMap((container) => buildSetImageOperations(container, `${container.image}@${digest}`)),
   );
-  const patch = buildJsonPatchRequest(ref, [
-    buildTestOperation('/metadata/uid', stable.metadata.uid ?? ''),
-    ...changes,
-  ]);
+  const patch = JsonPatch.request(ref, [JsonPatch.test('/metadata/uid', stable.metadata.uid ?? ''), ...changes]);
   const patchResult = await cluster.send(patch, { dryRun: false, signal: createRequestTimeout() });
   if (patchResult.kind !== 'ok') return toApiErrorFinding(patchResult, formatObjectRef(ref), cluster.server);
   const owners = (stable.metadata.managedFields ?? []).filter(isDeployToolEntry);
@@ -298,7 +287,7 @@ export const pinStableToRunningDigest = async (
   if (preflightResult.kind === 'rejected') return buildRejectedResult(input, preflightResult.findings);
   if (cancelled.aborted) return buildRejectedResult(input, []);
 
-  const stable = preflightResult.kind === 'ready' ? getCachedObject(preflightResult.cache, ref) : null;
+  const stable = preflightResult.kind === 'ready' ? preflightResult.cache.get(ref) : null;
   // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
   const liveContainers = stable === null ? [] : parseDeployment(stable).containers;
   const pendingPins = pins.filter(({ containers }) =>
@@ -331,8 +320,6 @@ export const withPinnedStableWarning = ({ spec, pins }: ResolvedTags, result: Jo
   const { outcome } = result;
   if (pins.length === 0 || outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return result;
   const warning = `Deployment ${spec.deployment} stays pinned to the digest that it ran, because its tag now points to another build`;
-  const rollout = updateRollout(outcome.rollout, {
-    record: { warnings: [...outcome.rollout.record.warnings, warning] },
-  });
+  const rollout = withWarnings(outcome.rollout, warning);
   return { ...result, outcome: { ...outcome, rollout } };
 };

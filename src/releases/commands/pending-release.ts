@@ -1,21 +1,22 @@
 // Helm cannot even render an upgrade while the release has a pending revision, so that revision is recovered before
 // anything else.
 
-import { createApiTimeoutSignal, sleepIgnoringCancellation } from '../../base/calls/retry.ts';
-import { createObjectRef, DEPLOYMENT } from '../../base/kube/objects/objects.ts';
+import { createApiTimeout, sleepUncancelled } from '../../base/calls/retry.ts';
+import { DEPLOYMENT } from '../../base/kube/objects.ts';
+import { createObjectRef } from '../../base/kube/refs.ts';
 import { listNamedDeployments } from '../../base/model/group.ts';
 import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { type JobDependencies, loadReleaseState, releaseLock, renewLeaseUntilAborted } from '../../core/rollout/run.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
-import type { HelmClient } from '../whole-release/helm.ts';
 import {
+  type HelmClient,
   type HelmRevision,
+  isOwnRevision,
   isRevisionPending,
-  isRevisionStartedByThisAction,
   type RevisionRecovery,
   recoverPendingRevision,
 } from '../whole-release/helm.ts';
@@ -44,8 +45,8 @@ const isPendingHelmRevisionFromThisTool = async (
   const { state } = await loadReleaseState(store);
   const group = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout.plan.target.group : [];
   for (const name of new Set([...listNamedDeployments(spec), ...(group ?? [])])) {
-    const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, name), createApiTimeoutSignal());
-    if (isRevisionStartedByThisAction(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
+    const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, name), createApiTimeout());
+    if (isOwnRevision(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
   }
   // The action recognises its own pending Helm revision by an annotation on the Deployment. A first install has no
   // Deployment to annotate, so its only trace is the lock that it left behind.
@@ -71,7 +72,7 @@ const waitForHelmRevisionRecovery = async (
   if (recovery.kind === 'waiting')
     logInfo(`Waiting for ${recovery.why}. The Helm of an interrupted run may still be running`);
   while (recovery.kind === 'waiting' && !cancelled.aborted) {
-    await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
+    await sleepUncancelled(clock, POLL_INTERVAL_MS);
     recovery = await tryRecoverRevision();
   }
   return recovery;
@@ -92,7 +93,7 @@ export const recoverPendingHelmRelease = async (
     const latestRevision = history.ok ? history.value.at(-1) : undefined;
     if (latestRevision === undefined || !isRevisionPending(latestRevision)) return null;
     const rejectedResult = toJobResult(
-      buildRejectionFromFindings([buildPendingRevisionFinding(helm, namespace, latestRevision)], subject),
+      rejectWithFindings([buildPendingRevisionFinding(helm, namespace, latestRevision)], subject),
     );
     if (spec.command === 'plan' || latestRevision.number === handledRevisionNumber) return rejectedResult;
 
@@ -107,7 +108,7 @@ export const recoverPendingHelmRelease = async (
       const turn = await waitForRelatedRollouts(input, otherDeployments);
       if (!turn.ok) return toJobResult(buildRejectedRunOutcome('lock-held', turn.problem, subject));
       if (clock.now() >= lockUntil || input.cancelled.aborted) handledRevisionNumber = latestRevision.number;
-      else await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
+      else await sleepUncancelled(clock, POLL_INTERVAL_MS);
       continue;
     }
 
@@ -115,12 +116,12 @@ export const recoverPendingHelmRelease = async (
     const lockResult = await store.acquire(input.holder, AbortSignal.timeout(LOCK_ACQUIRE_TIMEOUT_MS));
     if (lockResult.kind === 'failed')
       return toJobResult(
-        buildRejectionFromFindings([toApiErrorFinding(lockResult.problem, 'the lock', cluster.server)], subject),
+        rejectWithFindings([toApiErrorFinding(lockResult.problem, 'the lock', cluster.server)], subject),
       );
     if (lockResult.kind === 'held') {
       if (clock.now() >= lockUntil || input.cancelled.aborted)
         return toJobResult(buildLockHeldRejection(lockResult, subject));
-      await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
+      await sleepUncancelled(clock, POLL_INTERVAL_MS);
       continue;
     }
     const leaseAbort = new AbortController();

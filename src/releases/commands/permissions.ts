@@ -3,14 +3,14 @@
 
 import { listNamedDeployments } from '../../base/model/group.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings } from '../../base/model/rejection.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import type { JobDependencies } from '../../core/rollout/run.ts';
 import type { PreflightInput } from '../../preflight/context.ts';
 import type { NeededPermissions } from '../../preflight/needed-permissions.ts';
 import { discoverReleasePermissions } from '../../preflight/preflight.ts';
 import { mergeRbacRolesInAdvice } from '../../preflight/role-advice.ts';
-import { listPermissionsForReleaseKinds } from '../whole-release/plan.ts';
+import { listKindPermissions } from '../whole-release/plan.ts';
 import type { WholeRelease } from '../whole-release/run.ts';
 import { type ReleaseInput, toPreflightInput } from './release-input.ts';
 import { selectMemberInput } from './whole-release-preflight.ts';
@@ -34,10 +34,7 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
     services: [],
   };
   return {
-    permissions: [
-      ...members.flatMap(({ permissions }) => permissions),
-      ...(await listPermissionsForReleaseKinds(planning)),
-    ],
+    permissions: [...members.flatMap(({ permissions }) => permissions), ...(await listKindPermissions(planning))],
     watchdog: members.flatMap(({ watchdog }) => watchdog ?? []).join('---\n') || null,
   };
 };
@@ -63,5 +60,5 @@ export const addRbacRoleToChartOrManifestRejection = async (
   const preflightInput = toPreflightInput(input, namespace);
   const permissions = await listAllReleasePermissions(preflightInput);
   const findingsWithRole = await mergeRbacRolesInAdvice(preflightInput, findings, permissions);
-  return toJobResult(buildRejectionFromFindings(findingsWithRole, subject));
+  return toJobResult(rejectWithFindings(findingsWithRole, subject));
 };

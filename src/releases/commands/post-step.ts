@@ -2,9 +2,9 @@ import type { Reason } from '../../base/model/reason.ts';
 import { isTerminalPhase, type Rollout } from '../../base/model/rollout.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobDependencies } from '../../core/rollout/run.ts';
 import {
   createContextForRollout,
+  type JobDependencies,
   runRolloutToEnd,
   type TakeoverOptions,
   type TakeoverRefusal,

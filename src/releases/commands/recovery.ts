@@ -1,22 +1,22 @@
 import type { Finding } from '../../base/findings/finding.ts';
-import { isSameImage } from '../../base/kube/objects/image-name.ts';
-import { hashManifestTemplate, listRequestedImages } from '../../base/kube/objects/manifest.ts';
+import { isSameImage } from '../../base/kube/image-name.ts';
+import { hashManifestTemplate, listRequestedImages } from '../../base/kube/manifest.ts';
 import type { RolloutCommand } from '../../base/model/command.ts';
 import { getStateOwner, listMembers, listNamedDeployments } from '../../base/model/group.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
 import { type JobResult, type ReleaseSubject, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../../base/model/run-order.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
-import type { JobDependencies } from '../../core/rollout/run.ts';
 import {
   createContextForRollout,
   isRollbackRelease,
+  type JobDependencies,
   type LockHeldResult,
   loadReleaseState,
   runRolloutToEnd,
@@ -34,7 +34,7 @@ import {
 } from '../../core/rollout/status.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { describeUserImpact } from '../../report/harm.ts';
-import { inlineTextToPlain } from '../../report/inline.ts';
+import { toPlainText } from '../../report/inline.ts';
 import { hasSameReleaseDigest } from '../whole-release/manifests.ts';
 import { isRevertToStableVersion } from './revert.ts';
 import { buildOlderRunWarning, rejectIfNewerRunExists } from './run-order.ts';
@@ -118,7 +118,7 @@ const tryRecoverOpenRollout = async (
     // The pre-flight checks report this missing RBAC permission together with all the others.
     if (state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
     const finding = toApiErrorFinding(state.problem, 'the state of an earlier rollout', input.cluster.server);
-    return buildRecoveryResultThatEndsRun(buildRejectionFromFindings([finding], subject));
+    return buildRecoveryResultThatEndsRun(rejectWithFindings([finding], subject));
   }
   if (state.kind === 'none' && (state.lock === null || input.spec.command === 'plan')) return NO_OPEN_ROLLOUT;
 
@@ -170,7 +170,7 @@ export const logImpactOfRecoveredRollout = (
   for (const member of listMembers(outcome.rollout)) {
     const impact = describeUserImpact(member);
     if (impact === null) continue;
-    const text = `Impact of the rollout of ${member.plan.target.deployment}: ${inlineTextToPlain(impact)}`;
+    const text = `Impact of the rollout of ${member.plan.target.deployment}: ${toPlainText(impact)}`;
     log({ at: clock.now(), group: 'Roll back', level: 'info', text });
   }
 };

@@ -1,5 +1,5 @@
 import type { Finding } from '../../base/findings/finding.ts';
-import type { Permission } from '../../base/kube/objects/objects.ts';
+import type { Permission } from '../../base/kube/objects.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';

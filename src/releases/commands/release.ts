@@ -1,13 +1,13 @@
 import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import { type Finding, formatNoteLine, formatWarningText } from '../../base/findings/finding.ts';
 import { toSavedFindings } from '../../base/findings/saved.ts';
-import type { LastRelease } from '../../base/kube/objects/last-release.ts';
-import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
-import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import type { LastRelease } from '../../base/kube/last-release.ts';
+import { listRequestedImages } from '../../base/kube/manifest.ts';
+import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
 import { type JobResult, type ReleaseSubject, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import {
@@ -98,7 +98,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   if (mayBeSkewed && (await hasAnotherRolloutStarted(input))) return attemptRelease(input);
   if (preflight.kind === 'rejected') {
     if (!(await areRelatedRolloutsUnchanged(input, turn.value))) return attemptRelease(input);
-    return toJobResult(buildRejectionFromFindings(preflight.findings, subject));
+    return toJobResult(rejectWithFindings(preflight.findings, subject));
   }
   if (preflight.kind === 'unchanged') return toJobResult(buildUnchangedOutcome(input.spec, subject, preflight.left));
   if (input.spec.command === 'plan') return toJobResult(await buildPlanOutcome(input, preflight, namespace));
@@ -221,7 +221,7 @@ const acquireReleaseLock = async (
   if (lock.kind === 'failed') {
     const where = `Lease ${namespace}/${buildStateObjectName(input.spec.deployment)}`;
     const finding = toApiErrorFinding(lock.problem, where, input.cluster.server);
-    return { kind: 'rejected', rejection: buildRejectionFromFindings([finding], subject) };
+    return { kind: 'rejected', rejection: rejectWithFindings([finding], subject) };
   }
   if (lock.rollout !== null) {
     // Another run started a rollout and died or halted during this run's checks. This run must not use that rollout's

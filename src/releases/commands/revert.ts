@@ -1,7 +1,7 @@
 // Detects a revert, which is a release of the version that stable still runs. It applies while another version's
 // rollout is paused at `until: promotion`, waiting for the user's own deploy step.
 
-import { readObjectsIntoCache } from '../../base/calls/read-objects.ts';
+import { readObjects } from '../../base/calls/read-objects.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -25,7 +25,7 @@ export const isRevertToStableVersion = async (
   if (!isStableDeployedByUser(openRollout) || workload.runsVersion === undefined) return false;
   const { namespace, rolloutId } = openRollout.plan.target;
   const workloadRequest = buildWorkloadRequest({ spec, namespace, rolloutId, run });
-  const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(workloadRequest), cancelled);
+  const readResult = await readObjects(cluster, workload.discoveryReads(workloadRequest), cancelled);
   if (readResult.kind === 'failed') return false;
   const { request } = await resolvePodTemplateByDryRun(
     { cluster, workload, signal: cancelled },

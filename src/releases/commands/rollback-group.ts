@@ -1,8 +1,9 @@
 import type { Finding } from '../../base/findings/finding.ts';
-import { createObjectRef, DEPLOYMENT, formatObjectRef, type KubeObject } from '../../base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject } from '../../base/kube/objects.ts';
+import { createObjectRef, formatObjectRef } from '../../base/kube/refs.ts';
 import { listNamedDeployments } from '../../base/model/group.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
@@ -51,7 +52,7 @@ export const addGroupOfLastRelease = async (
     const spec = await readGroupOfLastRelease(input, namespace);
     if (spec.ok) return spec;
     const subject = { namespace, deployment: input.spec.deployment, images: [] };
-    return problem(toJobResult(buildRejectionFromFindings([spec.problem], subject)));
+    return problem(toJobResult(rejectWithFindings([spec.problem], subject)));
   };
   return retryDuringApiOutage(input, readGroup, (result) => (result.ok ? null : findTransientApiError(result.problem)));
 };

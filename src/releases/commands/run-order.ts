@@ -2,7 +2,7 @@
 // of a rollback.
 
 import type { Finding } from '../../base/findings/finding.ts';
-import type { LastRelease } from '../../base/kube/objects/last-release.ts';
+import type { LastRelease } from '../../base/kube/last-release.ts';
 import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
 import { buildRejectedRunOutcome } from '../../base/model/rejection.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, type RunAttempt } from '../../base/model/run-order.ts';

@@ -1,7 +1,8 @@
 import { listMembers } from '../../base/model/group.ts';
+import type { VersionStatus } from '../../base/model/observation.ts';
 import { type JobResult, type RolloutEntry, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import type { Rollout, VersionStatus } from '../../base/model/rollout.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../../base/model/serving.ts';
 import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
 import { formatTime } from '../../base/util/format.ts';

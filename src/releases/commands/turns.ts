@@ -2,18 +2,11 @@
 // writes all of those Deployments, so it waits while any of them is locked. It checks again after taking its own lock,
 // and backs off if another run has locked at the same time.
 
-import { createApiTimeoutSignal } from '../../base/calls/retry.ts';
-import { RELEASE_RECORD_ANNOTATION } from '../../base/kube/objects/last-release.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getObjectAnnotation,
-  type KubeObject,
-  LEASE,
-  type ObjectRef,
-  toCacheKey,
-} from '../../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../base/kube/objects/state-name.ts';
+import { createApiTimeout } from '../../base/calls/retry.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../../base/kube/last-release.ts';
+import { DEPLOYMENT, getObjectAnnotation, type KubeObject, LEASE } from '../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef, toCacheKey } from '../../base/kube/refs.ts';
+import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { OpenRollout, StateStore } from '../../base/ports/state-store.ts';
@@ -78,14 +71,11 @@ const readBlockingRollout = async (
   deployment: ObjectRef,
 ): Promise<BlockingRollout | null> => {
   const { namespace, name } = deployment;
-  const lease = await cluster.read(
-    createObjectRef(LEASE, namespace, buildStateObjectName(name)),
-    createApiTimeoutSignal(),
-  );
+  const lease = await cluster.read(createObjectRef(LEASE, namespace, buildStateObjectName(name)), createApiTimeout());
   if (lease.kind !== 'ok') return null;
   const isHeld = Boolean(asRecord(lease.value['spec'])['holderIdentity']);
   const leaseVersion = `${lease.value.metadata.uid}/${lease.value.metadata.resourceVersion}`;
-  const state = await openStateStore({ namespace, deployment: name }).load(createApiTimeoutSignal());
+  const state = await openStateStore({ namespace, deployment: name }).load(createApiTimeout());
   if (state.kind !== 'open' || state.saved.kind !== 'rollout')
     return isHeld ? { deployment, leaseVersion, isHeld, hasState: false } : null;
   const { rollout } = state.saved;
@@ -104,7 +94,7 @@ const findBlockingRollout = async (
 };
 
 const readReleaseRecordFingerprint = async ({ cluster }: TurnInput, others: readonly ObjectRef[]): Promise<string> => {
-  const results = await mapInBatches(others, (ref) => cluster.read(ref, createApiTimeoutSignal()));
+  const results = await mapInBatches(others, (ref) => cluster.read(ref, createApiTimeout()));
   return JSON.stringify(
     results.map((result) =>
       result.kind === 'ok' ? getObjectAnnotation(result.value, RELEASE_RECORD_ANNOTATION) : null,

@@ -1,9 +1,9 @@
 // Reads stable back at the end of a release without a canary.
 
-import { createApiTimeoutSignal, retryUntilOk } from '../../base/calls/retry.ts';
-import { stripImageTagAndDigest, withoutImageDigest } from '../../base/kube/objects/image-name.ts';
-import { formatObjectRef, toCacheKey } from '../../base/kube/objects/objects.ts';
-import { listWorkloadImages } from '../../base/kube/objects/workloads.ts';
+import { createApiTimeout, retryUntilOk } from '../../base/calls/retry.ts';
+import { stripImageTagAndDigest, withoutImageDigest } from '../../base/kube/image-name.ts';
+import { formatObjectRef, toCacheKey } from '../../base/kube/refs.ts';
+import { listWorkloadImages } from '../../base/kube/workloads.ts';
 import type { Reason } from '../../base/model/reason.ts';
 import { ok, problem } from '../../base/util/units.ts';
 import type { JobDependencies } from '../../core/rollout/run.ts';
@@ -26,7 +26,7 @@ const verifyDeployment = async (
 ): Promise<Reason | null> => {
   const name = formatObjectRef(ref);
   const read = await retryUntilOk(clock, RETRIES, async () => {
-    const response = await cluster.read(ref, createApiTimeoutSignal());
+    const response = await cluster.read(ref, createApiTimeout());
     if (response.kind === 'missing') return ok(null);
     return response.kind === 'ok' ? ok(response.value) : problem(response.message);
   });

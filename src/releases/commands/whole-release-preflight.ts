@@ -3,14 +3,8 @@
 
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import { collectFindings, type Finding, hasErrors, type ReportFinding } from '../../base/findings/finding.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  getObjectAnnotation,
-  type KubeObject,
-  SERVICE,
-} from '../../base/kube/objects/objects.ts';
+import { DEPLOYMENT, getObjectAnnotation, type KubeObject, SERVICE } from '../../base/kube/objects.ts';
+import { createObjectRef, formatObjectRef } from '../../base/kube/refs.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
@@ -20,18 +14,19 @@ import { withDiscoveryCache } from '../../preflight/path-kinds.ts';
 import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import type { ResultOrFindings } from '../whole-release/manifests.ts';
-import type { PlanningContext, WholeReleasePlan } from '../whole-release/plan.ts';
 import {
   addReleasePlanToMembers,
-  buildRolloutSpecFromReleasePlan,
   checkReleasedByOtherStep,
   checkRollbackRestoresSomething,
   checkServiceChanges,
   listLiveObjects,
+  type PlanningContext,
   planMultiObjectRelease,
   toPlanWithoutCanary,
+  toRolloutSpec,
+  type WholeReleasePlan,
   withoutTemplateOnlyFindings,
-  wrapClusterClientWithPlannedObjects,
+  withPlannedObjects,
 } from '../whole-release/plan.ts';
 import { CREATED_BY_ANNOTATION, repairFieldManagers } from '../whole-release/run.ts';
 import type { ReleaseInput } from './release-input.ts';
@@ -122,11 +117,11 @@ const checkCanaries = async (
   releasePlan: WholeReleasePlan,
   runPreflight: PreflightRunner,
 ): Promise<ResultOrFindings<readonly ReadyPreflight[]>> => {
-  const cluster = wrapClusterClientWithPlannedObjects(withDiscoveryCache(input.cluster), releasePlan);
+  const cluster = withPlannedObjects(withDiscoveryCache(input.cluster), releasePlan);
   const results = await mapInBatches(releasePlan.canaries, async (canary) => {
     const { name } = canary.ref;
     const memberInput = selectMemberInput(input, name);
-    const spec = buildRolloutSpecFromReleasePlan({ ...planning, spec: memberInput.spec }, releasePlan, canary);
+    const spec = toRolloutSpec({ ...planning, spec: memberInput.spec }, releasePlan, canary);
     let result = spec === null ? null : await runPreflight({ ...memberInput, spec, cluster });
     if (result?.kind === 'ready') {
       const { plan } = result;

@@ -1,7 +1,7 @@
 // Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests. This file covers the steps before the
 // pre-flight checks, and releases that need no canary.
 
-import { createApiTimeoutSignal } from '../../base/calls/retry.ts';
+import { createApiTimeout } from '../../base/calls/retry.ts';
 import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import {
   createFinding,
@@ -10,13 +10,14 @@ import {
   formatWarningText,
   reportTo,
 } from '../../base/findings/finding.ts';
-import { createObjectRef, DEPLOYMENT, NAMESPACE, type ObjectRef } from '../../base/kube/objects/objects.ts';
-import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
-import { listWorkloadImages } from '../../base/kube/objects/workloads.ts';
+import { DEPLOYMENT, NAMESPACE } from '../../base/kube/objects.ts';
+import { formatRoleYaml } from '../../base/kube/rbac.ts';
+import { createObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
+import { listWorkloadImages } from '../../base/kube/workloads.ts';
 import { type FirstRelease, type JobResult, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import { buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { describeObjectChanges } from '../../base/model/whole-release.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
@@ -24,7 +25,7 @@ import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import { type JobDependencies, runWhileHoldingLease } from '../../core/rollout/run.ts';
 import type { WholeReleasePlan } from '../whole-release/plan.ts';
 import type { TaskContext, WholeRelease } from '../whole-release/run.ts';
-import { applyWithoutCanary, buildCreateBeforeCanaryTask, buildCreateObjectRequest } from '../whole-release/run.ts';
+import { applyWithoutCanary, buildCreateBeforeCanaryTask, buildCreateRequest } from '../whole-release/run.ts';
 import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 import { verifyNamedDeployments } from './verify-stable.ts';
@@ -50,7 +51,7 @@ export const loadHelmChartOrManifests = async (
   const { spec, files } = input;
   if (spec.wholeRelease === undefined) return ok(spec);
   const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
-  const reject = (findings: readonly Finding[]) => problem(toJobResult(buildRejectionFromFindings(findings, subject)));
+  const reject = (findings: readonly Finding[]) => problem(toJobResult(rejectWithFindings(findings, subject)));
 
   const helm = files.getHelmClient(namespace);
   if (helm?.ok) {
@@ -140,10 +141,10 @@ export const createNamespaceIfRequested = async (
     return;
   }
   if (!helm?.ok || !helm.value.command.hasFlag('--create-namespace')) return;
-  const liveNamespace = await cluster.read(ref, createApiTimeoutSignal());
+  const liveNamespace = await cluster.read(ref, createApiTimeout());
   if (liveNamespace.kind !== 'missing') return;
   const object = { apiVersion: 'v1', kind: ref.kind, metadata: { name: namespace, labels: { name: namespace } } };
-  await cluster.send(buildCreateObjectRequest(ref, object), { dryRun: false, signal: createApiTimeoutSignal() });
+  await cluster.send(buildCreateRequest(ref, object), { dryRun: false, signal: createApiTimeout() });
 };
 
 const explainWhyNoCanary = ({ plan }: WholeReleasePlan): string =>

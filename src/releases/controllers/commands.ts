@@ -1,8 +1,8 @@
-import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { CommandName } from '../../base/model/command.ts';
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import { type JobResult, type RolloutEntry, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome, buildRejectionFromFindings } from '../../base/model/rejection.ts';
+import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
 import { isCommandForAnotherRollout } from '../../base/model/run-order.ts';
 import type { ControlSpec } from '../../base/model/spec.ts';
 import type { CommandSender } from '../../base/ports/host.ts';
@@ -10,13 +10,13 @@ import { findMissingMetricInputs } from '../../core/rollout/run.ts';
 import { formatCommandRejection } from '../../core/rollout/status.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
-import { describeExternalControllerStatus } from '../../report/controllers/describe.ts';
+import { describeControllerStatus } from '../../report/controllers/describe.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
 import { type ControllerContext, type ControllerPoll, createApiCallTimeout, type TrackedRelease } from './context.ts';
 import { findControllerObjectByName, listControllerObjects, markSnapshotStale, pollController } from './observe.ts';
 import { explainUnreachableUntilWeight, listControllerPermissions } from './prepare.ts';
 import { followControllerRelease } from './reconcile.ts';
-import { readControllerReleaseNote } from './release-note.ts';
+import { readReleaseNote } from './release-note.ts';
 import {
   explainReleaseOfAnotherRun,
   findAnnotatedRelease,
@@ -24,7 +24,7 @@ import {
   wasReleaseOfThisRunPromoted,
 } from './run-order.ts';
 import {
-  buildControllerCommandRequests,
+  buildCommandRequests,
   createControllerReleaseNoteFromCluster,
   getControllerStatus,
   restoreTrackedRelease,
@@ -82,7 +82,7 @@ const explainCommandRejection = (
   name: CommandName,
   sender: CommandSender,
 ): string | null => {
-  const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
+  const requests = buildCommandRequests(release, getControllerStatus(release), name);
   const rejectionReason =
     explainReleaseOfAnotherRun(input, release) ??
     sender.explainRejection(release.rollout) ??
@@ -99,7 +99,7 @@ const explainCommandRejection = (
 
 const buildCommandSentOutcome = (release: TrackedRelease, name: CommandName, failed = false): RunOutcome => ({
   kind: 'accepted',
-  reason: createOutcomeReason('handed-over', `Sent \`${name}\`. ${describeExternalControllerStatus(release.rollout)}`),
+  reason: createOutcomeReason('handed-over', `Sent \`${name}\`. ${describeControllerStatus(release.rollout)}`),
   rollouts: [toControllerRolloutEntry(release)],
   failed,
 });
@@ -182,11 +182,11 @@ export const sendCommandToController = async (
     subject.namespace,
     createApiCallTimeout(),
   );
-  if (rbacFindings.length > 0) return toJobResult(buildRejectionFromFindings(rbacFindings, subject));
+  if (rbacFindings.length > 0) return toJobResult(rejectWithFindings(rbacFindings, subject));
   const pollResponse = await pollController(input, controllerObject);
   if (pollResponse.kind !== 'ok')
     return toJobResult(
-      buildRejectionFromFindings(
+      rejectWithFindings(
         [toApiErrorFinding(pollResponse, formatObjectRef(controllerObject.ref), cluster.server)],
         subject,
       ),
@@ -220,7 +220,7 @@ export const sendCommandToController = async (
 
   const { login, commandId: id, rolloutId } = sender;
   const isRepeat = name === 'resume' && isRerunAwaitingApprovalAtUntilWeight(input, release, spec.until);
-  const isNeeded = !isRepeat && buildControllerCommandRequests(release, getControllerStatus(release), name).ok;
+  const isNeeded = !isRepeat && buildCommandRequests(release, getControllerStatus(release), name).ok;
   let updatedRelease = release;
   if (isNeeded)
     updatedRelease = await executeControllerCommand(input, release, {
@@ -245,7 +245,7 @@ const findFinishedReleaseOfThisRun = (
   snapshot: ControllerPoll,
   sender: CommandSender,
 ): TrackedRelease | null => {
-  const note = readControllerReleaseNote(snapshot.object);
+  const note = readReleaseNote(snapshot.object);
   if (note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
   const release = restoreTrackedRelease(input, snapshot, note);
   return sender.explainRejection(release.rollout) === null ? release : null;

@@ -61,13 +61,13 @@ export const createApiCallTimeout = (): AbortSignal => AbortSignal.timeout(API_C
  * Creates a timeout signal that also aborts when the run is cancelled. Calls made after the cancellation get only the
  * timeout, so that cleanup can still run.
  */
-export const createCancellableTimeout = ({ cancelled }: Pick<ControllerContext, 'cancelled'>): AbortSignal =>
+export const createJobTimeout = ({ cancelled }: Pick<ControllerContext, 'cancelled'>): AbortSignal =>
   cancelled.aborted ? createApiCallTimeout() : AbortSignal.any([cancelled, createApiCallTimeout()]);
 
 export const sleepUnlessCancelled = (input: ControllerContext, ms: Ms): Promise<void> =>
-  input.clock.sleepUntil(input.clock.now() + ms, createCancellableTimeout(input)).catch(() => undefined);
+  input.clock.sleepUntil(input.clock.now() + ms, createJobTimeout(input)).catch(() => undefined);
 
-export const logControllerReleaseMessage = (
+export const logForController = (
   { log, clock }: ControllerContext,
   text: string,
   level: 'info' | 'warning' = 'info',

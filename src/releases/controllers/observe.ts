@@ -1,49 +1,39 @@
-import { readObjectsIntoCache } from '../../base/calls/read-objects.ts';
-import { parseDeployment } from '../../base/kube/objects/deployment.ts';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-  mergeCaches,
-  POD,
-  type ReadRef,
-  toCacheKey,
-} from '../../base/kube/objects/objects.ts';
-import { arePodsOnlyStarting, describeWorstPodProblem } from '../../base/kube/objects/pod-problem.ts';
-import { hashPodTemplate } from '../../base/kube/objects/pod-template.ts';
-import { buildRestartFingerprintsByPod } from '../../base/kube/objects/restart-fingerprints.ts';
-import { MATCH_NO_PODS_SELECTOR, toLabelSelectorQuery } from '../../base/kube/objects/selecting.ts';
+import { readObjects } from '../../base/calls/read-objects.ts';
+import { parseDeployment } from '../../base/kube/deployment.ts';
+import { DEPLOYMENT, type KubeObject, ObjectCache, POD } from '../../base/kube/objects.ts';
+import { arePodsOnlyStarting, describeWorstPodProblem } from '../../base/kube/pod-problem.ts';
+import { hashPodTemplate } from '../../base/kube/pod-template.ts';
+import { createListRef, createObjectRef, type ListRef, type ReadRef, toCacheKey } from '../../base/kube/refs.ts';
+import { buildRestartFingerprintsByPod } from '../../base/kube/restart-fingerprints.ts';
+import { MATCH_NO_PODS_SELECTOR, toLabelSelectorQuery } from '../../base/kube/selecting.ts';
 import type { Observation, VersionStatus } from '../../base/model/observation.ts';
 import { readPodHealth } from '../../base/model/pod-health.ts';
 import type { Target } from '../../base/model/target.ts';
-import { buildTrafficSplitFromWeight } from '../../base/model/traffic.ts';
+import { toTrafficSplit } from '../../base/model/traffic.ts';
 import type { CallProblem, CallResult } from '../../base/ports/cluster.ts';
 import type { ExternalController } from '../../base/ports/external-controller.ts';
 import type { Workload } from '../../base/ports/workload.ts';
 import type { Ms, VersionRole } from '../../base/util/units.ts';
 import { buildRegexFromPodNames } from '../../core/workloads/pods.ts';
 import { listPodTemplateImages } from './adapters/shared.ts';
-import {
-  type ControllerContext,
-  type ControllerPoll,
-  createApiCallTimeout,
-  createCancellableTimeout,
-} from './context.ts';
+import { type ControllerContext, type ControllerPoll, createApiCallTimeout, createJobTimeout } from './context.ts';
 
 type PollContext = Pick<ControllerContext, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
 
 /** Creates a snapshot that holds only the controller's object, without its related objects. */
 const createInitialSnapshot = (controller: ExternalController, object: KubeObject): ControllerPoll => {
   const ref = createObjectRef(controller.kind, object.metadata.namespace ?? '', object.metadata.name);
-  return { controller, ref, object, cache: { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() }, at: 0 };
+  return {
+    controller,
+    ref,
+    object,
+    cache: new ObjectCache({ objects: new Map([[toCacheKey(ref), object]]), lists: new Map() }),
+    at: 0,
+  };
 };
 
 export const findPodTemplateObject = (snapshot: ControllerPoll): KubeObject | null =>
-  getCachedObject(snapshot.cache, snapshot.controller.getTemplateOwner(snapshot));
+  snapshot.cache.get(snapshot.controller.getTemplateOwner(snapshot));
 
 export interface ControllerListing {
   readonly snapshots: readonly ControllerPoll[];
@@ -133,19 +123,15 @@ const readRelatedObjects = async (
     ...buildStableAndCanaryPodListRequests(snapshot),
   ].filter(isUncached);
   if (refs.length === 0) {
-    const details = await readObjectsIntoCache(
-      input.cluster,
-      controller.listOptionalReads(snapshot),
-      createCancellableTimeout(input),
-    );
+    const details = await readObjects(input.cluster, controller.listOptionalReads(snapshot), createJobTimeout(input));
     return {
       kind: 'ok',
-      value: details.kind === 'read' ? { ...snapshot, cache: mergeCaches(cache, details.cache) } : snapshot,
+      value: details.kind === 'read' ? { ...snapshot, cache: cache.merge(details.cache) } : snapshot,
     };
   }
-  const readResult = await readObjectsIntoCache(input.cluster, refs, createCancellableTimeout(input));
+  const readResult = await readObjects(input.cluster, refs, createJobTimeout(input));
   if (readResult.kind === 'failed') return readResult.problem;
-  return readRelatedObjects(input, { ...snapshot, cache: mergeCaches(cache, readResult.cache) });
+  return readRelatedObjects(input, { ...snapshot, cache: cache.merge(readResult.cache) });
 };
 
 /**
@@ -157,7 +143,7 @@ export const pollController = async (
   previous: ControllerPoll,
 ): Promise<CallResult<ControllerPoll>> => {
   const at = input.clock.now();
-  const response = await input.cluster.read(previous.ref, createCancellableTimeout(input));
+  const response = await input.cluster.read(previous.ref, createJobTimeout(input));
   if (response.kind !== 'ok') return response;
   const isUnchanged = response.value.metadata.resourceVersion === previous.object.metadata.resourceVersion;
   if (isUnchanged && at - previous.at < FULL_READ_INTERVAL_MS) return { kind: 'ok', value: previous };
@@ -191,9 +177,9 @@ const buildStableAndCanaryPodListRequests = (snapshot: ControllerPoll): readonly
  * may belong to the previous revision.
  */
 export const listControllerVersionPods = (snapshot: ControllerPoll, version: VersionRole): readonly KubeObject[] =>
-  getCachedList(snapshot.cache, getPodListRef(snapshot, version)).filter(
-    ({ metadata }) => metadata.deletionTimestamp === undefined,
-  );
+  snapshot.cache
+    .list(getPodListRef(snapshot, version))
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 
 const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): VersionStatus | null => {
   const owner = findVersionPodOwner(snapshot, version);
@@ -220,7 +206,7 @@ const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): Ver
  */
 export const summariseControllerPods = (snapshot: ControllerPoll): Observation => ({
   at: snapshot.at,
-  desiredTraffic: buildTrafficSplitFromWeight(0),
+  desiredTraffic: toTrafficSplit(0),
   traffic: null,
   trafficProblem: null,
   changedBy: null,

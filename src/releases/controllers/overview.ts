@@ -5,16 +5,11 @@ import type { Reason } from '../../base/model/reason.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
 import { type ControllerCommandInput, findActiveControllerRelease, toControllerRolloutEntry } from './commands.ts';
-import {
-  type ControllerContext,
-  type ControllerPoll,
-  logControllerReleaseMessage,
-  type TrackedRelease,
-} from './context.ts';
+import { type ControllerContext, type ControllerPoll, logForController, type TrackedRelease } from './context.ts';
 import { getReleaseStatusKey } from './machine/apply-status.ts';
 import { findControllerObjectByName, listControllerObjects, pollController } from './observe.ts';
 import { findHaltReason, toUnfinishedRollout, withWarningsAboutUnverifiedPromotion } from './reconcile.ts';
-import { readControllerReleaseNote } from './release-note.ts';
+import { readReleaseNote } from './release-note.ts';
 import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
 import {
   cleanUpControllerObject,
@@ -99,12 +94,12 @@ const inspectOrSweepRelease = async (
   snapshot: ControllerPoll,
 ): Promise<readonly RolloutEntry[]> => {
   const isSweep = input.spec.command === 'sweep';
-  if (isSweep && readControllerReleaseNote(snapshot.object) === null) return [];
+  if (isSweep && readReleaseNote(snapshot.object) === null) return [];
   const pollResponse = await pollController(input, snapshot);
   if (pollResponse.kind === 'missing') return [];
   if (pollResponse.kind !== 'ok')
     return [buildUnreadableRolloutEntry(snapshot.ref.namespace, snapshot.ref.name, pollResponse.message)];
-  const note = readControllerReleaseNote(pollResponse.value.object);
+  const note = readReleaseNote(pollResponse.value.object);
   if (isSweep) return note === null ? [] : [await sweepControllerRelease(input, pollResponse.value, note)];
   const activeRelease = findActiveControllerRelease(input, pollResponse.value);
   return activeRelease === null ? [] : [toControllerRolloutEntry(activeRelease)];
@@ -148,7 +143,7 @@ export const withControllerReleases = async (
   const namespace = spec.namespace ?? cluster.defaultNamespace;
   const { snapshots, unlistedKinds } = await listControllerObjects(input, namespace === '*' ? '' : namespace);
   for (const { controller, problem } of unlistedKinds)
-    logControllerReleaseMessage(
+    logForController(
       input,
       `Could not list the releases of ${controller.title}: ${problem.message}`,
       problem.kind === 'forbidden' ? 'info' : 'warning',
@@ -160,11 +155,7 @@ export const withControllerReleases = async (
   }
   if (matchingSnapshots.length === 0) return nativeResult;
   if (outcome.kind === 'rejected')
-    logControllerReleaseMessage(
-      input,
-      `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`,
-      'warning',
-    );
+    logForController(input, `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`, 'warning');
   const nativeRollouts = outcome.kind === 'accepted' ? outcome.rollouts : [];
   const rollouts = nativeRollouts.filter(({ rollout }) => spec.deployment === null || rollout !== null);
   rollouts.push(

@@ -1,12 +1,13 @@
 // Determines whether this action, Flagger or Argo Rollouts releases a workload.
 
-import { readObjectsIntoCache } from '../../base/calls/read-objects.ts';
+import { readObjects } from '../../base/calls/read-objects.ts';
 import type { RuleId } from '../../base/findings/catalog/index.ts';
 import type { Finding } from '../../base/findings/finding.ts';
 import { hasConfigPosition } from '../../base/findings/position.ts';
-import { parseDeployment } from '../../base/kube/objects/deployment.ts';
-import { createObjectRef, DEPLOYMENT, getCachedObject, SERVICE } from '../../base/kube/objects/objects.ts';
-import { serviceSelectsLabels } from '../../base/kube/objects/selecting.ts';
+import { parseDeployment } from '../../base/kube/deployment.ts';
+import { DEPLOYMENT, SERVICE } from '../../base/kube/objects.ts';
+import { createObjectRef } from '../../base/kube/refs.ts';
+import { serviceSelectsLabels } from '../../base/kube/selecting.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
 import type { ReasonCode } from '../../base/model/reason.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
@@ -44,8 +45,8 @@ const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: Co
   // Flagger points the Service at its primary. If the Service selects the Deployment's own pods, the Canary is a
   // leftover.
   const ref = createObjectRef(SERVICE, snapshot.ref.namespace, input.spec.service ?? deployment);
-  const readResult = await readObjectsIntoCache(input.cluster, [ref], createApiCallTimeout());
-  const service = readResult.kind === 'read' ? getCachedObject(readResult.cache, ref) : null;
+  const readResult = await readObjects(input.cluster, [ref], createApiCallTimeout());
+  const service = readResult.kind === 'read' ? readResult.cache.get(ref) : null;
   return service !== null && serviceSelectsLabels(service, labels);
 };
 

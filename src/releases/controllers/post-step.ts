@@ -3,7 +3,7 @@ import type { Ms } from '../../base/util/units.ts';
 import type { ControllerContext } from './context.ts';
 import { listControllerObjects } from './observe.ts';
 import { followControllerRelease } from './reconcile.ts';
-import { readControllerReleaseNote } from './release-note.ts';
+import { readReleaseNote } from './release-note.ts';
 import { restoreTrackedRelease } from './track.ts';
 
 /** The result of the action's post step, whether this action, Flagger or Argo Rollouts runs the release. */
@@ -23,8 +23,8 @@ export const finishControllerRelease = async (
   giveUpAt: Ms,
 ): Promise<PostStepResult> => {
   const { snapshots, unlistedKinds } = await listControllerObjects(input, savedState.target.namespace);
-  const snapshot = snapshots.find(({ object }) => readControllerReleaseNote(object)?.id === savedState.rolloutId);
-  const note = snapshot === undefined ? null : readControllerReleaseNote(snapshot.object);
+  const snapshot = snapshots.find(({ object }) => readReleaseNote(object)?.id === savedState.rolloutId);
+  const note = snapshot === undefined ? null : readReleaseNote(snapshot.object);
   if (snapshot === undefined || note === null) {
     const listFailure = unlistedKinds.find(({ problem }) => problem.kind !== 'forbidden');
     return listFailure === undefined ? { kind: 'nothing' } : { kind: 'failed', why: listFailure.problem.message };

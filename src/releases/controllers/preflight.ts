@@ -1,11 +1,12 @@
 import { downgradeAllowedErrors, withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import { createFinding, type Finding, hasErrors, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
-import { parseDeployment } from '../../base/kube/objects/deployment.ts';
-import { formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
-import { describeManagingTool } from '../../base/kube/objects/owner.ts';
-import { areTemplatesSameVersion } from '../../base/kube/objects/pod-template.ts';
-import { formatRoleYaml } from '../../base/kube/objects/rbac.ts';
-import { listPathsDifferingFromManifest } from '../../base/kube/objects/written-paths.ts';
+import { parseDeployment } from '../../base/kube/deployment.ts';
+import type { Permission } from '../../base/kube/objects.ts';
+import { describeManagingTool } from '../../base/kube/owner.ts';
+import { areTemplatesSameVersion } from '../../base/kube/pod-template.ts';
+import { formatRoleYaml } from '../../base/kube/rbac.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
+import { listPathsDifferingFromManifest } from '../../base/kube/written-paths.ts';
 import { collectConfigChanges } from '../../base/model/config-changes.ts';
 import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '../../base/model/controller-note.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
@@ -24,7 +25,7 @@ import {
   listControllerPermissions,
   prepareMetricAnalysis,
 } from './prepare.ts';
-import { readControllerReleaseNote } from './release-note.ts';
+import { readReleaseNote } from './release-note.ts';
 import { buildPodTemplatePatch, type ReleaseVersion, resolveReleaseVersion } from './release-version.ts';
 import { buildControllerPlan, createControllerReleaseNoteFromCluster, readCurrentRevision } from './track.ts';
 import { listActiveCommands } from './write.ts';
@@ -73,7 +74,7 @@ const checkControllerCompatibility = (
     report('controller-logs-preset', { where: 'metrics', message, advice: 'Remove `preset: logs`' });
   }
 
-  const previousNote = readControllerReleaseNote(snapshot.object);
+  const previousNote = readReleaseNote(snapshot.object);
   // If this action paused the previous release, that pause is lifted when the new release starts. A pause set by a user
   // or another tool is never lifted, so it blocks the new release.
   const isPausedByAction = previousNote !== null && listActiveCommands(previousNote).includes('pause');

@@ -1,5 +1,6 @@
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../base/findings/finding.ts';
-import { DEPLOYMENT, formatObjectRef, type Permission } from '../../base/kube/objects/objects.ts';
+import { DEPLOYMENT, type Permission } from '../../base/kube/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { ReleaseNote } from '../../base/model/controller-note.ts';
 import type { MetricSpec } from '../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../base/model/placeholders.ts';

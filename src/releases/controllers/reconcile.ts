@@ -1,4 +1,4 @@
-import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import { HEARTBEAT_INTERVAL_MS, type JournalEntry } from '../../base/model/journal.ts';
 import type { JobResult, PodNote } from '../../base/model/outcome.ts';
@@ -13,15 +13,12 @@ import type { Ms } from '../../base/util/units.ts';
 import { bindMetricQueries } from '../../core/rollout/rehearsal.ts';
 import { describeAllMetrics } from '../../core/rollout/status.ts';
 import { readFailedPodStatesAndLogs, readPodDiagnostics, recordMetricSamples } from '../../core/rollout/watch.ts';
-import {
-  buildExternalControllerLogEntries,
-  describeExternalControllerStatus,
-} from '../../report/controllers/describe.ts';
+import { buildExternalControllerLogEntries, describeControllerStatus } from '../../report/controllers/describe.ts';
 import { createOutcomeReason } from './adapters/shared.ts';
 import {
   type ControllerContext,
   type ControllerPoll,
-  createCancellableTimeout,
+  createJobTimeout,
   sleepUnlessCancelled,
   type TrackedRelease,
 } from './context.ts';
@@ -34,7 +31,7 @@ import {
   pollController,
   withControllerObjectNames,
 } from './observe.ts';
-import { readControllerReleaseNote } from './release-note.ts';
+import { readReleaseNote } from './release-note.ts';
 import { getControllerStatus, updateTrackedRelease, withReleaseWarnings } from './track.ts';
 import {
   abortControllerRelease,
@@ -95,7 +92,7 @@ const sampleReleaseMetrics = async (
       during,
     },
   );
-  const samples = await input.provider.sample(queries, sampleRequest.from, queriedAt, createCancellableTimeout(input));
+  const samples = await input.provider.sample(queries, sampleRequest.from, queriedAt, createJobTimeout(input));
   const now = input.clock.now();
   const updatedRollout = updateCurrentStepRecord(
     recordMetricSamples(rollout, sampleRequest.metrics, samples, now, queriedAt),
@@ -262,9 +259,7 @@ export const withWarningsAboutUnverifiedPromotion = (release: TrackedRelease): T
 /** Formats the controller's status, with the action's own metrics while it analyses them. */
 const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
   const metrics = rollout.phase === 'progressing' ? describeAllMetrics(rollout, now) : '';
-  return metrics === ''
-    ? describeExternalControllerStatus(rollout)
-    : `${describeExternalControllerStatus(rollout)}. ${metrics}`;
+  return metrics === '' ? describeControllerStatus(rollout) : `${describeControllerStatus(rollout)}. ${metrics}`;
 };
 
 /**
@@ -315,7 +310,7 @@ const startPodDiagnostics = (
 ): Promise<PodDiagnostics> | null => {
   if (input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)) return null;
   const workload = createWorkloadFromControllerPods(input.workload, snapshot);
-  return readPodDiagnostics({ ...input, workload }, rollout, snapshot.cache, createCancellableTimeout(input));
+  return readPodDiagnostics({ ...input, workload }, rollout, snapshot.cache, createJobTimeout(input));
 };
 
 /**
@@ -393,7 +388,7 @@ export const followControllerRelease = async (
     }
 
     reportProgress(release.rollout);
-    if (!limits.isWatchOnly && readControllerReleaseNote(release.snapshot.object)?.id === release.note.id)
+    if (!limits.isWatchOnly && readReleaseNote(release.snapshot.object)?.id === release.note.id)
       await saveNotifierState(input, release);
     await sleepUnlessCancelled(input, getNextPollDelayMs(release, now));
   }

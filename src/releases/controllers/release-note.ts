@@ -1,16 +1,10 @@
 // Reads and writes the action's annotations on a Flagger Canary or an Argo Rollout.
 import { z } from 'zod';
-import { COMMAND_ANNOTATION } from '../../base/kube/objects/command-annotation.ts';
-import {
-  buildAddOperation,
-  buildAnnotationPointer,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestAbsentOperation,
-  buildTestOperation,
-} from '../../base/kube/objects/json-patch.ts';
-import { LAST_RELEASE_ANNOTATION } from '../../base/kube/objects/last-release.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../base/kube/objects/objects.ts';
+import { COMMAND_ANNOTATION } from '../../base/kube/command-annotation.ts';
+import { buildAnnotationPointer, JsonPatch } from '../../base/kube/json-patch.ts';
+import { LAST_RELEASE_ANNOTATION } from '../../base/kube/last-release.ts';
+import type { KubeObject, WriteRequest } from '../../base/kube/objects.ts';
+import type { ObjectRef } from '../../base/kube/refs.ts';
 import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../../base/model/controller-note.ts';
 import { planSchema, type RunInfo } from '../../base/model/plan.ts';
 import { rolloutSchema } from '../../base/model/rollout.ts';
@@ -61,7 +55,7 @@ export const noteSchema = z.object({
  * Parses the annotation in which this action records a release on a Flagger Canary or Argo Rollout. Returns null if it
  * is missing or invalid. It is validated because any user with write access to the object can change it.
  */
-export const readControllerReleaseNote = (object: KubeObject): ReleaseNote | null => {
+export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
   try {
     const stored: unknown = JSON.parse(object.metadata.annotations?.[RELEASE_NOTE_ANNOTATION] ?? '');
     return noteSchema.parse(toModelFields(stored, RELEASE_NOTE_KEYS));
@@ -96,19 +90,16 @@ const buildAnnotationPatch = (
   const path = buildAnnotationPointer(key);
   const guard =
     metadata.annotations === undefined
-      ? [buildTestAbsentOperation('/metadata/annotations'), buildAddOperation('/metadata/annotations', {})]
-      : [buildTestOperation(path, metadata.annotations[key] ?? null)];
-  return buildJsonPatchRequest(ref, [
-    ...guard,
-    value === null ? buildRemoveOperation(path) : buildAddOperation(path, value),
-  ]);
+      ? [JsonPatch.testAbsent('/metadata/annotations'), JsonPatch.add('/metadata/annotations', {})]
+      : [JsonPatch.test(path, metadata.annotations[key] ?? null)];
+  return JsonPatch.request(ref, [...guard, value === null ? JsonPatch.remove(path) : JsonPatch.add(path, value)]);
 };
 
 /**
  * Builds the patch that records a release in an annotation on the Flagger Canary or Argo Rollout. The patch removes the
  * annotation if `note` is null.
  */
-export const buildControllerReleaseNotePatch = (
+export const buildNotePatch = (
   { hideSecrets }: Pick<ControllerContext, 'hideSecrets'>,
   ref: ObjectRef,
   object: KubeObject,
@@ -125,15 +116,11 @@ export const buildControllerReleaseNotePatch = (
  * Builds the patch that records, in an annotation, the workflow run whose release was promoted. Returns no request if
  * the CI system does not number its runs.
  */
-export const buildLastPromotedRunAnnotationPatch = (
-  ref: ObjectRef,
-  object: KubeObject,
-  run: RunInfo,
-): readonly WriteRequest[] =>
+export const buildLastReleasePatch = (ref: ObjectRef, object: KubeObject, run: RunInfo): readonly WriteRequest[] =>
   run.order === undefined
     ? []
     : [buildAnnotationPatch(ref, object, LAST_RELEASE_ANNOTATION, JSON.stringify(pickWorkflowRunAttemptFields(run)))];
 
 /** Builds the patch that removes a command annotation, which a user set with kubectl. */
-export const buildCommandAnnotationRemovalPatch = (ref: ObjectRef, object: KubeObject): WriteRequest =>
+export const buildCommandRemoval = (ref: ObjectRef, object: KubeObject): WriteRequest =>
   buildAnnotationPatch(ref, object, COMMAND_ANNOTATION, null);

@@ -1,11 +1,12 @@
 // Builds the pod template of the version to release, and the patch that writes it.
 
 import type { ReportFinding } from '../../base/findings/finding.ts';
-import { parseDeployment } from '../../base/kube/objects/deployment.ts';
-import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../base/kube/objects/json-patch.ts';
-import { getManifestPodTemplate } from '../../base/kube/objects/manifest.ts';
-import { formatObjectRef, type KubeObject, type WriteRequest } from '../../base/kube/objects/objects.ts';
-import { findManagingTool, type ManagingTool } from '../../base/kube/objects/owner.ts';
+import { parseDeployment } from '../../base/kube/deployment.ts';
+import { JsonPatch } from '../../base/kube/json-patch.ts';
+import { getManifestPodTemplate } from '../../base/kube/manifest.ts';
+import type { KubeObject, WriteRequest } from '../../base/kube/objects.ts';
+import { findManagingTool, type ManagingTool } from '../../base/kube/owner.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import { REVISION_ANNOTATION } from '../../base/model/controller-note.ts';
 import type { ContainerImage } from '../../base/model/plan.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -89,8 +90,8 @@ export const buildPodTemplatePatch = (
   const allAnnotations =
     revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION_ANNOTATION]: revisionAnnotation };
   const annotations = Object.keys(allAnnotations).length === 0 ? undefined : allAnnotations;
-  return buildJsonPatchRequest(snapshot.controller.getTemplateOwner(snapshot), [
-    buildTestOperation('/spec/template', toJson(parseDeployment(templateHolder).template)),
-    buildAddOperation('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
+  return JsonPatch.request(snapshot.controller.getTemplateOwner(snapshot), [
+    JsonPatch.test('/spec/template', toJson(parseDeployment(templateHolder).template)),
+    JsonPatch.add('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
   ]);
 };

@@ -1,15 +1,11 @@
 import type { ConfigFinding } from '../../base/findings/position.ts';
-import { listRequestedImages } from '../../base/kube/objects/manifest.ts';
-import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import { listRequestedImages } from '../../base/kube/manifest.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
-import {
-  buildInvalidConfigRejection,
-  buildRejectedRunOutcome,
-  buildRejectionFromFindings,
-} from '../../base/model/rejection.ts';
+import { buildRejectedRunOutcome, rejectInvalidConfig, rejectWithFindings } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
-import { type ControllerPoll, logControllerReleaseMessage } from './context.ts';
+import { type ControllerPoll, logForController } from './context.ts';
 import { buildControllerPlanOutcome, runControllerPreflight } from './preflight.ts';
 import type { ControllerReleaseInput } from './prepare.ts';
 import { CONTROLLER_POLL_MS, followControllerRelease } from './reconcile.ts';
@@ -34,7 +30,7 @@ const runPreflightAfterControllerCatchesUp: typeof runControllerPreflight = asyn
   if (preflightResult.kind !== 'unchanged' || input.spec.command === 'plan') return preflightResult;
   const { snapshot } = preflightResult;
   if (snapshot.controller.mayHaveMissed?.(snapshot) !== true) return preflightResult;
-  logControllerReleaseMessage(
+  logForController(
     input,
     `The pod template differs from stable's. Waiting one interval for ${snapshot.controller.title} to start a release`,
   );
@@ -58,12 +54,12 @@ export const runControllerRelease = async (
     images: listRequestedImages(spec),
   };
   const issues = listUnsupportedInputIssues(spec, initialSnapshot);
-  if (issues.length > 0) return toJobResult(buildInvalidConfigRejection(issues));
+  if (issues.length > 0) return toJobResult(rejectInvalidConfig(issues));
   if (spec.command === 'rollback') {
     const text = `${initialSnapshot.controller.title} manages this workload (${formatObjectRef(initialSnapshot.ref)}). To roll back, use \`command: run\` with the previous image`;
     return toJobResult(buildRejectedRunOutcome('command-refused', text, subject));
   }
-  logControllerReleaseMessage(
+  logForController(
     input,
     `${initialSnapshot.controller.title} manages ${spec.deployment}, using the steps and analysis of ${formatObjectRef(initialSnapshot.ref)}`,
   );
@@ -72,14 +68,13 @@ export const runControllerRelease = async (
     return toJobResult(
       buildRejectedRunOutcome('cancelled', 'The workflow run was cancelled before anything was changed', subject),
     );
-  if (preflightResult.kind === 'rejected')
-    return toJobResult(buildRejectionFromFindings(preflightResult.findings, subject));
+  if (preflightResult.kind === 'rejected') return toJobResult(rejectWithFindings(preflightResult.findings, subject));
   if (preflightResult.kind === 'unchanged')
     return toJobResult(buildUnchangedOutcome(spec, subject, preflightResult.left));
   if (spec.command === 'plan') return toJobResult(buildControllerPlanOutcome(preflightResult));
 
   const endsAt = input.clock.now() + spec.timeoutMs;
   const startResult = await startOrJoinRelease(input, preflightResult);
-  if (!startResult.ok) return toJobResult(buildRejectionFromFindings([startResult.problem], subject));
+  if (!startResult.ok) return toJobResult(rejectWithFindings([startResult.problem], subject));
   return followControllerRelease(input, startResult.value, { ...spec.policy, endsAt });
 };

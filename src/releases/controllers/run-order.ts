@@ -1,8 +1,8 @@
 // Checks the order of workflow runs for releases that Flagger or Argo Rollouts runs.
 
 import type { Finding } from '../../base/findings/finding.ts';
-import { type LastRelease, parseLastReleaseAnnotation } from '../../base/kube/objects/last-release.ts';
-import { formatObjectRef } from '../../base/kube/objects/objects.ts';
+import { type LastRelease, parseLastReleaseAnnotation } from '../../base/kube/last-release.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import {
   describeWorkflowRun,
@@ -13,7 +13,7 @@ import {
 import type { Until } from '../../base/model/spec.ts';
 import { checkWorkflowRunOrder } from '../../preflight/rules/run-order.ts';
 import type { ControllerContext, ControllerPoll, TrackedRelease } from './context.ts';
-import { readControllerReleaseNote } from './release-note.ts';
+import { readReleaseNote } from './release-note.ts';
 import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
 
 /**
@@ -21,7 +21,7 @@ import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from
  * Rollout. Returns null if there is no such annotation.
  */
 export const findAnnotatedRelease = (input: ControllerContext, snapshot: ControllerPoll): TrackedRelease | null => {
-  const note = readControllerReleaseNote(snapshot.object);
+  const note = readReleaseNote(snapshot.object);
   return note === null ? null : updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, note));
 };
 
@@ -49,7 +49,7 @@ export const explainReleaseOfAnotherRun = (
   input: ControllerContext,
   { snapshot, note }: TrackedRelease,
 ): string | null => {
-  const currentNote = readControllerReleaseNote(snapshot.object);
+  const currentNote = readReleaseNote(snapshot.object);
   const advice = 'To control the current release, use its own run, a manual dispatch or a comment';
   if (isCommandForAnotherRollout(input.run, note.run))
     return `this job belongs to ${describeWorkflowRun(input.run)}, and the current release to ${describeWorkflowRun(note.run)}. ${advice}`;

@@ -3,17 +3,14 @@
 import { withoutAllowedWarnings } from '../../base/findings/allow.ts';
 import { createFinding, type Finding, formatWarningText } from '../../base/findings/finding.ts';
 import { toSavedFindings } from '../../base/findings/saved.ts';
-import { readCommandAnnotation } from '../../base/kube/objects/command-annotation.ts';
-import { formatObjectRef, type WriteRequest } from '../../base/kube/objects/objects.ts';
-import { describeManagingTool } from '../../base/kube/objects/owner.ts';
-import {
-  isControllerReleaseInProgress,
-  isControllerReleaseOver,
-  UNNOTICED_STATUS,
-} from '../../base/model/controller.ts';
+import { readCommandAnnotation } from '../../base/kube/command-annotation.ts';
+import type { WriteRequest } from '../../base/kube/objects.ts';
+import { describeManagingTool } from '../../base/kube/owner.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
+import { isControllerBusy, isControllerReleaseOver, UNNOTICED_STATUS } from '../../base/model/controller.ts';
 import {
   type ControllerRevision,
-  isReleaseRecordForRevision,
+  isNoteForRevision,
   pickNotifierState,
   type ReleaseNote,
 } from '../../base/model/controller-note.ts';
@@ -22,23 +19,13 @@ import { formatDuration } from '../../base/util/format.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { getRevisionAnnotation, listPodTemplateImages, podTemplateMatchesRevision } from './adapters/shared.ts';
-import {
-  type ControllerPoll,
-  logControllerReleaseMessage,
-  sleepUnlessCancelled,
-  type TrackedRelease,
-} from './context.ts';
+import { type ControllerPoll, logForController, sleepUnlessCancelled, type TrackedRelease } from './context.ts';
 import { applyControllerStatus } from './machine/apply-status.ts';
 import { findPodTemplateObject, findVersionPodOwner, markSnapshotStale, pollController } from './observe.ts';
 import type { ControllerPreflight } from './preflight.ts';
 import type { ControllerReleaseInput } from './prepare.ts';
 import { withWarningsAboutUnverifiedPromotion } from './reconcile.ts';
-import {
-  buildCommandAnnotationRemovalPatch,
-  buildControllerReleaseNotePatch,
-  buildLastPromotedRunAnnotationPatch,
-  readControllerReleaseNote,
-} from './release-note.ts';
+import { buildCommandRemoval, buildLastReleasePatch, buildNotePatch, readReleaseNote } from './release-note.ts';
 import { buildPodTemplatePatch, resolveReleaseVersion } from './release-version.ts';
 import { checkControllerRunOrder, findAnnotatedRelease, isTrackedReleasePromoted } from './run-order.ts';
 import {
@@ -103,7 +90,7 @@ const waitUntilReleaseCanStart = async (
     const message = `Waiting for ${blocker}`;
     if (message !== lastMessage) {
       lastMessage = message;
-      logControllerReleaseMessage(input, message);
+      logForController(input, message);
       const waitingState = { status: { ...UNNOTICED_STATUS, activity: message }, acceptedCommands: [] };
       const { rollout } = restoreTrackedRelease(input, before, note);
       input.progress(applyControllerStatus(rollout, waitingState, note, input.clock.now()));
@@ -137,8 +124,8 @@ const chooseRevisionToFollow = (
   }
 
   const currentRevision = { ...readCurrentRevision(snapshot), images };
-  const isBusy = isControllerReleaseInProgress(controller.read(snapshot, readCurrentRevision(snapshot)));
-  const isStopped = (readControllerReleaseNote(snapshot.object)?.abortReason ?? null) !== null;
+  const isBusy = isControllerBusy(controller.read(snapshot, readCurrentRevision(snapshot)));
+  const isStopped = (readReleaseNote(snapshot.object)?.abortReason ?? null) !== null;
   const isTemplateCurrent =
     preflight.isTemplateApplied && podTemplateMatchesRevision(findPodTemplateObject(snapshot), currentRevision);
   if (isTemplateCurrent && isBusy && !isStopped) return { revision: currentRevision, shouldWrite: false };
@@ -190,7 +177,7 @@ const writePodTemplate = async (
   const where = formatObjectRef(snapshot.controller.getTemplateOwner(snapshot));
   if (templateObject === null)
     return createFinding('controller-target-missing', { where, message: `${where} was deleted` });
-  const previousNote = readControllerReleaseNote(snapshot.object);
+  const previousNote = readReleaseNote(snapshot.object);
   // A `promote` command from the previous release is undone first, so that this release does not skip its analysis.
   const requests: WriteRequest[] = [];
   if (previousNote !== null && listActiveCommands(previousNote).includes('promote'))
@@ -223,10 +210,10 @@ const replaceControllerReleaseNote = async (
     const requests: WriteRequest[] = [];
     if (previousNote !== null) requests.push(...buildUndoCommandRequests(freshSnapshot, previousNote));
     if (previousRelease !== null && isTrackedReleasePromoted(previousRelease))
-      requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, previousRelease.note.run));
-    requests.push(buildControllerReleaseNotePatch(input, ref, object, note));
+      requests.push(...buildLastReleasePatch(ref, object, previousRelease.note.run));
+    requests.push(buildNotePatch(input, ref, object, note));
     if (readCommandAnnotation(object) !== null && !note.revision.wasAlreadyApplied)
-      requests.push(buildCommandAnnotationRemovalPatch(ref, object));
+      requests.push(buildCommandRemoval(ref, object));
     return requests;
   });
   if (writeProblem === null) return [];
@@ -247,12 +234,9 @@ export const startOrJoinRelease = async (
   if (orderProblem?.severity === 'error') return problem(orderProblem);
 
   const { revision, shouldWrite } = chooseRevisionToFollow(input, preflight, waitResult.value);
-  const existingNote = readControllerReleaseNote(snapshot.object);
+  const existingNote = readReleaseNote(snapshot.object);
   const joinedNote =
-    existingNote !== null &&
-    !shouldWrite &&
-    revision.wasAlreadyApplied &&
-    isReleaseRecordForRevision(existingNote, revision)
+    existingNote !== null && !shouldWrite && revision.wasAlreadyApplied && isNoteForRevision(existingNote, revision)
       ? existingNote
       : null;
   const previousNote = joinedNote === null ? existingNote : null;
@@ -280,7 +264,7 @@ export const startOrJoinRelease = async (
     const writeProblem = await writePodTemplate(input, snapshot, revision);
     if (writeProblem !== null) return problem(writeProblem);
   }
-  logControllerReleaseMessage(
+  logForController(
     input,
     `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
   );

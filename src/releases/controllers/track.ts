@@ -1,10 +1,10 @@
-import { isSameImage } from '../../base/kube/objects/image-name.ts';
-import type { WriteRequest } from '../../base/kube/objects/objects.ts';
+import { isSameImage } from '../../base/kube/image-name.ts';
+import type { WriteRequest } from '../../base/kube/objects.ts';
 import { type CommandName, ROLLOUT_COMMANDS } from '../../base/model/command.ts';
 import { type ControllerStatus, isControllerReleaseOver, UNNOTICED_STATUS } from '../../base/model/controller.ts';
 import {
   type ControllerRevision,
-  isReleaseRecordForRevision,
+  isNoteForRevision,
   pickNotifierState,
   type ReleaseNote,
   withMergedCommands,
@@ -20,7 +20,7 @@ import { getRevisionAnnotation, listPodTemplateImages, podTemplateMatchesRevisio
 import type { ControllerContext, ControllerPoll, TrackedRelease } from './context.ts';
 import { applyControllerStatus } from './machine/apply-status.ts';
 import { findPodTemplateObject, findVersionPodOwner, summariseControllerPods } from './observe.ts';
-import { readControllerReleaseNote } from './release-note.ts';
+import { readReleaseNote } from './release-note.ts';
 
 /** Returns the revision that the pod template currently has. */
 export const readCurrentRevision = (snapshot: ControllerPoll): ControllerRevision => ({
@@ -145,7 +145,7 @@ export const getControllerStatus = ({ rollout }: TrackedRelease): ControllerStat
   rollout.controllerState?.status ?? UNNOTICED_STATUS;
 
 /** Returns the API requests that carry out a command, or the reason why it cannot be carried out. */
-export const buildControllerCommandRequests = (
+export const buildCommandRequests = (
   { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
   status: ControllerStatus,
   name: CommandName,
@@ -202,8 +202,8 @@ export const updateTrackedRelease = (
   previous: TrackedRelease,
   snapshot: ControllerPoll = previous.snapshot,
 ): TrackedRelease => {
-  const savedNote = readControllerReleaseNote(snapshot.object);
-  const isNoteForThisRelease = savedNote !== null && isReleaseRecordForRevision(savedNote, previous.note.revision);
+  const savedNote = readReleaseNote(snapshot.object);
+  const isNoteForThisRelease = savedNote !== null && isNoteForRevision(savedNote, previous.note.revision);
   const note = isNoteForThisRelease ? withMergedCommands(previous.note, savedNote) : previous.note;
   const observation = summariseControllerPods(snapshot);
   const reportedStatus = readReleaseStatus(snapshot, note);
@@ -216,9 +216,7 @@ export const updateTrackedRelease = (
     wait: isControllerReleaseOver(reportedStatus) ? null : reportedStatus.wait,
     activity: podProblem ?? reportedStatus.activity,
   };
-  const acceptedCommands = ROLLOUT_COMMANDS.filter(
-    (name) => buildControllerCommandRequests({ snapshot, note }, status, name).ok,
-  );
+  const acceptedCommands = ROLLOUT_COMMANDS.filter((name) => buildCommandRequests({ snapshot, note }, status, name).ok);
   const metrics = recordPodRestarts(previous.rollout.analysis.metrics, observation);
   // Pod health is recorded only during the traffic steps. Before and after them, the canary pods of Flagger or Argo
   // Rollouts may run a different version.

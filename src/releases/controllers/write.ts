@@ -1,8 +1,9 @@
-import { readCommandAnnotation } from '../../base/kube/objects/command-annotation.ts';
-import { formatObjectRef, type WriteRequest } from '../../base/kube/objects/objects.ts';
+import { readCommandAnnotation } from '../../base/kube/command-annotation.ts';
+import type { WriteRequest } from '../../base/kube/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { CommandName, RecordedCommand, RolloutCommand } from '../../base/model/command.ts';
 import {
-  isReleaseRecordForRevision,
+  isNoteForRevision,
   pickNotifierState,
   type ReleaseNote,
   withMergedCommands,
@@ -11,19 +12,9 @@ import type { Reason } from '../../base/model/reason.ts';
 import type { CallProblem } from '../../base/ports/cluster.ts';
 import { toCanonicalJson } from '../../base/util/shape.ts';
 import { type ControllerContext, type ControllerPoll, createApiCallTimeout, type TrackedRelease } from './context.ts';
-import {
-  buildCommandAnnotationRemovalPatch,
-  buildControllerReleaseNotePatch,
-  buildLastPromotedRunAnnotationPatch,
-  readControllerReleaseNote,
-} from './release-note.ts';
+import { buildCommandRemoval, buildLastReleasePatch, buildNotePatch, readReleaseNote } from './release-note.ts';
 import { isTrackedReleasePromoted } from './run-order.ts';
-import {
-  buildControllerCommandRequests,
-  getControllerStatus,
-  updateTrackedRelease,
-  withReleaseWarnings,
-} from './track.ts';
+import { buildCommandRequests, getControllerStatus, updateTrackedRelease, withReleaseWarnings } from './track.ts';
 
 /** Sends the requests in order, and stops at the first failure. Returns that failure, or null if all succeeded. */
 export const sendRequestsInOrder = async (
@@ -51,7 +42,7 @@ export const updateControllerObject = async (
   for (let attempt = 1; ; attempt += 1) {
     const response = await input.cluster.read(snapshot.ref, createApiCallTimeout());
     if (response.kind !== 'ok') return response;
-    const requests = buildRequests({ ...snapshot, object: response.value }, readControllerReleaseNote(response.value));
+    const requests = buildRequests({ ...snapshot, object: response.value }, readReleaseNote(response.value));
     const writeProblem = await sendRequestsInOrder(input, requests);
     if (writeProblem === null || writeProblem.kind === 'forbidden' || attempt === MAX_WRITE_ATTEMPTS)
       return writeProblem;
@@ -67,16 +58,14 @@ export const saveControllerReleaseNote = (
   { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
 ): Promise<CallProblem | null> =>
   updateControllerObject(input, snapshot, ({ ref, object }, savedNote) => {
-    if (savedNote !== null && isReleaseRecordForRevision(savedNote, note.revision))
+    if (savedNote !== null && isNoteForRevision(savedNote, note.revision))
       return [
-        buildControllerReleaseNotePatch(input, ref, object, {
+        buildNotePatch(input, ref, object, {
           ...withMergedCommands(note, savedNote),
           ...pickNotifierState(savedNote),
         }),
       ];
-    return savedNote !== null && savedNote.startedAt > note.startedAt
-      ? []
-      : [buildControllerReleaseNotePatch(input, ref, object, note)];
+    return savedNote !== null && savedNote.startedAt > note.startedAt ? [] : [buildNotePatch(input, ref, object, note)];
   });
 
 /**
@@ -101,12 +90,11 @@ export const cleanUpControllerObject = async (
   keepsNote = false,
 ): Promise<TrackedRelease> => {
   const writeProblem = await updateControllerObject(input, release.snapshot, (freshSnapshot, savedNote) => {
-    if (savedNote === null || !isReleaseRecordForRevision(savedNote, release.note.revision)) return [];
+    if (savedNote === null || !isNoteForRevision(savedNote, release.note.revision)) return [];
     const { ref, object } = freshSnapshot;
     const requests = [...buildUndoCommandRequests(freshSnapshot, savedNote)];
-    if (isTrackedReleasePromoted(release))
-      requests.push(...buildLastPromotedRunAnnotationPatch(ref, object, savedNote.run));
-    if (!keepsNote) requests.push(buildControllerReleaseNotePatch(input, ref, object, null));
+    if (isTrackedReleasePromoted(release)) requests.push(...buildLastReleasePatch(ref, object, savedNote.run));
+    if (!keepsNote) requests.push(buildNotePatch(input, ref, object, null));
     return requests;
   });
   if (writeProblem === null) return release;
@@ -121,7 +109,7 @@ export const cleanUpControllerObject = async (
  * not be ready for it.
  */
 export const sendPendingAbort = async (input: ControllerContext, release: TrackedRelease): Promise<TrackedRelease> => {
-  const requests = buildControllerCommandRequests(release, getControllerStatus(release), 'abort');
+  const requests = buildCommandRequests(release, getControllerStatus(release), 'abort');
   if (release.note.abortReason === null || !requests.ok) return release;
   const writeProblem = await sendRequestsInOrder(input, requests.value);
   if (writeProblem === null || writeProblem.kind === 'conflict') return release;
@@ -177,7 +165,7 @@ export const executeControllerCommand = async (
     });
   };
   if (rolloutId !== null && rolloutId !== release.note.id) return recordCommand('the command is for another release');
-  const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
+  const requests = buildCommandRequests(release, getControllerStatus(release), name);
   if (!requests.ok) return recordCommand(requests.problem);
   // The command is recorded in the release's annotation before it is carried out. That record is needed to undo the
   // command's spec changes when the release ends.
@@ -200,7 +188,7 @@ export const handleCommandAnnotation = async (
   const { ref, object } = release.snapshot;
   const command = readCommandAnnotation(object);
   if (command === null || getControllerStatus(release).phase === 'unnoticed') return release;
-  const removalProblem = await sendRequestsInOrder(input, [buildCommandAnnotationRemovalPatch(ref, object)]);
+  const removalProblem = await sendRequestsInOrder(input, [buildCommandRemoval(ref, object)]);
   if (removalProblem !== null) return release;
   return executeControllerCommand(input, release, command);
 };
@@ -212,12 +200,10 @@ export const saveNotifierState = async (
 ): Promise<void> => {
   const notifierState = input.notifier?.notifierState(rollout) ?? {};
   const isAlreadySaved =
-    toCanonicalJson(readControllerReleaseNote(snapshot.object)?.notifierState ?? {}) === toCanonicalJson(notifierState);
+    toCanonicalJson(readReleaseNote(snapshot.object)?.notifierState ?? {}) === toCanonicalJson(notifierState);
   if (isAlreadySaved || Object.keys(notifierState).length === 0) return;
   await updateControllerObject(input, snapshot, ({ ref, object }, savedNote) =>
-    savedNote?.id === note.id
-      ? [buildControllerReleaseNotePatch(input, ref, object, { ...savedNote, notifierState })]
-      : [],
+    savedNote?.id === note.id ? [buildNotePatch(input, ref, object, { ...savedNote, notifierState })] : [],
   );
 };
 

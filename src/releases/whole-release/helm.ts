@@ -4,5 +4,5 @@ export { parseHelmCommand } from './helm/command.ts';
 export { type HelmRevision, isRevisionPending } from './helm/history.ts';
 export { fetchHelmInputs, toYamlSafeJson } from './helm/inputs.ts';
 export { type HelmContext, parseHelmJsonOutput, runHelm } from './helm/program.ts';
-export { isRevisionStartedByThisAction, type RevisionRecovery, recoverPendingRevision } from './helm/recover.ts';
+export { isOwnRevision, type RevisionRecovery, recoverPendingRevision } from './helm/recover.ts';
 export { type HelmRelease, parseHelmRelease } from './helm/release.ts';

@@ -1,12 +1,11 @@
 // Reads the objects of a release from the user's files, as kubectl would.
-export { readLastAppliedConfig } from './objects/apply.ts';
-export { convertUnparsedYamlWithKubectlOrHelm } from './objects/convert.ts';
+export { convertUnparsedYaml } from './objects/convert.ts';
 export { createObjectRefResolver } from './plan/compare.ts';
 export {
   hasSameReleaseDigest,
   listManifestObjects,
   loadManifests,
-  parseManifestAndRegisterSecrets,
+  parseManifestFile,
   type ReleaseSource,
   type ResultOrFindings,
 } from './source/manifests.ts';

@@ -1,13 +1,13 @@
 // Compares a whole release with the cluster, and plans its changes and their order.
 export {
   addReleasePlanToMembers,
-  buildRolloutSpecFromReleasePlan,
+  toRolloutSpec,
   withoutTemplateOnlyFindings,
-  wrapClusterClientWithPlannedObjects,
+  withPlannedObjects,
 } from './plan/canary.ts';
 export { buildPendingRevisionFinding } from './plan/chart.ts';
 export { checkReleasedByOtherStep } from './plan/other-deployments.ts';
-export { listPermissionsForReleaseKinds } from './plan/permissions.ts';
+export { listKindPermissions } from './plan/permissions.ts';
 export { planMultiObjectRelease, toPlanWithoutCanary } from './plan/plan.ts';
 export { listLiveObjects, type PlanningContext } from './plan/planning.ts';
 export type { NamedDeployment, WholeReleasePlan } from './plan/release-plan.ts';

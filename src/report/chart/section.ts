@@ -1,7 +1,8 @@
 // Builds the report section that draws the weights and the main metrics of both versions over time.
 
+import type { MetricState } from '../../base/model/metric.ts';
 import type { LatencySpec, MetricSpec } from '../../base/model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../base/model/rollout.ts';
+import type { Rollout } from '../../base/model/rollout.ts';
 import type { TimelineSlot } from '../../base/model/timeline.ts';
 import { formatNumber, formatTime } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';

@@ -7,7 +7,7 @@ import { formatWeight } from '../../base/util/format.ts';
  * Describes the current activity of the external controller (Flagger or Argo Rollouts), as a clause that starts with
  * its name.
  */
-export const describeExternalControllerStatus = ({ plan, controllerState, control: { paused } }: Rollout): string => {
+export const describeControllerStatus = ({ plan, controllerState, control: { paused } }: Rollout): string => {
   const { phase, weight, wait, activity: doing } = controllerState?.status ?? UNNOTICED_STATUS;
   const activity = {
     unnoticed: 'has not picked it up yet',
@@ -40,7 +40,7 @@ type LogLine = Pick<JournalEntry, 'level' | 'text'>;
 const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => {
   const lines: LogLine[] = [];
   if (rollout.reason !== null) lines.push({ level: 'info', text: rollout.reason.text });
-  lines.push({ level: 'info', text: describeExternalControllerStatus(rollout) });
+  lines.push({ level: 'info', text: describeControllerStatus(rollout) });
   for (const text of rollout.record.warnings) lines.push({ level: 'warning', text });
   return lines;
 };

@@ -1,6 +1,7 @@
 import { markdownTable } from 'markdown-table';
 import { getNextStepAfterRollback } from '../../base/findings/advice-by-reason.ts';
-import { formatObjectRef, getApiGroup } from '../../base/kube/objects/objects.ts';
+import { getApiGroup } from '../../base/kube/objects.ts';
+import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { ControllerCheck, PlannedController } from '../../base/model/controller.ts';
 import type { Plan } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -11,15 +12,7 @@ import { describeWaysToSendCommand, isShellSafeResourceName } from '../commands.
 import { renderMetricDetails } from '../details.ts';
 import { buildReportSection, type ReportSection } from '../document.ts';
 import { describeUserImpact } from '../harm.ts';
-import {
-  boldText,
-  type InlineText,
-  inlineCode,
-  inlineText,
-  inlineTextToMarkdown,
-  joinInlineText,
-  messageToInlineText,
-} from '../inline.ts';
+import { boldText, type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from '../inline.ts';
 import { formatUtcTimeToMinute } from '../numbers.ts';
 import { renderDryRunResults, renderRolloutNameAndVersionsLine } from '../sections.ts';
 import { formatOldAndNewVersion } from '../subject.ts';
@@ -40,12 +33,12 @@ const renderControllerChecksTable = (checks: readonly ControllerCheck[], title: 
     .map(({ verdict, name, explanation }) => [
       inlineText`${VERDICT_ICONS[verdict]}`,
       inlineCode(name),
-      messageToInlineText(explanation),
+      inlineMessage(explanation),
     ]);
   if (rows.length === 0) return null;
   const header = [inlineText``, inlineText`${title} check`, inlineText`Result`];
   return markdownTable(
-    [header, ...rows].map((row) => row.map(inlineTextToMarkdown)),
+    [header, ...rows].map((row) => row.map(toMarkdown)),
     { align: ['c', 'l', 'l'], alignDelimiters: false },
   );
 };
@@ -61,7 +54,7 @@ export const describeWhatExternalControllerRuns = (
   const workflowMetricsNote =
     metrics.length === 0
       ? inlineText``
-      : inlineText` While a job follows it, ${joinInlineText(
+      : inlineText` While a job follows it, ${joinInline(
           metrics.map(({ name }) => inlineCode(name)),
           ', ',
         )} from the workflow can also abort it.`;
@@ -69,13 +62,13 @@ export const describeWhatExternalControllerRuns = (
 };
 
 const formatNextStepAdvice = (text: string | null): InlineText | null =>
-  text === null ? null : inlineText`${boldText(inlineText`What to do next`)}: ${messageToInlineText(text)}.`;
+  text === null ? null : inlineText`${boldText(inlineText`What to do next`)}: ${inlineMessage(text)}.`;
 
 const describeExternalControllerRollback = (rollout: Rollout, title: string): readonly (InlineText | null)[] => {
   const { reason, plan, analysis } = rollout;
   if (reason === null || reason.code === 'superseded') return [];
   return [
-    plan.metrics.some(({ name }) => name === reason.metric) ? inlineText`${messageToInlineText(reason.text)}.` : null,
+    plan.metrics.some(({ name }) => name === reason.metric) ? inlineText`${inlineMessage(reason.text)}.` : null,
     inlineText`${title} reports all traffic on ${formatOldAndNewVersion(plan).from} again. The pod template keeps the new version until the next release.`,
     analysis.metrics.some(({ sampledAt }) => sampledAt !== null) ? describeUserImpact(rollout) : null,
     formatNextStepAdvice(getNextStepAfterRollback(reason)),
@@ -97,7 +90,7 @@ const describeExternalControllerRelease = (
     case 'halted':
       return [
         weight === null ? null : inlineText`At the last poll the canary had ${formatWeight(weight)} of the traffic.`,
-        activity === null ? null : inlineText`Last status: ${messageToInlineText(activity)}.`,
+        activity === null ? null : inlineText`Last status: ${inlineMessage(activity)}.`,
         formatNextStepAdvice(
           phase === 'promoted'
             ? 'Release the previous image'
@@ -108,7 +101,7 @@ const describeExternalControllerRelease = (
       return rollout.analysis.metrics.flatMap(({ name, noDataReason }) =>
         noDataReason === null || rollout.record.finishedAt !== null
           ? []
-          : [inlineText`${inlineCode(name)} is not being analysed: ${messageToInlineText(noDataReason)}.`],
+          : [inlineText`${inlineCode(name)} is not being analysed: ${inlineMessage(noDataReason)}.`],
       );
   }
 };
@@ -140,12 +133,12 @@ const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedContr
   const { rolloutId } = rollout.plan.target;
   const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${getApiGroup(object)} ${object.name} --overwrite canary-rollout.github.io/command=${firstCommand}@${rolloutId}`;
   const parts = [inlineText`Commands: ${describeWaysToSendCommand(rollout, firstCommand)}`];
-  if (otherCommands.length > 0) parts.push(inlineText`also ${joinInlineText(otherCommands.map(inlineCode), ', ')}`);
+  if (otherCommands.length > 0) parts.push(inlineText`also ${joinInline(otherCommands.map(inlineCode), ', ')}`);
   if ([object.namespace, object.name, rolloutId].every(isShellSafeResourceName)) {
     const when = rollout.record.finishedAt === null ? '' : ', at the next sweep';
     parts.push(inlineText`with kubectl${when}: ${inlineCode(kubectl)}`);
   }
-  return `<sub>${inlineTextToMarkdown(joinInlineText(parts, ' · '))}</sub>`;
+  return `<sub>${toMarkdown(joinInline(parts, ' · '))}</sub>`;
 };
 
 /**
@@ -180,7 +173,7 @@ export const buildExternalControllerReportSections = (
   return [
     buildReportSection(null, [renderRolloutNameAndVersionsLine(rollout, now)]),
     buildReportSection(null, [
-      ...lines.filter((line) => line !== null).map(inlineTextToMarkdown),
+      ...lines.filter((line) => line !== null).map(toMarkdown),
       ...renderDryRunResults(rollout),
     ]),
     buildReportSection(null, [

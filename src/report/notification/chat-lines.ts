@@ -9,13 +9,13 @@ import { formatRate, formatWeight } from '../../base/util/format.ts';
 import { describeWaysToSendCommand } from '../commands.ts';
 import { describeHaltedState } from '../halted.ts';
 import { describeUserImpact } from '../harm.ts';
-import { type InlineText, inlineCode, inlineLink, inlineText, joinInlineText, messageToInlineText } from '../inline.ts';
+import { type InlineText, inlineCode, inlineLink, inlineMessage, inlineText, joinInline } from '../inline.ts';
 import { explainStableOutage } from '../outage.ts';
 import { explainMetricFailure } from '../rollback.ts';
 import { describeDryRunRollbacks } from '../sections.ts';
 import {
   formatOldAndNewVersion,
-  formatRollbackTargetVersion,
+  formatRollbackTarget,
   getLatestStepRecord,
   isTrafficConfirmedOnStable,
 } from '../subject.ts';
@@ -27,7 +27,7 @@ const withoutNullLines = (lines: readonly (InlineText | null)[]): readonly Inlin
   lines.filter((line) => line !== null);
 
 const joinSentences = (parts: readonly (InlineText | null)[]): InlineText | null =>
-  withoutNullLines(parts).length === 0 ? null : joinInlineText(withoutNullLines(parts), ' ');
+  withoutNullLines(parts).length === 0 ? null : joinInline(withoutNullLines(parts), ' ');
 
 /** Summarises the latest step's metrics for a chat message, with the same values as its row in the report's table. */
 const summariseMetricValues = (rollout: Rollout): InlineText | null => {
@@ -46,11 +46,11 @@ const summariseMetricValues = (rollout: Rollout): InlineText | null => {
       return inlineText`${inlineCode(metric.name)}${kind === 'latency' ? ' (slow requests)' : ''}: canary ${canary}, stable ${stable}`;
     });
   if (step === null || metricTexts.length === 0) return null;
-  return inlineText`At ${formatWeight(step.weight)}, ${joinInlineText(metricTexts, ' · ')}`;
+  return inlineText`At ${formatWeight(step.weight)}, ${joinInline(metricTexts, ' · ')}`;
 };
 
 const formatAdviceSentence = (text: string | null): InlineText | null =>
-  text === null ? null : inlineText`${messageToInlineText(text)}.`;
+  text === null ? null : inlineText`${inlineMessage(text)}.`;
 
 const buildRollbackChatLines = (rollout: Rollout): readonly (InlineText | null)[] => {
   const { reason, phase, plan, analysis } = rollout;
@@ -64,7 +64,7 @@ const buildRollbackChatLines = (rollout: Rollout): readonly (InlineText | null)[
     : isTrafficConfirmedOnStable(rollout) || rollout.traffic.firstTrafficAt === null;
   const traffic =
     explainStableOutage(rollout) ??
-    (isTrafficBack ? inlineText`All traffic is on ${formatRollbackTargetVersion(rollout)}.` : null);
+    (isTrafficBack ? inlineText`All traffic is on ${formatRollbackTarget(rollout)}.` : null);
   return [
     explainMetricFailure(rollout) ?? formatAdviceSentence(reason && getNextStepAfterRollback(reason)),
     joinSentences([isCounted ? describeUserImpact(rollout) : null, traffic]),
@@ -86,8 +86,8 @@ const buildStatusChatLines = (rollout: Rollout): readonly (InlineText | null)[] 
 };
 
 const appendReportLink = (parts: readonly InlineText[], { id, url }: RunInfo): InlineText => {
-  if (url === null) return joinInlineText(parts, ' · ');
-  return joinInlineText([...parts, inlineLink(`Report of run ${id}`, url)], ' · ');
+  if (url === null) return joinInline(parts, ' · ');
+  return joinInline([...parts, inlineLink(`Report of run ${id}`, url)], ' · ');
 };
 
 /**

@@ -13,12 +13,12 @@ import type { Ms } from '../../base/util/units.ts';
 import { isAwaitingApproval } from '../../core/rollout/status.ts';
 import { toSafeLinkUrl } from '../escape.ts';
 import { buildReportHeadline } from '../headline.ts';
-import { findShortenedMessage, type InlineText, inlineText, inlineTextToPlain } from '../inline.ts';
+import { findShortenedMessage, type InlineText, inlineText, toPlainText } from '../inline.ts';
 import { buildResultOutput, getFinalWeightPercent } from '../result.ts';
 import {
-  formatDeploymentInCluster,
-  formatMatchOrMirrorSuffix,
   formatOldAndNewVersion,
+  formatStepSuffix,
+  formatSubjectName,
   type ReportSubject,
   wasRolloutAborted,
 } from '../subject.ts';
@@ -29,7 +29,7 @@ const buildReleaseStartedEvent = (at: Ms, line: InlineText): ReleaseEvent => ({
   key: 'started',
   kind: 'started',
   at,
-  text: inlineTextToPlain(line),
+  text: toPlainText(line),
   needsAttention: false,
 });
 
@@ -49,7 +49,7 @@ const listFirstReleaseEvents = (
   if (times === null || status === 'planned') return [];
   const isFirst = wholeRelease === undefined || wholeRelease.isFirst;
   const releaseKind = isFirst ? inlineText`first release` : inlineText`release without a canary`;
-  const deployment = formatDeploymentInCluster(subject.deployment, run.cluster);
+  const deployment = formatSubjectName(subject.deployment, run.cluster);
   return [
     buildReleaseStartedEvent(times.startedAt, inlineText`${deployment}: ${releaseKind}`),
     buildReleaseEndedEvent(status, times.finishedAt, headline),
@@ -58,12 +58,12 @@ const listFirstReleaseEvents = (
 
 const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly ReleaseEvent[] => {
   const { plan } = rollout;
-  const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
+  const name = formatSubjectName(plan.target.deployment, plan.run.cluster);
   const { from, to } = formatOldAndNewVersion(plan);
   const steps = rollout.record.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
     const step = { number: index + 1, weight: weight / 100 };
-    const share = inlineText`${formatWeight(weight)} of traffic on ${to}${formatMatchOrMirrorSuffix(plan.steps[index] ?? {})}`;
-    const text = inlineTextToPlain(inlineText`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
+    const share = inlineText`${formatWeight(weight)} of traffic on ${to}${formatStepSuffix(plan.steps[index] ?? {})}`;
+    const text = toPlainText(inlineText`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
     return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, needsAttention: false, step }];
   });
   return [
@@ -144,7 +144,7 @@ export const buildReleaseNotification = (subject: ReportSubject, run: RunInfo, n
     const headline = toNotificationLine(headlineText);
     const fullReason = findShortenedMessage(headlineText);
     const isReasonMissing =
-      fullReason !== null && !lines.some((line) => inlineTextToPlain(line).includes(inlineTextToPlain(fullReason)));
+      fullReason !== null && !lines.some((line) => toPlainText(line).includes(toPlainText(fullReason)));
     const allLines = isReasonMissing ? [fullReason, ...lines] : lines;
     const blocks = [{ kind: 'lines', lines: allLines.map(toNotificationLine) }] as const;
     return { facts, headline, blocks, events: listEvents(toPlainTextLine(headline)), at: now };

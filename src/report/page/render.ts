@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Ms } from '../../base/util/units.ts';
 import { RELEASE_STATUS_DISPLAY, RELEASE_STATUSES_WORST_FIRST } from '../clusters.ts';
 import { revealInvisibleCharacters, toSafeLinkUrl } from '../escape.ts';
-import { buildWorkflowRunLink, inlineTextToPlain } from '../inline.ts';
+import { buildWorkflowRunLink, toPlainText } from '../inline.ts';
 import { formatIsoTimestamp, formatUtcTimeToMinute } from '../numbers.ts';
 import type { OpenRolloutSummary, PastRolloutSummary, StatusPageHistory, StatusPageSnapshot } from './snapshot.ts';
 
@@ -130,7 +130,7 @@ const renderRunLink = (url: string | null): Html | null => {
   const link = buildWorkflowRunLink(url ?? '');
   return link === null
     ? null
-    : safeHtml`<a href="${toSafeLinkUrl(url ?? '')}" rel="noreferrer">${inlineTextToPlain(link)}</a>`;
+    : safeHtml`<a href="${toSafeLinkUrl(url ?? '')}" rel="noreferrer">${toPlainText(link)}</a>`;
 };
 
 const renderFooterLine = (parts: readonly (Html | string | null)[]): Html => {

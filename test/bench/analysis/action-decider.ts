@@ -1,5 +1,6 @@
+import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/base/model/plan.ts';
-import type { EvidenceStream, MetricVerdict, RequestCounts, Rollout } from '../../../src/base/model/rollout.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { findObviousFailure } from '../../../src/core/analysis/comparison/backstop.ts';
 import {
   addRequestCounts,

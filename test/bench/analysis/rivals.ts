@@ -1,4 +1,4 @@
-import type { RequestCounts } from '../../../src/base/model/rollout.ts';
+import type { RequestCounts } from '../../../src/base/model/metric.ts';
 import {
   getSimulatedStepWeight,
   SIMULATED_STEP_SECONDS,

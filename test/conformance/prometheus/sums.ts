@@ -1,7 +1,8 @@
 // Compares summed and raw reads of the same series. It runs on a real Prometheus, and on the sandbox's in `npm test`.
 
 import assert from 'node:assert/strict';
-import { createListRef, POD } from '../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../src/base/kube/refs.ts';
 import { type BoundQuery, parseSeriesLabels, type Sample, type Series } from '../../../src/base/model/sample.ts';
 import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.ts';
 import { extractCounterIncrements } from '../../../src/core/analysis/counting/increments.ts';

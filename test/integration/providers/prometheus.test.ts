@@ -1,7 +1,8 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { createPrometheusProvider } from '../../../src/adapters/providers/prometheus/index.ts';
 import { createHttpClient } from '../../../src/adapters/system/http/http.ts';
-import { createListRef, POD } from '../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../src/base/kube/refs.ts';
 import type { Cluster } from '../../../src/base/ports/cluster.ts';
 import { defineSeriesProviderConformanceTests } from '../../conformance/metric-source.ts';
 import { startTestHttpServer } from '../../isolated/http/server.ts';

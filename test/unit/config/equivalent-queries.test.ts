@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { BoundQuery } from '../../../src/base/model/sample.ts';
-import { checkValueAgainstThresholds } from '../../../src/core/analysis/thresholds/threshold.ts';
+import { checkThresholds } from '../../../src/core/analysis/thresholds/threshold.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import { POD_MEASURED_QUERY, SCRAPE_START_TIME, scrapeSignal } from '../adapters/providers/pods.ts';
 import { buildSamplesFromExposition, createInMemoryPrometheus } from '../adapters/providers/stores.ts';
@@ -107,8 +107,7 @@ describe('equivalent queries', () => {
           buildSamplesFromExposition(buildMetricsText(failed)),
         ).source.sample([boundQuery], 0, SCRAPE_START_TIME, scrapeSignal);
 
-        const outcome =
-          sample?.kind === 'value' ? checkValueAgainstThresholds(metric, sample.value, null).kind : sample;
+        const outcome = sample?.kind === 'value' ? checkThresholds(metric, sample.value, null).kind : sample;
         expect(outcome, query).toBe(failed / 10 > tolerated ? 'failed' : 'fine');
       },
     );

@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { readObjectsIntoCache } from '../../../src/base/calls/read-objects.ts';
-import {
-  formatObjectRef,
-  HORIZONTAL_POD_AUTOSCALER,
-  type KubeObject,
-  SCALED_OBJECT,
-} from '../../../src/base/kube/objects/objects.ts';
+import { readObjects } from '../../../src/base/calls/read-objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../src/base/kube/objects.ts';
+import { formatObjectRef } from '../../../src/base/kube/refs.ts';
 import type { AccessReviewRequest } from '../../../src/base/ports/cluster.ts';
 import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { buildPlannedWrites, dryRunPlannedWrites } from '../../../src/preflight/dry-run.ts';
@@ -87,7 +83,7 @@ describe('dry run with an autoscaler', () => {
     const objects = [...OBJECTS, scaler];
     const target = { ...resolveTargetOrThrow(objects), routes: [SPLIT_ROUTE_REF] };
     const cluster = createFakeCluster({ objects: [...objects, buildSplitRoute(0, {})] });
-    const read = await readObjectsIntoCache(
+    const read = await readObjects(
       cluster,
       [...deploymentWorkload.listReads(target, true), SPLIT_ROUTE_REF],
       createUnabortedSignal(),

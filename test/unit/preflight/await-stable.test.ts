@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../src/base/kube/objects.ts';
 import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { readNamespaceUntilTransientErrorsClear } from '../../../src/preflight/discover-namespace.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';

@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  type ObjectCache,
-  toCacheKey,
-} from '../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject, ObjectCache } from '../../../src/base/kube/objects.ts';
+import { createObjectRef, toCacheKey } from '../../../src/base/kube/refs.ts';
 import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { checkFirstRelease } from '../../../src/preflight/first-release.ts';
 import { resolvePodTemplateByDryRun } from '../../../src/preflight/workload-request.ts';
@@ -20,10 +15,11 @@ const MANIFEST_REQUEST = buildCheckoutWorkloadRequest({
   version: { kind: 'manifest', manifest: MANIFEST, template: null },
 });
 
-const buildCacheWithStable = (stable: KubeObject | null): ObjectCache => ({
-  objects: new Map([[toCacheKey(STABLE_REF), stable]]),
-  lists: new Map(),
-});
+const buildCacheWithStable = (stable: KubeObject | null): ObjectCache =>
+  new ObjectCache({
+    objects: new Map([[toCacheKey(STABLE_REF), stable]]),
+    lists: new Map(),
+  });
 
 /** Creates a fake API server that fills in a default that the pod template omits. */
 const createDefaultingCluster = (stable: KubeObject | null) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../src/base/kube/objects/objects.ts';
-import { CONFIG_VERSION_ANNOTATION } from '../../../src/base/kube/objects/restarts.ts';
+import type { KubeObject } from '../../../src/base/kube/objects.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../../src/base/kube/restarts.ts';
 import type { Cluster } from '../../../src/base/ports/cluster.ts';
 import { findConfigChanges } from '../../../src/preflight/config-changes.ts';
 

@@ -1,16 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../src/base/kube/objects/copied-kinds.ts';
-import { createRolloutFencingTokens, readFencingToken } from '../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  createObjectRef,
-  EMPTY_CACHE,
-  type KubeObject,
-  type WriteRequest,
-} from '../../../src/base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../src/base/kube/copied-kinds.ts';
+import { createFencingGuard, readFencingToken } from '../../../src/base/kube/fencing-tokens.ts';
+import { type KubeObject, ObjectCache, type WriteRequest } from '../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../src/base/kube/refs.ts';
 import type { Plan } from '../../../src/base/model/plan.ts';
 import { planSchema } from '../../../src/base/model/plan.ts';
 import type { WriteIntent } from '../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import type { Workload } from '../../../src/base/ports/workload.ts';
 import { ok } from '../../../src/base/util/units.ts';
 import { createInitialRollout } from '../../../src/core/rollout/machine/start.ts';
@@ -32,7 +28,7 @@ import {
 import { buildPreflightInput } from './input.ts';
 
 const COPY_REF = createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, 'shop', 'checkout-canary');
-const TAKEOVER_GUARD = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
+const TAKEOVER_GUARD = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
 const buildPlanWithCopy = (plural = COPY_REF.plural): Plan => {
   const plan = buildSplitRoutePlan();
@@ -61,7 +57,7 @@ describe('resources copied for the canary', () => {
       workload: copyingWorkload,
       watchdog: null,
       guard: reconcilerFencingGuard,
-      cache: EMPTY_CACHE,
+      cache: ObjectCache.EMPTY,
       plan: buildPlanWithCopy(),
     });
 
@@ -85,7 +81,7 @@ describe('resources copied for the canary', () => {
       createMockReconcileContext(cluster, { workload: copyingWorkload, guard: TAKEOVER_GUARD }),
       createInitialRollout(buildPlanWithCopy(), 0),
       { kind: 'hold' },
-      EMPTY_CACHE,
+      ObjectCache.EMPTY,
       { signal: createUnabortedSignal(), updateCache: () => undefined },
     );
 
@@ -103,9 +99,9 @@ describe('resources copied for the canary', () => {
     const context = createMockReconcileContext(cluster, { workload: copyingWorkload });
     const options = { signal: createUnabortedSignal(), updateCache: () => undefined };
     const runIntent = (intent: WriteIntent) =>
-      executeWriteIntent(context, createInitialRollout(buildPlanWithCopy(), 0), intent, EMPTY_CACHE, options);
+      executeWriteIntent(context, createInitialRollout(buildPlanWithCopy(), 0), intent, ObjectCache.EMPTY, options);
 
-    expect(await runIntent({ kind: 'traffic', desired: buildTrafficSplitFromWeight(700) })).toMatchObject({
+    expect(await runIntent({ kind: 'traffic', desired: toTrafficSplit(700) })).toMatchObject({
       kind: 'done',
     });
     expect(await runIntent({ kind: 'way-back' })).toMatchObject({ kind: 'done' });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../src/base/kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../src/base/kube/copied-kinds.ts';
 import { withDefaultPolicyCopies } from '../../../src/preflight/default-copies.ts';
 import type { FakeClusterOptions } from '../../fakes/cluster.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { skipperRouter } from '../../../src/adapters/routers/skipper/skipper.ts';
-import { readObjectsIntoCache } from '../../../src/base/calls/read-objects.ts';
-import type { KubeObject, WriteRequest } from '../../../src/base/kube/objects/objects.ts';
+import { readObjects } from '../../../src/base/calls/read-objects.ts';
+import type { KubeObject, WriteRequest } from '../../../src/base/kube/objects.ts';
 import type { Cluster } from '../../../src/base/ports/cluster.ts';
 import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
 import { buildPlannedWrites, dryRunPlannedWrites, listWrittenFields } from '../../../src/preflight/dry-run.ts';
@@ -60,7 +60,7 @@ const runDryRun = async (cluster: Cluster, template: KubeObject | null = null) =
     ...deploymentWorkload.listReads(plan.target, true),
     ...deploymentWorkload.discoveryReads(buildCheckoutWorkloadRequest()),
   ];
-  const read = await readObjectsIntoCache(cluster, [...refs, SPLIT_ROUTE_REF], createUnabortedSignal());
+  const read = await readObjects(cluster, [...refs, SPLIT_ROUTE_REF], createUnabortedSignal());
   if (read.kind === 'failed') throw new Error(read.what);
   return dryRunPlannedWrites({ ...ADAPTERS, cluster, cache: read.cache, plan }, createUnabortedSignal());
 };
@@ -115,7 +115,7 @@ describe('a route that keeps its weights in an annotation', () => {
     };
     const cluster = createFakeCluster({ objects: [...OBJECTS, ingress] });
     const target = { ...resolveTargetOrThrow(OBJECTS), routes: [ref] };
-    const read = await readObjectsIntoCache(
+    const read = await readObjects(
       cluster,
       [...deploymentWorkload.listReads(target, true), ref],
       createUnabortedSignal(),
@@ -168,7 +168,7 @@ describe('listWrittenFields', () => {
   test("includes stable's image update in the planned writes", async () => {
     const cluster = createFakeCluster({ objects: [...OBJECTS, buildSplitRoute(0, {})] });
     const target = { ...resolveTargetOrThrow(OBJECTS), routes: [SPLIT_ROUTE_REF] };
-    const read = await readObjectsIntoCache(
+    const read = await readObjects(
       cluster,
       [...deploymentWorkload.listReads(target, true), SPLIT_ROUTE_REF],
       createUnabortedSignal(),

@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Finding } from '../../../src/base/findings/finding.ts';
-import {
-  createObjectRef,
-  getApiGroup,
-  type KubeObject,
-  type Permission,
-} from '../../../src/base/kube/objects/objects.ts';
+import { getApiGroup, type KubeObject, type Permission } from '../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../src/base/kube/refs.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../src/base/ports/traffic-router.ts';
 import type { UnsupportedRouter } from '../../../src/base/ports/unsupported-router.ts';
 import { splitAdviceIntoTextAndSnippet } from '../../../src/base/util/advice.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { nginxRouter } from '../../../src/adapters/routers/nginx/nginx.ts';
 import { openshiftRouter } from '../../../src/adapters/routers/openshift.ts';
 import { type Finding, reportTo } from '../../../src/base/findings/finding.ts';
-import type { KubeObject } from '../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../src/base/kube/objects.ts';
 import type { StepSpec } from '../../../src/base/model/spec.ts';
 import { resolveWeightGranularity } from '../../../src/preflight/weight-granularity.ts';
 import { readSnapshotIntoCache } from '../../conformance/world.ts';

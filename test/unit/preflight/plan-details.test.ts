@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { ObjectCache } from '../../../src/base/kube/objects.ts';
 import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
 import type { BoundQuery, Sample } from '../../../src/base/model/sample.ts';
 import type { MetricsProvider } from '../../../src/base/ports/metrics-provider.ts';
@@ -47,7 +48,7 @@ const buildReadyResult = (
   plan: buildSplitRoutePlan({ metrics }),
   findings: [],
   router: mockSplitRouter,
-  cache: { objects: new Map(), lists: new Map() },
+  cache: new ObjectCache({ objects: new Map(), lists: new Map() }),
   permissions: [],
 });
 

@@ -1,13 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
-import {
-  createListRef,
-  createObjectRef,
-  getCachedObject,
-  type KubeObject,
-  POD,
-  toCacheKey,
-} from '../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, POD } from '../../../src/base/kube/objects.ts';
+import { createListRef, createObjectRef, toCacheKey } from '../../../src/base/kube/refs.ts';
 import type { ClusterCheck } from '../../../src/base/ports/rule.ts';
 import type { Workload } from '../../../src/base/ports/workload.ts';
 import { runPreflight } from '../../../src/preflight/preflight.ts';
@@ -69,12 +63,7 @@ describe('a Deployment that does not exist', () => {
     sameNameWorkloads: () => [statefulSetRef],
     resolve: (cache) => ({
       target: null,
-      findings: [
-        buildFinding(
-          getCachedObject(cache, statefulSetRef) === null ? 'nothing of the name' : 'a StatefulSet',
-          'error',
-        ),
-      ],
+      findings: [buildFinding(cache.get(statefulSetRef) === null ? 'nothing of the name' : 'a StatefulSet', 'error')],
     }),
   };
   const stateful: KubeObject = { ...STATEFUL_SET, metadata: { name: 'checkout', namespace: 'shop', uid: 'u' } };
@@ -105,7 +94,7 @@ describe('the cache that cluster checks receive', () => {
     listOptionalReads: () => [NODE_LIST_REF],
     permissions: [],
     find: (_context, cache) => [
-      buildFinding(getCachedObject(cache, SAMPLE_POD_REF) === null ? 'no pod' : 'a pod as it was admitted'),
+      buildFinding(cache.get(SAMPLE_POD_REF) === null ? 'no pod' : 'a pod as it was admitted'),
       buildFinding(cache.lists.has(toCacheKey(NODE_LIST_REF)) ? 'nodes' : 'no nodes'),
     ],
   };

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { PRESET_NAMES, PRESETS } from '../../../src/adapters/providers/presets/index.ts';
 import { routers } from '../../../src/adapters/routers/index.ts';
-import { createListRef, type KubeObject, SERVICE, toCacheKey } from '../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache, SERVICE } from '../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../src/base/kube/refs.ts';
 import type { MetricSpec, PresetSpec } from '../../../src/base/model/metric-spec.ts';
 import { ok } from '../../../src/base/util/units.ts';
 import { detectMetricsGaps } from '../../../src/preflight/preset-gaps.ts';
@@ -46,10 +47,10 @@ const resolve = async (
 ) => {
   const ref = { apiVersion: route.apiVersion, kind: route.kind, plural: 'routes', namespace: 'shop', name: 'checkout' };
   const target = buildRouterTarget([ref], { router });
-  const cache = {
+  const cache = new ObjectCache({
     objects: new Map([[toCacheKey(ref), route]]),
     lists: new Map([[toCacheKey(createListRef(SERVICE, 'shop')), [buildObject('Service', { ports })]]]),
-  };
+  });
   const dataPlanes = routers.find(({ name }) => name === router)?.dataPlanes ?? [];
   const presets = PRESETS.map((preset) => ({
     ...preset,

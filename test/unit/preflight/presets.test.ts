@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { PRESETS } from '../../../src/adapters/providers/presets/index.ts';
 import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
-import { createObjectRef } from '../../../src/base/kube/objects/objects.ts';
+import { createObjectRef } from '../../../src/base/kube/refs.ts';
 import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/base/model/metric-spec.ts';
 import type { Target } from '../../../src/base/model/target.ts';
 import type { Preset } from '../../../src/base/ports/preset.ts';

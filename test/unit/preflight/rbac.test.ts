@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import type { Finding } from '../../../src/base/findings/finding.ts';
-import { NAMESPACE, type Permission } from '../../../src/base/kube/objects/objects.ts';
+import { NAMESPACE, type Permission } from '../../../src/base/kube/objects.ts';
 import type { AccessReviewRequest, Cluster } from '../../../src/base/ports/cluster.ts';
 import { checkRbacPermissions } from '../../../src/preflight/rbac.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';

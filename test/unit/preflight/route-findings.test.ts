@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { routers } from '../../../src/adapters/routers/index.ts';
 import { nginxRouter } from '../../../src/adapters/routers/nginx/nginx.ts';
 import type { RuleId } from '../../../src/base/findings/catalog/index.ts';
-import { type KubeObject, toCacheKey } from '../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../src/base/kube/refs.ts';
 import type { Spec } from '../../../src/base/model/spec.ts';
 import type { Cluster } from '../../../src/base/ports/cluster.ts';
 import { problem } from '../../../src/base/util/units.ts';
@@ -88,7 +89,10 @@ describe('pre-flight findings about the route', () => {
 
   test("rejects an Ingress if no Service selects stable's pods", () => {
     const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx', service: null, canaryService: null });
-    const cache = { objects: new Map([[toCacheKey(buildNginxIngressRef()), INGRESS]]), lists: new Map() };
+    const cache = new ObjectCache({
+      objects: new Map([[toCacheKey(buildNginxIngressRef()), INGRESS]]),
+      lists: new Map(),
+    });
 
     expect(nginxRouter.check(cache, target)).toMatchObject([{ rule: 'route-needs-service', severity: 'error' }]);
   });

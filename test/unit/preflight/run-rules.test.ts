@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createFinding } from '../../../src/base/findings/finding.ts';
-import {
-  createListRef,
-  getCachedList,
-  type KubeObject,
-  type ObjectCache,
-} from '../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../src/base/kube/refs.ts';
 import type { ClusterCheck, RuleContext } from '../../../src/base/ports/rule.ts';
 import { runClusterChecks } from '../../../src/preflight/run-rules.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
@@ -37,12 +33,12 @@ const guardCheck: ClusterCheck = {
   listReads: () => [createListRef(GUARD_KIND, 'shop')],
   permissions: [],
   find: (_context, cache) =>
-    getCachedList(cache, createListRef(GUARD_KIND, 'shop')).map(({ apiVersion, metadata }) =>
-      createFinding('api-rejected', { where: metadata.name, message: apiVersion }),
-    ),
+    cache
+      .list(createListRef(GUARD_KIND, 'shop'))
+      .map(({ apiVersion, metadata }) => createFinding('api-rejected', { where: metadata.name, message: apiVersion })),
 };
 
-const emptyCache: ObjectCache = { objects: new Map(), lists: new Map() };
+const emptyCache: ObjectCache = new ObjectCache({ objects: new Map(), lists: new Map() });
 const runGuardCheck = async (cluster: FakeCluster, discovered: readonly string[] | 'forbidden', cache = emptyCache) => {
   const discover: FakeCluster['discover'] = async () =>
     discovered === 'forbidden' ? FORBIDDEN : { kind: 'ok', value: [discovered] };
@@ -91,10 +87,10 @@ describe('kinds that cluster checks read', () => {
   });
 
   test('does not list a kind again if it is already in the cache', async () => {
-    const cache: ObjectCache = {
+    const cache: ObjectCache = new ObjectCache({
       objects: new Map(),
       lists: new Map([[`${GUARD_KIND.apiVersion}/Guard/shop?`, [buildGuardObject('v2')]]]),
-    };
+    });
 
     expect(await runGuardCheck(createListForbiddingCluster(), [], cache)).toEqual(['error found example.com/v2']);
   });

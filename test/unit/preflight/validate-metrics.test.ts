@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
+import { ObjectCache } from '../../../src/base/kube/objects.ts';
 import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
 import type { BoundQuery, BucketSeries, Sample } from '../../../src/base/model/sample.ts';
 import type { Spec } from '../../../src/base/model/spec.ts';
@@ -79,7 +80,7 @@ const runValidateMetrics = (metrics: readonly MetricSpec[], setup: ProviderSetup
       signal: createUnabortedSignal(),
     },
     buildThreeStepPlan().target,
-    { objects: new Map(), lists: new Map() },
+    new ObjectCache({ objects: new Map(), lists: new Map() }),
   );
 
 const getCalibratedBounds = async (countsByBound: Readonly<Record<string, number>>) =>

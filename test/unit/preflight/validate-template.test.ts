@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type Finding, reportTo } from '../../../src/base/findings/finding.ts';
-import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../../src/base/kube/objects/objects.ts';
+import { CONFIG_MAP, type KubeObject, SECRET, SERVICE } from '../../../src/base/kube/objects.ts';
 import type { ManifestObject } from '../../../src/base/model/spec.ts';
 import { checkPodTemplate } from '../../../src/preflight/validate-references.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { MetricState } from '../../../src/base/model/metric.ts';
 import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../../src/base/model/rollout.ts';
+import type { Rollout } from '../../../src/base/model/rollout.ts';
 import {
   addWeightChange,
   MAX_TIMELINE_SLOTS,

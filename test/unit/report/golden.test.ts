@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline, formatCommitStatusDescription } from '../../../src/report/headline.ts';
-import { inlineTextToPlain } from '../../../src/report/inline.ts';
+import { toPlainText } from '../../../src/report/inline.ts';
 import { buildHostileTextFixture, REPORT_FIXTURES, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildHostileOpenFixtures, OPEN_ROLLOUT_FIXTURES } from './open-rollout-fixtures.ts';
 import { buildHostileWorkflowFixture } from './workflow-fixtures.ts';
@@ -52,7 +52,7 @@ describe('golden files of reports', () => {
   test('headlines and commit status descriptions match their golden file', async () => {
     const lines = Object.entries({ ...REPORT_FIXTURES, ...OPEN_ROLLOUT_FIXTURES }).map(
       ([name, { situation, now }]) =>
-        `${name}\n  ${inlineTextToPlain(buildReportHeadline(situation, now))}\n  ${formatCommitStatusDescription(situation, now)}\n`,
+        `${name}\n  ${toPlainText(buildReportHeadline(situation, now))}\n  ${formatCommitStatusDescription(situation, now)}\n`,
     );
 
     await expect(lines.join('\n')).toMatchFileSnapshot('golden/headlines.golden.txt');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
 import { describeUserImpact } from '../../../src/report/harm.ts';
-import { inlineTextToPlain } from '../../../src/report/inline.ts';
+import { toPlainText } from '../../../src/report/inline.ts';
 import { rolledBackRollout } from '../../fakes/report-fixtures.ts';
 
 test.each([
@@ -13,5 +13,5 @@ test.each([
 
   const impact = describeUserImpact({ ...rolledBackRollout, plan: { ...plan, metrics } });
 
-  expect(impact && inlineTextToPlain(impact).includes('probes')).toBe(mentionsProbes);
+  expect(impact && toPlainText(impact).includes('probes')).toBe(mentionsProbes);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { createObjectRef, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT } from '../../../src/base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT } from '../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../src/base/kube/refs.ts';
 import type { Target } from '../../../src/base/model/target.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { describeBypassTraffic } from '../../../src/core/rollout/machine/bypass-traffic.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReportHeadline } from '../../../src/report/headline.ts';
-import { inlineTextToPlain } from '../../../src/report/inline.ts';
+import { toPlainText } from '../../../src/report/inline.ts';
 import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildTestObservation, buildTestPlan } from '../../fakes/rollout.ts';
 import { buildPlannedFixture } from './open-rollout-fixtures.ts';
@@ -20,8 +20,8 @@ import {
 const plan = buildTestPlan({ promoteAt: 'last-step' });
 const halfTraffic = {
   ...promotedRollout.traffic,
-  desired: buildTrafficSplitFromWeight(5_000),
-  verified: buildTrafficSplitFromWeight(5_000),
+  desired: toTrafficSplit(5_000),
+  verified: toTrafficSplit(5_000),
 };
 
 /** A rollout that halted because stable could not be updated. Stable's old pods and the canary both serve traffic. */
@@ -29,7 +29,7 @@ const haltedInPlace = buildHaltedRollout('promote-failed', 'waited 5m for stable
   plan,
   traffic: halfTraffic,
   observation: buildTestObservation({
-    traffic: buildTrafficSplitFromWeight(5_000),
+    traffic: toTrafficSplit(5_000),
     isRouteRestored: false,
     stable: { ...updatedStableStatus, template: 'new', rolledOut: false, ready: 9 },
     canary: readyCanaryStatus,
@@ -69,7 +69,7 @@ describe('reports of `promote-at: last-step`, and of traffic that bypasses the r
   );
 
   const formatHeadline = (rollout: Rollout): string =>
-    inlineTextToPlain(buildReportHeadline({ kind: 'finished', rollout, reason: rollout.reason } as never, 0));
+    toPlainText(buildReportHeadline({ kind: 'finished', rollout, reason: rollout.reason } as never, 0));
 
   test('says "all traffic on the route" instead of "all traffic" if requests bypass the route', () => {
     expect(formatHeadline(promotedRollout)).toContain('serves all traffic ·');

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createFinding } from '../../../src/base/findings/finding.ts';
-import { findPermanentStartFailure } from '../../../src/base/kube/objects/pod-start.ts';
-import { buildRejectionFromFindings } from '../../../src/base/model/rejection.ts';
+import { findPermanentStartFailure } from '../../../src/base/kube/pod-start.ts';
+import { rejectWithFindings } from '../../../src/base/model/rejection.ts';
 import { shortenMessage } from '../../../src/base/util/shorten.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { buildReleaseNotification } from '../../../src/report/notification/notification.ts';
@@ -52,7 +52,7 @@ describe('a long error', () => {
 });
 
 test('a long pre-flight error is shortened in the headline, and appears whole once', () => {
-  const rejection = buildRejectionFromFindings([createFinding('rbac-missing', { where: '', message: text })], null);
+  const rejection = rejectWithFindings([createFinding('rbac-missing', { where: '', message: text })], null);
 
   const comment = renderPullRequestComment(rejection, { now: 0, journal: [], pods: [], showsPodLogs: false });
 

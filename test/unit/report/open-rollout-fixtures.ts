@@ -1,6 +1,6 @@
 import type { Plan } from '../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { promotedRollout, type ReportFixture, rolledBackRollout } from '../../fakes/report-fixtures.ts';
 import {
@@ -224,9 +224,9 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         text: 'errors: too many; then: waited 2m for the router to confirm 0%',
         metric: 'errors',
       },
-      traffic: { verified: buildTrafficSplitFromWeight(2000), rollbackDoneAt: null },
+      traffic: { verified: toTrafficSplit(2000), rollbackDoneAt: null },
       observation: buildTestObservation({
-        traffic: buildTrafficSplitFromWeight(2000),
+        traffic: toTrafficSplit(2000),
         isRouteRestored: false,
         stable: oldStableStatus,
         canary: readyCanaryStatus,
@@ -340,8 +340,8 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
         traffic: {
           ...promotedRollout.traffic,
-          desired: buildTrafficSplitFromWeight(0),
-          verified: buildTrafficSplitFromWeight(0),
+          desired: toTrafficSplit(0),
+          verified: toTrafficSplit(0),
         },
         record: { finishedAt: toEpochMs('10:20:31') },
       }),

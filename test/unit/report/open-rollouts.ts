@@ -4,7 +4,7 @@ import type { Plan, PlannedStep } from '../../../src/base/model/plan.ts';
 import type { ReasonCode } from '../../../src/base/model/reason.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import type { RolloutPolicy } from '../../../src/base/model/spec.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import type { RolloutChanges } from '../../../src/base/model/update-rollout.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { promotedRollout, type ReportFixture } from '../../fakes/report-fixtures.ts';
@@ -87,11 +87,11 @@ export const rolloutPausedAtPromotion = buildTestRollout(
     stage: { ...promotedRollout.stage, name: 'commit' },
     reason: { code: 'paused', text: 'stable is to be updated by the deploy step that follows', metric: null },
     traffic: {
-      desired: buildTrafficSplitFromWeight(10_000),
-      verified: buildTrafficSplitFromWeight(10_000),
+      desired: toTrafficSplit(10_000),
+      verified: toTrafficSplit(10_000),
     },
     observation: buildTestObservation({
-      traffic: buildTrafficSplitFromWeight(10_000),
+      traffic: toTrafficSplit(10_000),
       isRouteRestored: false,
       stable: oldStableStatus,
       canary: readyCanaryStatus,
@@ -116,7 +116,7 @@ export const buildHaltedRollout = (code: ReasonCode, text: string, changes: Roll
 
 export const buildAllOnCanaryObservation = (stable: typeof updatedStableStatus): Rollout['observation'] =>
   buildTestObservation({
-    traffic: buildTrafficSplitFromWeight(10_000),
+    traffic: toTrafficSplit(10_000),
     isRouteRestored: false,
     stable,
     canary: readyCanaryStatus,

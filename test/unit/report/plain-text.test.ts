@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { escapeMarkdownText, toMarkdownCodeBlock } from '../../../src/report/escape.ts';
-import { boldText, inlineCode, inlineText, inlineTextToMarkdown } from '../../../src/report/inline.ts';
+import { boldText, inlineCode, inlineText, toMarkdown } from '../../../src/report/inline.ts';
 import { markdownToPlainText } from '../../../src/report/plain-text.ts';
 
 const HOSTILE_TEXT = 'a|b `c` <img src=x> @mona #12 **b** [l](https://evil.invalid) &#42; &amp;';
@@ -9,7 +9,7 @@ describe('markdownToPlainText', () => {
   test('removes Markdown and entities for the job log, and leaves untrusted text unchanged', () => {
     expect(
       markdownToPlainText(
-        `### ${inlineTextToMarkdown(inlineText`${boldText(inlineText`Now`)}: ${inlineCode('shop/web')} ${HOSTILE_TEXT}`)}`,
+        `### ${toMarkdown(inlineText`${boldText(inlineText`Now`)}: ${inlineCode('shop/web')} ${HOSTILE_TEXT}`)}`,
       ),
     ).toBe(`Now: shop/web ${HOSTILE_TEXT}`);
   });

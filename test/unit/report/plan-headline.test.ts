@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createFinding, type Finding, type RollbackCause } from '../../../src/base/findings/finding.ts';
 import type { Plan } from '../../../src/base/model/plan.ts';
-import { inlineTextToMarkdown } from '../../../src/report/inline.ts';
+import { toMarkdown } from '../../../src/report/inline.ts';
 import { buildPlanHeadline } from '../../../src/report/plan-headline.ts';
 import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../core/rollout/plan.ts';
 
@@ -16,7 +16,7 @@ const HARMLESS_WARNINGS = Array.from({ length: 4 }, () => buildWarning('policy-m
 const PLAN = buildThreeStepPlan({ metrics: [COUNTED_ERROR_METRIC] });
 
 const renderPlanHeadline = (findings: readonly Finding[], plan: Plan = PLAN): string =>
-  inlineTextToMarkdown(
+  toMarkdown(
     buildPlanHeadline({
       kind: 'planned',
       reason: { code: 'planned', text: '', metric: null },

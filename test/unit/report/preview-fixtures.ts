@@ -1,4 +1,4 @@
-import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import type { ReportFixture } from '../../fakes/report-fixtures.ts';
 import { buildStepRecord, buildTestPlan, buildTestRollout, toEpochMs } from '../../fakes/rollout.ts';
 import { buildPlanWithPolicy, toRunningReportFixture } from './open-rollouts.ts';
@@ -10,7 +10,7 @@ const previewWorkload = {
   labelOverrides: { app: 'preview-checkout' },
 };
 const previewStep = { configuredWeight: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, approval: true };
-const previewTraffic = { ...buildTrafficSplitFromWeight(0), headerRouting };
+const previewTraffic = { ...toTrafficSplit(0), headerRouting };
 
 /** A rollout that waits at weight 0, so that testers can try the preview before any user gets the new version. */
 const rolloutAwaitingPreviewApproval = buildTestRollout({

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { RunOutcome } from '../../../src/base/model/outcome.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { formatJournalEntryLines } from '../../../src/report/console.ts';
 import {
@@ -69,8 +69,8 @@ describe('getFinalWeightPercent', () => {
   test('returns the last confirmed weight for a rollout that halted before stable changed', () => {
     const traffic = {
       ...buildTestRollout().traffic,
-      desired: buildTrafficSplitFromWeight(1250),
-      verified: buildTrafficSplitFromWeight(1250),
+      desired: toTrafficSplit(1250),
+      verified: toTrafficSplit(1250),
     };
 
     expect(getFinalWeightPercent(toFinishedOutcome(buildTestRollout({ phase: 'halted', traffic })))).toBe(12.5);

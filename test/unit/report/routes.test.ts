@@ -5,10 +5,10 @@ import {
   LATENCY_SUM_KEY,
   REQUESTS_KEY,
   type RouteCounts,
-  toRouteCountKey,
+  toCountKey,
 } from '../../../src/base/model/readings.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
-import { inlineTextToPlain } from '../../../src/report/inline.ts';
+import { toPlainText } from '../../../src/report/inline.ts';
 import { describeAffectedRoutes } from '../../../src/report/responses.ts';
 import { findReportedRollout } from '../../../src/report/subject.ts';
 import { REPORT_FIXTURES } from '../../fakes/report-fixtures.ts';
@@ -18,8 +18,8 @@ type CountsByPath = Readonly<Record<string, readonly [requests: number, amount: 
 const buildRouteCounts = (countKey: string, paths: CountsByPath): RouteCounts =>
   Object.fromEntries(
     Object.entries(paths).flatMap(([path, [requests, amount]]) => [
-      [toRouteCountKey(REQUESTS_KEY, path), requests],
-      [toRouteCountKey(countKey, path), amount],
+      [toCountKey(REQUESTS_KEY, path), requests],
+      [toCountKey(countKey, path), amount],
     ]),
   );
 
@@ -39,7 +39,7 @@ const describeRoutes = (
       analysis: { metrics: rollout.analysis.metrics.map((metric) => ({ ...metric, counts })) },
     }),
   );
-  return line && inlineTextToPlain(line);
+  return line && toPlainText(line);
 };
 
 describe('describeAffectedRoutes', () => {

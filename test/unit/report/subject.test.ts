@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { routeKinds } from '../../../src/adapters/routers/index.ts';
-import { createObjectRef } from '../../../src/base/kube/objects/objects.ts';
+import { createObjectRef } from '../../../src/base/kube/refs.ts';
 import { collectConfigChanges } from '../../../src/base/model/config-changes.ts';
 import { describeReleasedVersion, isStableOnNewVersion, listRouteDisplayNames } from '../../../src/report/subject.ts';
 import { buildTestObservation, buildTestPlan, buildTestRollout } from '../../fakes/rollout.ts';

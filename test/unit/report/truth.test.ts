@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
@@ -43,8 +43,8 @@ describe('the accuracy of reports', () => {
   test('reports the last observed weight if a rollout halts with its weight unconfirmed', () => {
     const traffic = {
       ...buildTestRollout().traffic,
-      desired: buildTrafficSplitFromWeight(0),
-      verified: buildTrafficSplitFromWeight(2000),
+      desired: toTrafficSplit(0),
+      verified: toTrafficSplit(2000),
     };
     const reason = { code: 'weight-not-confirmed', text: 'no answer', metric: null } as const;
     const describeHalted = (observation: Rollout['observation']): string =>
@@ -53,7 +53,7 @@ describe('the accuracy of reports', () => {
         0,
       );
 
-    expect(describeHalted(buildTestObservation({ traffic: buildTrafficSplitFromWeight(1000) }))).toContain(
+    expect(describeHalted(buildTestObservation({ traffic: toTrafficSplit(1000) }))).toContain(
       '10% of traffic on 1.4.2, the rest on 1.4.1',
     );
     expect(describeHalted(null)).toContain('the traffic split could not be confirmed');

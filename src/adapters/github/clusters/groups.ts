@@ -10,7 +10,7 @@ import {
   renderClustersComment,
 } from '../../../report/clusters.ts';
 import { escapeCommentMarkerText, toSafeSingleLine } from '../../../report/escape.ts';
-import { inlineTextToPlain } from '../../../report/inline.ts';
+import { toPlainText } from '../../../report/inline.ts';
 import { buildServicesHeadline, renderServicesComment } from '../../../report/services.ts';
 import type { ReportTarget } from '../report-target.ts';
 import { buildCommitStatusName, type CommitStatus, parseCommitStatusName } from '../status.ts';
@@ -102,7 +102,7 @@ const createMultiClusterReleaseGroup = (
     return {
       rows: report.rows,
       comment: renderClustersComment(report),
-      line: inlineTextToPlain(buildClustersHeadline(report)),
+      line: toPlainText(buildClustersHeadline(report)),
     };
   },
 });
@@ -142,7 +142,7 @@ const createMultiServiceReleaseGroup = (
         .toSorted(([a], [b]) => (a < b ? -1 : 1))
         .map(([, target]) => buildReportRowFromCommitStatuses(statuses, target, formatMemberName(target), null));
       const report = { namespaces, cluster, commit, rows };
-      return { rows, comment: renderServicesComment(report), line: inlineTextToPlain(buildServicesHeadline(report)) };
+      return { rows, comment: renderServicesComment(report), line: toPlainText(buildServicesHeadline(report)) };
     },
   };
 };

@@ -105,7 +105,7 @@ const TRUNCATION_NOTICE: NotificationBlock = {
 };
 
 /** Builds a payload of at most `maxBytes`, by removing lines from the end of the message until it fits. */
-export const buildChatPayloadWithinSizeLimit = <Payload>(
+export const buildBoundedPayload = <Payload>(
   message: ChatMessage,
   maxBytes: number,
   buildPayload: (message: ChatMessage) => Payload,

@@ -1,5 +1,5 @@
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { hasMatchStep } from '../../../base/model/matched-users.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Preset, PresetVariant } from '../../../base/ports/preset.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -25,7 +25,7 @@ interface HttpRouteSpec {
  */
 const listBackendIndexVariants = (routes: readonly KubeObject[], target: Target): readonly PresetVariant[] => {
   // These inputs send the canary requests through other rules or clusters.
-  if (target.sticky !== undefined || target.mirrors === true || routesUsersByHeaderOrCookie(target)) return [];
+  if (target.sticky !== undefined || target.mirrors === true || hasMatchStep(target)) return [];
   const stableClusters: string[] = [];
   const canaryClusters: string[] = [];
   for (const { metadata, spec } of routes.filter(({ kind }) => kind === 'HTTPRoute')) {

@@ -1,6 +1,6 @@
 // Skipper counts requests by route id, and each backend of a split has a route of its own.
 // Source: Skipper 0.22.104, metrics/prometheus.go (MeasureServe) and dataclients/kubernetes.
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Preset, PresetSelectors, PresetVariant } from '../../../base/ports/preset.ts';
 import { HTTP_ERROR_PATTERN } from '../../../base/promql/statuses.ts';

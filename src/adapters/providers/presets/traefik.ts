@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Preset, PresetVariant } from '../../../base/ports/preset.ts';
 import { HTTP_ERROR_PATTERN } from '../../../base/promql/statuses.ts';

@@ -5,12 +5,7 @@ import type { Http } from '../../../base/ports/http.ts';
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 import { createSecretRedactor } from '../../../base/util/redact.ts';
 import { type Ms, problem } from '../../../base/util/units.ts';
-import {
-  createMetricsUnreachableProblem,
-  type PrometheusQueryResult,
-  parsePrometheusResponse,
-  type RunQuery,
-} from './response.ts';
+import { createUnreachable, type PrometheusQueryResult, parsePrometheusResponse, type RunQuery } from './response.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -76,7 +71,7 @@ const withQueryParameter = (url: URL, name: string, value: string): URL => {
 };
 
 const buildPrometheusUnreachableResult = (message: string, retryAfterMs: Ms | null = null): RawQueryResult => ({
-  result: createMetricsUnreachableProblem(message, retryAfterMs),
+  result: createUnreachable(message, retryAfterMs),
   body: null,
 });
 

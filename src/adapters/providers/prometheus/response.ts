@@ -40,7 +40,7 @@ export const parsePrometheusResponse = (
     case 400:
     case 422:
       if (message !== null) return createInvalidQueryProblem(message);
-      return createMetricsUnreachableProblem(
+      return createUnreachable(
         `HTTP ${status} without a Prometheus error message${reason}${suggestHttpsIfNeeded(body)}`,
       );
     case 401:
@@ -52,15 +52,15 @@ export const parsePrometheusResponse = (
         isUnauthorised: true,
       });
     case 404:
-      return createMetricsUnreachableProblem(
+      return createUnreachable(
         'HTTP 404, no Prometheus API at this URL. Check the path prefix: none by default for Prometheus, `/prometheus` for Mimir, `/select/0/prometheus` for a VictoriaMetrics cluster',
       );
     case 429:
-      return createMetricsUnreachableProblem('HTTP 429, too many requests', retryAfterMs);
+      return createUnreachable('HTTP 429, too many requests', retryAfterMs);
     default:
       return status >= 300 && status < 400
-        ? createMetricsUnreachableProblem(`HTTP ${status}: redirects are not followed with credentials`)
-        : createMetricsUnreachableProblem(`HTTP ${status}${reason}`, retryAfterMs);
+        ? createUnreachable(`HTTP ${status}: redirects are not followed with credentials`)
+        : createUnreachable(`HTTP ${status}${reason}`, retryAfterMs);
   }
 };
 
@@ -74,10 +74,8 @@ const findPrometheusErrorMessage = (body: string): string | null => {
   return typeof content['error'] === 'string' ? content['error'].slice(0, MAX_MESSAGE_LENGTH) : null;
 };
 
-export const createMetricsUnreachableProblem = (
-  message: string,
-  retryAfterMs: Ms | null = null,
-): Result<never, QueryProblem> => problem({ code: 'metrics-unreachable', message, retryAfterMs });
+export const createUnreachable = (message: string, retryAfterMs: Ms | null = null): Result<never, QueryProblem> =>
+  problem({ code: 'metrics-unreachable', message, retryAfterMs });
 export const createInvalidQueryProblem = (message: string): Result<never, QueryProblem> =>
   problem({ code: 'metric-invalid', message, retryAfterMs: null });
 
@@ -92,13 +90,12 @@ const NOT_A_RESULT_MESSAGE = 'the response is JSON, but not a Prometheus query r
  */
 const parseSuccessfulPrometheusResponse = (body: string): PrometheusQueryResult => {
   const content = parseJson(body);
-  if (content === undefined) return createMetricsUnreachableProblem('the response is not JSON');
-  if (!isRecord(content) || content['status'] !== 'success')
-    return createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
+  if (content === undefined) return createUnreachable('the response is not JSON');
+  if (!isRecord(content) || content['status'] !== 'success') return createUnreachable(NOT_A_RESULT_MESSAGE);
   const { data } = content;
-  if (!isRecord(data)) return createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
+  if (!isRecord(data)) return createUnreachable(NOT_A_RESULT_MESSAGE);
   const partialReason = findPartialResponseWarning(content);
-  if (partialReason !== null) return createMetricsUnreachableProblem(`partial response: ${partialReason}`);
+  if (partialReason !== null) return createUnreachable(`partial response: ${partialReason}`);
   const { resultType: type, result } = data;
   switch (type) {
     case 'string':
@@ -106,16 +103,14 @@ const parseSuccessfulPrometheusResponse = (body: string): PrometheusQueryResult 
     case 'scalar': {
       const point = parseSamplePoint(result);
       return point === null
-        ? createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE)
+        ? createUnreachable(NOT_A_RESULT_MESSAGE)
         : ok({ type, series: [{ labels: {}, points: [point] }] });
     }
     case 'vector':
     case 'matrix':
-      return Array.isArray(result)
-        ? parseResultSeries(type, result)
-        : createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
+      return Array.isArray(result) ? parseResultSeries(type, result) : createUnreachable(NOT_A_RESULT_MESSAGE);
     default:
-      return createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
+      return createUnreachable(NOT_A_RESULT_MESSAGE);
   }
 };
 
@@ -125,7 +120,7 @@ const parseResultSeries = (type: 'vector' | 'matrix', result: readonly unknown[]
   const series = result.map((entry) => parseLabelledSeries(type, entry));
   return series.every((parsedSeries) => parsedSeries !== null)
     ? ok({ type, series })
-    : createMetricsUnreachableProblem(NOT_A_RESULT_MESSAGE);
+    : createUnreachable(NOT_A_RESULT_MESSAGE);
 };
 
 const parseLabelledSeries = (type: 'vector' | 'matrix', entry: unknown): LabelledSeries | null => {

@@ -68,11 +68,7 @@ const reportNoPodResponded = (
     failedPods.length === 0
       ? `${postponedCount} pods have not been scraped yet.`
       : `Got ${describeUnresponsivePods(failedPods)}.`;
-  report('scrape-unreachable', {
-    where: source.name,
-    message,
-    advice: 'Check the metrics port and path.',
-  });
+  report('scrape-unreachable', { where: source.name, message, advice: 'Check the metrics port and path.' });
 };
 
 const checkPodsHaveMetricsEndpoint = (
@@ -94,11 +90,7 @@ const checkAllPodsResponded = (
   const [first] = failedPods;
   if (first === undefined) return;
   const message = `${failedPods.length} of ${failedPods.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
-  report('scrape-partial', {
-    where: source.name,
-    message,
-    advice: 'Their requests are not included in the analysis.',
-  });
+  report('scrape-partial', { where: source.name, message, advice: 'Their requests are not included in the analysis.' });
 };
 
 /**

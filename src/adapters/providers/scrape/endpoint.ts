@@ -1,9 +1,9 @@
 // Resolves the address of a pod's metrics endpoint.
 
 import { BlockList, isIP } from 'node:net';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { listPodPorts, type PodPort } from '../../../base/kube/objects/pod-ports.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { listPodPorts, type PodPort } from '../../../base/kube/pod-ports.ts';
 import type { ScrapeSpec } from '../../../base/model/providers-spec.ts';
 import { isSafePodProxyPath } from '../../../base/util/pod-path.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';

@@ -1,13 +1,7 @@
 import { collectFindings, createFinding, type Finding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import {
-  createListRef,
-  createObjectRef,
-  type KubeObject,
-  POD,
-  SERVICE,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type KubeObject, POD, SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import type { RouterScrapeSpec } from '../../../base/model/providers-spec.ts';
 import type { BoundQuery, Sample } from '../../../base/model/sample.ts';
 import type { Clock } from '../../../base/ports/clock.ts';

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { CallProblem, CallResult } from '../../../base/ports/cluster.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { createListRef, type Permission } from '../../../base/kube/objects/objects.ts';
+import type { Permission } from '../../../base/kube/objects.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 

@@ -1,7 +1,7 @@
 // Reads metrics from the Kubernetes External Metrics API.
 
-import { createListRef } from '../../../base/kube/objects/objects.ts';
-import { parseResourceQuantity } from '../../../base/kube/objects/quantity.ts';
+import { parseResourceQuantity } from '../../../base/kube/quantity.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
 import type { CallProblem, Cluster } from '../../../base/ports/cluster.ts';
 import { formatDuration } from '../../../base/util/format.ts';

@@ -1,5 +1,5 @@
-import type { Permission } from '../../../base/kube/objects/objects.ts';
-import { buildServiceProxyPermission } from '../../../base/kube/objects/rbac.ts';
+import type { Permission } from '../../../base/kube/objects.ts';
+import { buildServiceProxyPermission } from '../../../base/kube/rbac.ts';
 import { parseServiceAddress, resolveWebUrl } from '../../../base/model/endpoint.ts';
 import { bindUrlPlaceholders } from '../../../base/model/endpoint-placeholders.ts';
 import type { BoundQuery } from '../../../base/model/sample.ts';
@@ -85,7 +85,7 @@ export const withWebAndExternalMetrics = (
  * Lists the RBAC permissions that web and external metrics need. If a metric or Service name contains a placeholder, it
  * is not known yet, so the permission covers every name.
  */
-export const listWebAndExternalMetricPermissions = (
+export const listEndpointPermissions = (
   { metrics, providers }: Pick<Spec, 'metrics' | 'providers'>,
   namespace: string,
 ): readonly Permission[] => {

@@ -1,6 +1,6 @@
-import type { IngressBackend } from '../../../base/kube/objects/built-in.ts';
-import { escapePointerSegment } from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { IngressBackend } from '../../../base/kube/built-in.ts';
+import { escapePointerSegment } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../../base/util/units.ts';
 import { getIngressSpec, type IngressPathEntry, listIngressPaths } from '../base/ingress.ts';
@@ -8,7 +8,7 @@ import type { Backend, RouteRule, ServiceNames } from '../base/weighted/adapter.
 import { DECODED_POINTER_PREFIX, parseAnnotationObject } from '../base/weighted/annotation.ts';
 import {
   type BackendDescription,
-  classifyBackendService,
+  classifyBackend,
   DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
   parseBackendList,
 } from '../base/weighted/entries.ts';
@@ -121,7 +121,7 @@ const createTargetGroupParser =
     const group = asString(targetGroupARN) ?? asString(targetGroupName);
     if (service === null && group === null) return null;
     return {
-      role: classifyBackendService(service === null ? null : { name: service, namespace }, serviceNames),
+      role: classifyBackend(service === null ? null : { name: service, namespace }, serviceNames),
       name: service ?? parseTargetGroupName(group ?? ''),
       // The port is compared as a string, because `80` and `"80"` are the same port.
       pairKey: String(servicePort),

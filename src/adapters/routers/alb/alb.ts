@@ -1,14 +1,7 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
-import {
-  createObjectRef,
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  SERVICE,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import { type KubeObject, type ObjectCache, SERVICE } from '../../../base/kube/objects.ts';
+import { createObjectRef, formatObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
@@ -23,11 +16,7 @@ import {
   DECODED_POINTER_PREFIX,
   encodeAnnotationOperations,
 } from '../base/weighted/annotation.ts';
-import {
-  buildInsertAfterOperation,
-  buildRemoveBackendOperations,
-  cloneJsonWithChanges,
-} from '../base/weighted/entries.ts';
+import { buildBackendRemoval, cloneWith, insertAfterBackend } from '../base/weighted/entries.ts';
 import { createWeightedRouter } from '../base/weighted/router.ts';
 import { ALB_DATA_PLANE } from '../data-planes/others.ts';
 import {
@@ -119,7 +108,7 @@ const restoreAlbActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (ru
     if (originalWeight !== undefined) changes.push(...buildOriginalWeightOperations(backend, originalWeight));
   }
   const canaries = rule.backends.filter(({ role }) => role === 'canary');
-  for (const { pointer } of canaries.toReversed()) changes.push(buildRemoveOperation(pointer));
+  for (const { pointer } of canaries.toReversed()) changes.push(JsonPatch.remove(pointer));
   return buildRestoreAnnotationOperations(
     object,
     {
@@ -171,18 +160,13 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
     const name = findKeyIgnoringCase(stable.fields, 'serviceName');
     if (name === null) return [];
     const weight = findKeyIgnoringCase(stable.fields, 'weight') ?? 'weight';
-    return [
-      buildInsertAfterOperation(
-        stable,
-        cloneJsonWithChanges(stable.fields, { [name]: canaryService, [weight]: canary }),
-      ),
-    ];
+    return [insertAfterBackend(stable, cloneWith(stable.fields, { [name]: canaryService, [weight]: canary }))];
   },
-  remove: buildRemoveBackendOperations,
+  remove: buildBackendRemoval,
   restoreForm: restoreAlbActionAnnotation,
   rename: ({ pointer, fields }, { service }) => {
     const name = findKeyIgnoringCase(fields, 'serviceName');
-    return service === null || name === null ? [] : [buildAddOperation(`${pointer}/${name}`, service)];
+    return service === null || name === null ? [] : [JsonPatch.add(`${pointer}/${name}`, service)];
   },
   addDefinitions: (route, serviceNames) => copyServiceAnnotationsToIngress(route, service, serviceNames),
   removeDefinitions: removeCopiedAnnotations,
@@ -195,7 +179,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
 });
 
 const findStableService = (cache: ObjectCache, { namespace, service }: Target): KubeObject | null =>
-  service === null ? null : getCachedObject(cache, createObjectRef(SERVICE, namespace, service));
+  service === null ? null : cache.get(createObjectRef(SERVICE, namespace, service));
 
 /**
  * Before the first write, checks the settings that the AWS Load Balancer Controller also reads from stable's Service.
@@ -255,7 +239,7 @@ const albWeightedRouter: TrafficRouter = {
     const service = findStableService(cache, target);
     const fieldsByRoute = { ...createAlbWeightedRouter(service).listWrittenFields(cache, target) };
     for (const ref of target.routes) {
-      const object = getCachedObject(cache, ref);
+      const object = cache.get(ref);
       const keys = object === null ? [] : Object.keys(collectAnnotationsForCanary(object, service, target));
       const weightFields = fieldsByRoute[toCacheKey(ref)] ?? [];
       fieldsByRoute[toCacheKey(ref)] = [...weightFields, ...keys.map((key) => `metadata.annotations[${key}]`)];

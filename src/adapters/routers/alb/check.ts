@@ -1,6 +1,6 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { aboutRoute } from '../base/findings.ts';

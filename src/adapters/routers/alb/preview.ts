@@ -1,12 +1,6 @@
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildAnnotationPointer,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { buildAnnotationPointer, JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../../base/util/units.ts';
@@ -18,7 +12,7 @@ import {
   toPreviewServiceNames,
 } from '../base/preview/adapter.ts';
 import { parseAnnotationList, parseAnnotationObject } from '../base/weighted/annotation.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import {
   ALB_ACTIONS_PREFIX,
   ALB_ANNOTATION_PREFIX,
@@ -165,7 +159,7 @@ const buildPreviewAnnotationOperations = (
   header: UnknownRecord,
 ): readonly PatchOperation[] => {
   const addAnnotation = (prefix: string, text: string): PatchOperation =>
-    buildAddOperation(buildAnnotationPointer(`${prefix}${name}`), text);
+    JsonPatch.add(buildAnnotationPointer(`${prefix}${name}`), text);
   const operations = [
     addAnnotation(ALB_ACTIONS_PREFIX, buildForwardActionJson(targetService, stablePath.port)),
     addAnnotation(CONDITIONS_PREFIX, JSON.stringify([...stablePath.conditions, header])),
@@ -176,7 +170,7 @@ const buildPreviewAnnotationOperations = (
 };
 
 const withAlbActionAsBackend = (path: UnknownRecord, name: string): Json =>
-  cloneJsonWithChanges({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
+  cloneWith({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
 
 /**
  * Groups all paths that the preview added to the Ingress into one `PreviewRule`. Cleanup removes them from last to
@@ -186,14 +180,14 @@ const readPreviewIngressPaths = (object: KubeObject, service: string): readonly 
   const previewPaths = listIngressPaths(object).filter((path) => isPreviewAlbActionName(path.service ?? '', service));
   if (previewPaths.length === 0) return [];
   const identityTests = previewPaths.map((path) =>
-    buildTestOperation(`${path.pointer}/backend/service/name`, path.service ?? ''),
+    JsonPatch.test(`${path.pointer}/backend/service/name`, path.service ?? ''),
   );
   return [
     {
       service: null,
       identityTests,
       pointAtService: () => [],
-      remove: [...previewPaths].reverse().map(({ pointer }) => buildRemoveOperation(pointer)),
+      remove: [...previewPaths].reverse().map(({ pointer }) => JsonPatch.remove(pointer)),
     },
   ];
 };
@@ -228,12 +222,12 @@ const readPreviewAlbAction = (object: KubeObject, name: string, service: string)
     pointAtService: (targetService) => {
       if (!hasConditions && targetService !== service) return [];
       const actionJson = buildForwardActionJson(targetService, targetGroup?.servicePort);
-      return [buildAddOperation(buildAnnotationPointer(actionKey), actionJson)];
+      return [JsonPatch.add(buildAnnotationPointer(actionKey), actionJson)];
     },
     remove: [ALB_ACTIONS_PREFIX, CONDITIONS_PREFIX, TRANSFORMS_PREFIX]
       .map((prefix) => `${prefix}${name}`)
       .filter((key) => keys.includes(key))
-      .map((key) => buildRemoveOperation(buildAnnotationPointer(key))),
+      .map((key) => JsonPatch.remove(buildAnnotationPointer(key))),
   };
 };
 
@@ -256,7 +250,7 @@ const insertPreviewPaths: PreviewRulesAdapter['addRules'] = (object, service, ta
   for (const stablePath of stablePaths.value.toReversed()) {
     for (const conditionIndex of headers.keys()) {
       const name = buildPreviewActionName(stablePath, conditionIndex);
-      operations.push(buildAddOperation(stablePath.path.pointer, withAlbActionAsBackend(stablePath.path.fields, name)));
+      operations.push(JsonPatch.add(stablePath.path.pointer, withAlbActionAsBackend(stablePath.path.fields, name)));
     }
   }
   return ok(operations);

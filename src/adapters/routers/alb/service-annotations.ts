@@ -1,11 +1,6 @@
-import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildAnnotationPointer,
-  buildRemoveOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
+import { buildAnnotationPointer, JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { parseAnnotationObject } from '../base/weighted/annotation.ts';
@@ -195,7 +190,7 @@ export const copyServiceAnnotationsToIngress = (
   );
   if (missingAnnotations.length === 0) return [];
   return [...missingAnnotations, [COPIED_ANNOTATIONS_KEY, toCanonicalJson(requiredAnnotations)] as const].map(
-    ([key, value]) => buildAddOperation(buildAnnotationPointer(key), value),
+    ([key, value]) => JsonPatch.add(buildAnnotationPointer(key), value),
   );
 };
 
@@ -206,6 +201,6 @@ export const copyServiceAnnotationsToIngress = (
 export const removeCopiedAnnotations = ({ object }: WeightedRoute): readonly PatchOperation[] => {
   if (getAlbAnnotations(object)[COPIED_ANNOTATIONS_KEY] === undefined) return [];
   return [...Object.keys(listUnmodifiedCopiedAnnotations(object)), COPIED_ANNOTATIONS_KEY].map((key) =>
-    buildRemoveOperation(buildAnnotationPointer(key)),
+    JsonPatch.remove(buildAnnotationPointer(key)),
   );
 };

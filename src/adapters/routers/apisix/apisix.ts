@@ -1,13 +1,12 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import {
   createObjectRef,
   formatObjectRef,
-  getCachedObject,
-  type KubeObject,
   type ObjectRef,
   type ResourceKind,
   toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
@@ -19,8 +18,8 @@ import { formatControllerMessage } from '../base/status.ts';
 import type { RouteAdapter, RouteCheck, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  classifyBackendService,
-  createBackendListWriters,
+  classifyBackend,
+  createListWriters,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
@@ -60,7 +59,7 @@ const createApisixBackendParser =
     const port = asCount(backend.servicePort) ?? asString(backend.servicePort);
     if (name === null) return null;
     return {
-      role: classifyBackendService({ name, namespace }, serviceNames),
+      role: classifyBackend({ name, namespace }, serviceNames),
       name,
       pairKey: toCanonicalJson([port, backend.subset ?? null, backend.resolveGranularity ?? null]),
       key: toCanonicalJson(['Service', name, port, backend.subset ?? null]),
@@ -220,11 +219,11 @@ const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRela
   const stable = buildApisixUpstreamRef(target, target.service);
   const canary = buildApisixUpstreamRef(target, target.canaryService);
   if (stable === null || canary === null) return;
-  const stableUpstream = getCachedObject(cache, stable);
+  const stableUpstream = cache.get(stable);
   if (stableUpstream === null) return;
   const isCopiedByRollout = target.copiedResources.some(({ ref }) => toCacheKey(ref) === toCacheKey(canary));
   if (!isCopiedByRollout) {
-    const canaryUpstream = getCachedObject(cache, canary);
+    const canaryUpstream = cache.get(canary);
     const differingFields = canaryUpstream === null ? [] : listDifferingSpecFields(stableUpstream, canaryUpstream);
     if (canaryUpstream === null) {
       report('apisix-upstream-mismatch', {
@@ -249,8 +248,8 @@ const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRela
 const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target, report) => {
   const stable = buildApisixUpstreamRef(target, target.service);
   const preview = buildApisixUpstreamRef(target, target.preview?.pod?.service);
-  if (stable === null || preview === null || getCachedObject(cache, stable) === null) return;
-  if (getCachedObject(cache, preview) !== null) return;
+  if (stable === null || preview === null || cache.get(stable) === null) return;
+  if (cache.get(preview) !== null) return;
   report('apisix-upstream-mismatch', {
     where: formatObjectRef(stable),
     message: `${formatObjectRef(stable)} configures connections to the stable Service, but the \`preview\` Service has no ApisixUpstream`,
@@ -265,7 +264,7 @@ const apisixRouteAdapter: RouteAdapter = {
   allowsZeroWeight: true,
   parseRules: parseApisixRouteRules,
   routesOutsideRules: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
-  ...createBackendListWriters('serviceName', ({ text }) => text),
+  ...createListWriters('serviceName', ({ text }) => text),
   check: checkApisixRoute,
   readStatus: verifyApisixRouteStatus,
 };

@@ -1,12 +1,12 @@
 // Header and cookie routing for APISIX.
 
-import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+import { buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import { buildHeaderPatternRegex } from '../../../base/model/header-pattern.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { formatPublicAddress, type PreviewRouteAdapter, type ServiceNameField } from '../base/preview/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import {
   type ApisixHttpRule,
   getApisixRouteSpec,
@@ -90,7 +90,7 @@ export const apisixPreviewRoute: PreviewRouteAdapter = {
         `spec.http[${conflictIndex}] has an overlapping path and would lose requests that match both rules. Raise its \`priority\` by 2`,
       );
     const { stream: _stream, ...spec } = getApisixRouteSpec(object);
-    const copy = cloneJsonWithChanges({
+    const copy = cloneWith({
       ...spec,
       http: stableRules.map((rule) => buildPreviewRule(rule, service, headerRouting)),
     });

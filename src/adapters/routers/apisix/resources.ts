@@ -1,7 +1,8 @@
 // The fields of an ApisixRoute and an ApisixUpstream that the router reads.
 
-import { findStatusCondition, isConditionTrue } from '../../../base/kube/objects/conditions.ts';
-import { formatObjectRef, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { findStatusCondition, isConditionTrue } from '../../../base/kube/conditions.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 import { asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { formatControllerMessage } from '../base/status.ts';

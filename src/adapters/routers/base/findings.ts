@@ -1,8 +1,9 @@
 // Reports the pre-flight findings that all routers share.
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
-import { ANNOTATION_PREFIX, createRolloutFencingTokens } from '../../../base/kube/objects/fencing-tokens.ts';
-import { formatObjectRef, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { describeRoutingHeaderOrCookie } from '../../../base/model/header-routing.ts';
+import { ANNOTATION_PREFIX, createFencingGuard } from '../../../base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { describeHeaderRouting } from '../../../base/model/header-routing.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
@@ -66,7 +67,7 @@ const listOwnershipAnnotationKeysOnRoute = ({ object }: Pick<RouteObject, 'objec
   Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ANNOTATION_PREFIX));
 
 const listRolloutOwnershipAnnotationKeys = (target: Target): readonly string[] => {
-  const { holder, rollbackPatch } = createRolloutFencingTokens(target.namespace, target.deployment, '', '');
+  const { holder, rollbackPatch } = createFencingGuard(target.namespace, target.deployment, '', '');
   return [holder.key, rollbackPatch.key];
 };
 
@@ -110,6 +111,6 @@ export const reportPreviewUnsupported = (
 ): void =>
   report('preview-route-unsupported', {
     where: formatObjectRef(ref),
-    message: `${formatObjectRef(ref)} cannot route requests with ${describeRoutingHeaderOrCookie(headerRouting)} to the canary: ${reason}`,
+    message: `${formatObjectRef(ref)} cannot route requests with ${describeHeaderRouting(headerRouting)} to the canary: ${reason}`,
     advice: 'Use another header or cookie, or remove `preview` or `match`.',
   });

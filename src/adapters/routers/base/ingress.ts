@@ -1,5 +1,5 @@
-import { asBuiltInKind, type IngressPath } from '../../../base/kube/objects/built-in.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind, type IngressPath } from '../../../base/kube/built-in.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { SupportedRouteKind } from '../../../base/ports/traffic-router.ts';
 import { createRouteKind } from './kinds.ts';
 

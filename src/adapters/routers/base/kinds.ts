@@ -1,12 +1,6 @@
-import {
-  getApiGroup,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type Permission,
-} from '../../../base/kube/objects/objects.ts';
-import type { ServiceHost } from '../../../base/kube/objects/service-host.ts';
+import { getApiGroup, type KubeObject, type ObjectCache, type Permission } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import type { ServiceHost } from '../../../base/kube/service-host.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { SupportedRouteKind, UnsplittableKind } from '../../../base/ports/traffic-router.ts';
 
@@ -30,7 +24,7 @@ export const listExistingRoutes = (
   { routes }: Pick<Target, 'routes'>,
 ): readonly { readonly ref: ObjectRef; readonly object: KubeObject }[] =>
   routes.flatMap((ref) => {
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     return object === null ? [] : [{ ref, object }];
   });
 

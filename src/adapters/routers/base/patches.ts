@@ -1,13 +1,9 @@
 // Builds the JSON Patch tests that check which run owns an object, and merges operations into a single patch for each
 // object.
-import { buildFencingTokenPath, type FencingToken } from '../../../base/kube/objects/fencing-tokens.ts';
-import {
-  applyJsonPatch,
-  buildJsonPatchRequest,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { buildFencingTokenPath, type FencingToken } from '../../../base/kube/fencing-tokens.ts';
+import { applyJsonPatch, JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import type { KubeObject, WriteRequest } from '../../../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 
 /**
  * Appends operations to the object's pending JSON Patch, or starts a new patch with the tests in `guards`. A single
@@ -22,7 +18,7 @@ export const mergeOperationsIntoPatch = (
   if (operations.length === 0) return requests;
   const isPatchForObject = (request: WriteRequest): boolean =>
     toCacheKey(request.ref) === toCacheKey(ref) && Array.isArray(request.body);
-  if (!requests.some(isPatchForObject)) return [...requests, buildJsonPatchRequest(ref, [...guards, ...operations])];
+  if (!requests.some(isPatchForObject)) return [...requests, JsonPatch.request(ref, [...guards, ...operations])];
   return requests.map((request) =>
     isPatchForObject(request) && Array.isArray(request.body)
       ? { ...request, body: [...request.body, ...operations] }
@@ -47,12 +43,12 @@ export const applyPendingPatches = (
 };
 
 export const buildFencingTokenTest = (ref: ObjectRef, token: FencingToken): PatchOperation =>
-  buildTestOperation(buildFencingTokenPath(ref.kind, token), token.value);
+  JsonPatch.test(buildFencingTokenPath(ref.kind, token), token.value);
 
 /** Builds JSON Patch tests on uid and generation, which fail if the object's spec changed since it was read. */
 export const buildUnchangedSpecTests = ({ metadata: { uid, generation } }: KubeObject): readonly PatchOperation[] => {
   const tests: PatchOperation[] = [];
-  if (uid !== undefined) tests.push(buildTestOperation('/metadata/uid', uid));
-  if (generation !== undefined) tests.push(buildTestOperation('/metadata/generation', generation));
+  if (uid !== undefined) tests.push(JsonPatch.test('/metadata/uid', uid));
+  if (generation !== undefined) tests.push(JsonPatch.test('/metadata/generation', generation));
   return tests;
 };

@@ -1,4 +1,4 @@
-import { formatReasonAndMessage } from '../../../base/kube/objects/conditions.ts';
+import { formatReasonAndMessage } from '../../../base/kube/conditions.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 
 /** A condition in a route's status (metav1.Condition). */

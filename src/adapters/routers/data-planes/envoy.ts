@@ -1,6 +1,6 @@
 // The proxies that are built on Envoy. None needs a ready stable, because each controller either drops a backend with
 // weight 0 or passes the weight on. The comments cite the function that does so.
-import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { DataPlane, MetricsLimit } from '../../../base/ports/data-plane.ts';
 import { listActiveBackendRefs, listGatewayRouteRules } from '../gateway-api/resources.ts';
 import {

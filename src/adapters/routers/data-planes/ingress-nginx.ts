@@ -1,6 +1,6 @@
 // Source paths refer to ingress-nginx 1.11.0.
-import { readNginxAnnotation } from '../../../base/kube/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { readNginxAnnotation } from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { DataPlane, MetricsLimit, RouteInRollout } from '../../../base/ports/data-plane.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { readUserRoute, toTargetWithServices } from '../base/sibling/copies.ts';

@@ -1,8 +1,9 @@
 // The limits that the metrics of several proxies share.
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { readNginxAnnotation } from '../../../base/kube/objects/nginx-ingress.ts';
-import { createListRef, formatObjectRef, getCachedList, SERVICE } from '../../../base/kube/objects/objects.ts';
-import { specMentionsService } from '../../../base/kube/objects/service-host.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { readNginxAnnotation } from '../../../base/kube/nginx-ingress.ts';
+import { SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef, formatObjectRef } from '../../../base/kube/refs.ts';
+import { specMentionsService } from '../../../base/kube/service-host.ts';
 import type { MetricsLimit, RouteInRollout } from '../../../base/ports/data-plane.ts';
 import { asArray, asRecord, isRecord } from '../../../base/util/shape.ts';
 
@@ -10,7 +11,7 @@ export const APP_METRICS_ADVICE = 'Use application metrics, with `preset: http` 
 
 const appearsToCarryGrpc = ({ object, target, cache }: RouteInRollout): boolean => {
   if (/^grpc/i.test(readNginxAnnotation(object, 'backend-protocol') ?? '')) return true;
-  const services = getCachedList(cache, createListRef(SERVICE, target.namespace));
+  const services = cache.list(createListRef(SERVICE, target.namespace));
   const service = services.find(({ metadata }) => metadata.name === target.service);
   if (service === undefined) return false;
   const protocols = (asBuiltInKind('Service', service).spec?.ports ?? [])

@@ -1,5 +1,5 @@
-import { buildAddOperation, buildRemoveOperation } from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { asRecord, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { problem } from '../../../base/util/units.ts';
@@ -9,8 +9,8 @@ import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/wei
 import {
   type BackendDescription,
   buildBackendIdentityTests,
-  buildInsertAfterOperation,
-  cloneJsonWithChanges,
+  cloneWith,
+  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
@@ -152,13 +152,10 @@ const parseVirtualServerRules: RouteAdapter['parseRules'] = (object, serviceName
 const insertCanarySplit: RouteAdapter['insert'] = (rule, stable, weights) => {
   const action = getBackendAction(stable);
   const entry = { weight: weights.canary, action: withUpstream(action, toCanaryUpstreamName(stable.pairKey)) };
-  if (rule.form === SPLITS_FORM) return [buildInsertAfterOperation(stable, entry)];
+  if (rule.form === SPLITS_FORM) return [insertAfterBackend(stable, entry)];
   return [
-    buildRemoveOperation(`${stable.pointer}/action`),
-    buildAddOperation(`${stable.pointer}/splits`, [
-      { weight: weights.stable, action: cloneJsonWithChanges({ ...action }) },
-      entry,
-    ]),
+    JsonPatch.remove(`${stable.pointer}/action`),
+    JsonPatch.add(`${stable.pointer}/splits`, [{ weight: weights.stable, action: cloneWith({ ...action }) }, entry]),
   ];
 };
 
@@ -174,11 +171,11 @@ const removeCanarySplits = (rule: RouteRule): ReturnType<RouteAdapter['remove']>
   const [first, ...others] = rule.backends.filter(({ role }) => role !== 'canary');
   const [canary] = canaries;
   if (canary === undefined || first === undefined) return [];
-  if (others.length > 0) return [...canaries].reverse().map(({ pointer }) => buildRemoveOperation(pointer));
+  if (others.length > 0) return [...canaries].reverse().map(({ pointer }) => JsonPatch.remove(pointer));
   const parentPointer = getSplitParentPointer(canary);
   return [
-    buildRemoveOperation(`${parentPointer}/splits`),
-    buildAddOperation(`${parentPointer}/action`, cloneJsonWithChanges({ ...getBackendAction(first) })),
+    JsonPatch.remove(`${parentPointer}/splits`),
+    JsonPatch.add(`${parentPointer}/action`, cloneWith({ ...getBackendAction(first) })),
   ];
 };
 
@@ -190,7 +187,7 @@ const restoreStableOnlyRule: NonNullable<RouteAdapter['restoreForm']> = (rule) =
   if (canaries.length === 0) return [];
   if (stable === undefined || others.length + foreignBackends.length === 0) return removeCanarySplits(rule);
   const total = canaries.reduce((sum, { weight }) => sum + weight, stable.weight);
-  return [buildAddOperation(stable.weightPointer, total), ...removeCanarySplits(rule)];
+  return [JsonPatch.add(stable.weightPointer, total), ...removeCanarySplits(rule)];
 };
 
 const listWrittenRuleFields: RouteAdapter['listWrittenFields'] = (rule) => {
@@ -227,7 +224,7 @@ const createSplitsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   restoreForm: restoreStableOnlyRule,
   rename: (backend) => {
     const upstream = findActionUpstream(getBackendAction(backend));
-    return upstream === null ? [] : [buildAddOperation(`${backend.pointer}${upstream.at}`, backend.pairKey)];
+    return upstream === null ? [] : [JsonPatch.add(`${backend.pointer}${upstream.at}`, backend.pairKey)];
   },
   addDefinitions: addCanaryUpstreams,
   removeDefinitions: removeCanaryUpstreams,

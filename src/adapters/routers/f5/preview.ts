@@ -1,9 +1,4 @@
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import { buildHeaderPatternRegex } from '../../../base/model/header-pattern.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
@@ -13,7 +8,7 @@ import {
   type PreviewRulesAdapter,
   toPreviewServiceNames,
 } from '../base/preview/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import {
   type ClassifyUpstream,
   copyUpstreamForService,
@@ -94,16 +89,16 @@ const buildPreviewMatchOperations = (
 
   const defaultAction = buildPreviewAction(route, classifyUpstream);
   if (defaultAction !== null) {
-    const defaultMatch = cloneJsonWithChanges({ conditions: [condition], action: defaultAction });
-    if (matches.length === 0) operations.push(buildAddOperation(`${pointer}/matches`, [defaultMatch]));
-    else operations.push(buildAddOperation(`${pointer}/matches/-`, defaultMatch));
+    const defaultMatch = cloneWith({ conditions: [condition], action: defaultAction });
+    if (matches.length === 0) operations.push(JsonPatch.add(`${pointer}/matches`, [defaultMatch]));
+    else operations.push(JsonPatch.add(`${pointer}/matches/-`, defaultMatch));
   }
   // Matches are inserted starting from the last, so that no index moves before it is used.
   for (const [index, match] of [...matches.entries()].reverse()) {
     const action = buildPreviewAction(match, classifyUpstream);
     if (action === null) continue;
     const conditions = [...(match.conditions ?? []), condition];
-    operations.push(buildAddOperation(`${pointer}/matches/${index}`, cloneJsonWithChanges({ conditions, action })));
+    operations.push(JsonPatch.add(`${pointer}/matches/${index}`, cloneWith({ conditions, action })));
   }
   return operations;
 };
@@ -128,12 +123,12 @@ const readPreviewMatches = (
   for (const [index, match] of matches.entries()) {
     const upstream = findActionUpstream(match.action);
     if (upstream === null || !previewUpstreamNames.has(upstream.name)) continue;
-    identityTests.push(buildTestOperation(`${pointer}/matches/${index}${upstream.at}`, upstream.name));
-    removeOperations.unshift(buildRemoveOperation(`${pointer}/matches/${index}`));
+    identityTests.push(JsonPatch.test(`${pointer}/matches/${index}${upstream.at}`, upstream.name));
+    removeOperations.unshift(JsonPatch.remove(`${pointer}/matches/${index}`));
   }
   if (removeOperations.length === 0) return null;
   const hasOnlyPreviewMatches = removeOperations.length === matches.length;
-  const remove = hasOnlyPreviewMatches ? [buildRemoveOperation(`${pointer}/matches`)] : removeOperations;
+  const remove = hasOnlyPreviewMatches ? [JsonPatch.remove(`${pointer}/matches`)] : removeOperations;
   return { service: null, identityTests, pointAtService: () => [], remove };
 };
 
@@ -164,7 +159,7 @@ const insertPreviewMatches: PreviewRulesAdapter['addRules'] = (object, service, 
     const previewName = toPreviewUpstreamName(upstream.name ?? '');
     if (classifyUpstream(upstream.name ?? '').role !== 'stable' || !matchesJson.includes(`"${previewName}"`)) continue;
     const previewUpstream = copyUpstreamForService(upstream, previewName, targetService, 'preview');
-    upstreamOperations.push(buildAddOperation('/spec/upstreams/-', previewUpstream));
+    upstreamOperations.push(JsonPatch.add('/spec/upstreams/-', previewUpstream));
   }
   return ok([...upstreamOperations, ...matchOperations]);
 };
@@ -186,11 +181,11 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object
     );
     previewRules.push({
       service: currentService ?? '',
-      identityTests: [buildTestOperation(`${pointer}/name`, name)],
+      identityTests: [JsonPatch.test(`${pointer}/name`, name)],
       pointAtService: (targetService) => [
-        buildAddOperation(`${pointer}/service`, formatUpstreamService(upstream, targetService)),
+        JsonPatch.add(`${pointer}/service`, formatUpstreamService(upstream, targetService)),
       ],
-      remove: [buildRemoveOperation(pointer)],
+      remove: [JsonPatch.remove(pointer)],
     });
   }
   return previewRules;

@@ -1,14 +1,9 @@
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { Json } from '../../../base/util/units.ts';
 import type { BackendRole, RouteAdapter, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
 import { getVirtualServerSpec, type VirtualServerAction, type VirtualServerUpstream } from './virtual-server.ts';
 
@@ -26,8 +21,8 @@ export const findActionUpstream = (
 
 /** Returns a copy of the action that routes to another upstream. */
 export const withUpstream = (action: VirtualServerAction, name: string): Json => {
-  if (action.pass !== undefined) return cloneJsonWithChanges({ ...action, pass: name });
-  return cloneJsonWithChanges({ ...action, proxy: { ...action.proxy, upstream: name } });
+  if (action.pass !== undefined) return cloneWith({ ...action, pass: name });
+  return cloneWith({ ...action, proxy: { ...action.proxy, upstream: name } });
 };
 
 /**
@@ -147,7 +142,7 @@ export const copyUpstreamForService = (
   role: 'canary' | 'preview',
 ): Json => {
   const cookie = buildSessionCookieName(upstream, role);
-  return cloneJsonWithChanges({
+  return cloneWith({
     ...upstream,
     name,
     service: formatUpstreamService(upstream, service),
@@ -164,7 +159,7 @@ export const addCanaryUpstreams: NonNullable<RouteAdapter['addDefinitions']> = (
     const name = toCanaryUpstreamName(upstream.name ?? '');
     if (definedNames.has(name)) continue;
     const canaryUpstream = copyUpstreamForService(upstream, name, canaryService, 'canary');
-    operations.push(buildAddOperation('/spec/upstreams/-', canaryUpstream));
+    operations.push(JsonPatch.add('/spec/upstreams/-', canaryUpstream));
   }
   return operations;
 };
@@ -186,7 +181,7 @@ export const removeCanaryUpstreams: NonNullable<RouteAdapter['removeDefinitions'
     if (upstream.name === undefined || !canaryNames.has(upstream.name)) continue;
     if (!isUpstreamForService(upstream, namespace, serviceNames.canaryService, serviceNames)) continue;
     const pointer = `/spec/upstreams/${index}`;
-    operations.unshift(buildTestOperation(`${pointer}/name`, upstream.name), buildRemoveOperation(pointer));
+    operations.unshift(JsonPatch.test(`${pointer}/name`, upstream.name), JsonPatch.remove(pointer));
   }
   return operations;
 };

@@ -1,6 +1,6 @@
 // Types the fields of F5's custom resources that the router reads:
 // https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import type { Backend } from '../base/weighted/adapter.ts';
 

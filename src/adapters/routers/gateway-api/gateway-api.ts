@@ -7,8 +7,8 @@ import { withStickySessions } from '../base/sticky/router.ts';
 import type { RouteAdapter, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  classifyBackendService,
-  createBackendListWriters,
+  classifyBackend,
+  createListWriters,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
@@ -42,7 +42,7 @@ const createBackendRefParser =
     if (name === undefined) return null;
     const isService = isServiceBackendRef(ref);
     return {
-      role: classifyBackendService(isService ? { name, namespace } : null, serviceNames),
+      role: classifyBackend(isService ? { name, namespace } : null, serviceNames),
       name,
       pairKey: String(port),
       key: toCanonicalJson([isService ? 'Service' : [group, kind], namespace, name, port]),
@@ -73,7 +73,7 @@ const createBackendRefsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   detectLimits: computeGatewayWeightLimits,
   allowsZeroWeight: true,
   parseRules: parseGatewayRouteRules,
-  ...createBackendListWriters('name', ({ text }) => `${text}.backendRefs`),
+  ...createListWriters('name', ({ text }) => `${text}.backendRefs`),
   check: checkGatewayApiRoute,
   readStatus: verifyGatewayRouteStatus,
 });

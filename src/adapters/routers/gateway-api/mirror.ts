@@ -1,8 +1,8 @@
 // Implements traffic mirroring for HTTPRoutes.
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
-import { getApiGroup } from '../../../base/kube/objects/objects.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import { getApiGroup } from '../../../base/kube/objects.ts';
 import type { MirrorAdapter, MirroredRule } from '../base/mirror/router.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { getGatewayProfile } from './profiles.ts';
 import {
   type HttpBackendRef,
@@ -25,22 +25,20 @@ const readRuleMirrorFilter = (
       share: null,
       identityTests: [],
       setShare: (share) => {
-        const filter = cloneJsonWithChanges({
+        const filter = cloneWith({
           type: 'RequestMirror',
           requestMirror: { backendRef: { name: canaryService, port: stable.port }, percent: share / 100 },
         });
-        return [
-          filters.length === 0 ? buildAddOperation(pointer, [filter]) : buildAddOperation(`${pointer}/-`, filter),
-        ];
+        return [filters.length === 0 ? JsonPatch.add(pointer, [filter]) : JsonPatch.add(`${pointer}/-`, filter)];
       },
       remove: [],
     };
   const filterPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((filters[mirrorIndex]?.requestMirror?.percent ?? 100) * 100),
-    identityTests: [buildTestOperation(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
-    setShare: (share) => [buildAddOperation(`${filterPointer}/requestMirror/percent`, share / 100)],
-    remove: [buildRemoveOperation(filters.length === 1 ? pointer : filterPointer)],
+    identityTests: [JsonPatch.test(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
+    setShare: (share) => [JsonPatch.add(`${filterPointer}/requestMirror/percent`, share / 100)],
+    remove: [JsonPatch.remove(filters.length === 1 ? pointer : filterPointer)],
   };
 };
 

@@ -3,15 +3,10 @@
 // `sticky.ts` and `preview.ts` check the rules within one route.
 
 import { collectFindings } from '../../../base/findings/finding.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import {
-  createListRef,
-  getCachedList,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-} from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { createListRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { hasMatchStep } from '../../../base/model/matched-users.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { NeighbourCheck } from '../../../base/ports/traffic-router.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -32,7 +27,7 @@ type HeaderMatchInput = 'sticky' | 'match' | 'preview';
 const findHeaderMatchInput = (target: Target): HeaderMatchInput | null => {
   if (target.sticky !== undefined) return 'sticky';
   if (target.preview === undefined) return null;
-  return routesUsersByHeaderOrCookie(target) ? 'match' : 'preview';
+  return hasMatchStep(target) ? 'match' : 'preview';
 };
 
 const isReferencedBy = ({ metadata }: KubeObject, ref: ObjectRef): boolean =>
@@ -40,8 +35,8 @@ const isReferencedBy = ({ metadata }: KubeObject, ref: ObjectRef): boolean =>
 
 /** Lists the user's other routes of this kind, in all namespaces if RBAC allows that. */
 const listOtherRoutes = (cache: ObjectCache, ref: ObjectRef): readonly KubeObject[] => {
-  const clusterRoutes = getCachedList(cache, createListRef(ref, ''));
-  const routes = clusterRoutes.length > 0 ? clusterRoutes : getCachedList(cache, createListRef(ref, ref.namespace));
+  const clusterRoutes = cache.list(createListRef(ref, ''));
+  const routes = clusterRoutes.length > 0 ? clusterRoutes : cache.list(createListRef(ref, ref.namespace));
   return routes.filter(
     (route) => !isReferencedBy(route, ref) && route.metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE,
   );

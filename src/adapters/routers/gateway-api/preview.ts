@@ -1,6 +1,6 @@
 // Implements previews for HTTPRoutes and GRPCRoutes.
-import { getApiGroup } from '../../../base/kube/objects/objects.ts';
-import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+import { getApiGroup } from '../../../base/kube/objects.ts';
+import { buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import { toHeaderCondition } from '../../../base/model/header-routing.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -10,7 +10,7 @@ import {
   type PreviewRouteAdapter,
   wouldPreviewOverrideMatch,
 } from '../base/preview/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import {
   addHeaderToMatches,
   getGatewayRouteSpec,
@@ -76,7 +76,7 @@ export const gatewayPreviewAdapter: PreviewRouteAdapter = {
       stableMatches.some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
     );
     if (overridesOtherRule) return problem(OVERLAPPING_RULE_REASON);
-    const spec = cloneJsonWithChanges({
+    const spec = cloneWith({
       ...getGatewayRouteSpec(object),
       rules: stableRules.map((rule) => buildPreviewRule(rule, service, condition)),
     });

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { DataPlane } from '../../../base/ports/data-plane.ts';
 import { asString } from '../../../base/util/shape.ts';
 import type { Ms } from '../../../base/util/units.ts';

@@ -1,5 +1,5 @@
 // Types the fields of Gateway API routes that the router reads: https://gateway-api.sigs.k8s.io/reference/spec/
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import type { RouteCondition } from '../base/status.ts';
 import { asObjectList } from '../base/typed-fields.ts';

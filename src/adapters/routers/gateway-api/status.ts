@@ -1,6 +1,6 @@
 // Reads the `status.parents` of a Gateway API route, to verify weights and to check that the route is served.
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { formatControllerMessage, type RouteCondition, selectWeakestVerification } from '../base/status.ts';

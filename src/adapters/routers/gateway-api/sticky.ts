@@ -2,8 +2,8 @@
 // only pods in some controllers, and keeps sessions on the canary at weight 0
 // (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { getApiGroup } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
+import { getApiGroup } from '../../../base/kube/objects.ts';
+import { hasMatchStep } from '../../../base/model/matched-users.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import { aboutRoute } from '../base/findings.ts';
 import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
@@ -129,7 +129,7 @@ const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources, report)
   // `sticky` cannot be combined with `preview`. The session cookie's rule and the preview's rule each have one more
   // header match than the user's rule. The Gateway API gives such a tie to the older route, so testers with stable's
   // cookie would not reach the preview.
-  if (target.preview !== undefined && !routesUsersByHeaderOrCookie(target)) {
+  if (target.preview !== undefined && !hasMatchStep(target)) {
     const reason = "testers who have stable's cookie would not reach the preview";
     reportStickyUnsupported(route, reason, 'Remove `preview` or `sticky`.', report);
   }

@@ -1,5 +1,5 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 import { asCount, asRecord, asString, isRecord } from '../../../base/util/shape.ts';
 import { aboutRoute, reportPodAffinity } from '../base/findings.ts';

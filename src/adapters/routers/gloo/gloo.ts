@@ -1,4 +1,4 @@
-import { buildAddOperation, buildRemoveOperation } from '../../../base/kube/objects/json-patch.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type Json, problem } from '../../../base/util/units.ts';
@@ -9,10 +9,10 @@ import {
   type BackendDescription,
   type BackendListFormat,
   buildBackendIdentityTests,
-  buildInsertAfterOperation,
-  buildRemoveBackendOperations,
-  classifyBackendService,
-  cloneJsonWithChanges,
+  buildBackendRemoval,
+  classifyBackend,
+  cloneWith,
+  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
@@ -50,7 +50,7 @@ const describeGlooDestination = (
   const destinationService = resolveDestinationService(destination, serviceNames);
   const { kube, upstream, ...rest } = destination;
   return {
-    role: classifyBackendService(
+    role: classifyBackend(
       destinationService === null ? null : { name: destinationService.service, namespace: serviceNames.namespace },
       serviceNames,
     ),
@@ -124,17 +124,14 @@ const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, 
     resolveDestinationService(destination, serviceNames)?.withService(serviceNames.canaryService ?? '') ?? {};
   if (rule.form === null)
     return [
-      buildInsertAfterOperation(
-        stable,
-        cloneJsonWithChanges(stable.fields, { destination: canaryDestination, weight: weights.canary }),
-      ),
+      insertAfterBackend(stable, cloneWith(stable.fields, { destination: canaryDestination, weight: weights.canary })),
     ];
   const actionPointer = stable.pointer.slice(0, stable.pointer.lastIndexOf('/'));
   const destinations = [
-    buildWeightedDestination(cloneJsonWithChanges({ ...destination }), weights.stable),
+    buildWeightedDestination(cloneWith({ ...destination }), weights.stable),
     buildWeightedDestination(canaryDestination, weights.canary),
   ];
-  return [buildRemoveOperation(stable.pointer), buildAddOperation(`${actionPointer}/multi`, { destinations })];
+  return [JsonPatch.remove(stable.pointer), JsonPatch.add(`${actionPointer}/multi`, { destinations })];
 };
 
 /**
@@ -148,23 +145,23 @@ const restoreSingleDestination: NonNullable<RouteAdapter['restoreForm']> = ({ ba
   if (stable?.role === 'stable' && others.length === 0 && stableEntry.options === undefined) {
     const actionPointer = stable.pointer.slice(0, stable.pointer.indexOf('/multi/'));
     return [
-      buildRemoveOperation(`${actionPointer}/multi`),
-      buildAddOperation(`${actionPointer}/single`, cloneJsonWithChanges({ ...stableEntry.destination })),
+      JsonPatch.remove(`${actionPointer}/multi`),
+      JsonPatch.add(`${actionPointer}/single`, cloneWith({ ...stableEntry.destination })),
     ];
   }
   const [first] = backends.filter(({ role }) => role === 'stable');
   if (first === undefined) return null;
   const combinedWeight = canaries.reduce((sum, { weight }) => sum + weight, first.weight);
-  const removeOperations = canaries.toReversed().map(({ pointer }) => buildRemoveOperation(pointer));
+  const removeOperations = canaries.toReversed().map(({ pointer }) => JsonPatch.remove(pointer));
   if (combinedWeight === first.weight) return removeOperations;
-  return [buildAddOperation(first.weightPointer, combinedWeight), ...removeOperations];
+  return [JsonPatch.add(first.weightPointer, combinedWeight), ...removeOperations];
 };
 
 const pointDestinationAtStable: RouteAdapter['rename'] = (backend, serviceNames) => {
   const destinationService = resolveDestinationService(getBackendDestination(backend), serviceNames);
   if (destinationService === null || serviceNames.service === null) return [];
   const stableDestination = destinationService.withService(serviceNames.service);
-  return [buildAddOperation(`${backend.pointer}${DESTINATION_FIELD_POINTER}`, stableDestination)];
+  return [JsonPatch.add(`${backend.pointer}${DESTINATION_FIELD_POINTER}`, stableDestination)];
 };
 
 /**
@@ -180,7 +177,7 @@ const createGlooRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   parseRules: parseGlooRouteRules,
   insert: insertCanaryDestination,
   insertSetsStableWeight: ({ form }) => form !== null,
-  remove: buildRemoveBackendOperations,
+  remove: buildBackendRemoval,
   restoreForm: restoreSingleDestination,
   rename: pointDestinationAtStable,
   check: checkGlooRoute,

@@ -1,11 +1,11 @@
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
 import { toHeaderCondition } from '../../../base/model/header-routing.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import { formatPublicAddress, type PreviewRule, type PreviewRulesAdapter } from '../base/preview/adapter.ts';
 import { describeOversizedHeaderPattern } from '../base/preview/regex-size.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import {
   DESTINATION_FIELD_POINTER,
   type DestinationService,
@@ -96,7 +96,7 @@ const buildPreviewRoute = (
 ): Json => {
   const matchers: readonly GlooMatcher[] = route.matchers?.length ? route.matchers : [{ prefix: '/' }];
   const destination = pointDestinationAtPreview(entry, services);
-  return cloneJsonWithChanges({
+  return cloneWith({
     ...route,
     name: `${PREVIEW_ROUTE_PREFIX}${services.service}`,
     matchers: matchers.map((matcher) => ({
@@ -136,7 +136,7 @@ const insertPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, t
     stableRoutes
       .toReversed()
       .map(({ route, index, entry }) =>
-        buildAddOperation(`${pointer}/${index}`, buildPreviewRoute(route, entry, services, headerRouting)),
+        JsonPatch.add(`${pointer}/${index}`, buildPreviewRoute(route, entry, services, headerRouting)),
       ),
   );
 };
@@ -150,13 +150,13 @@ const listPreviewRoutes: PreviewRulesAdapter['listRules'] = (object, service) =>
     const currentService = readPreviewRouteService(route, object.metadata.namespace ?? '');
     previewRules.push({
       service: currentService?.service ?? '',
-      identityTests: [buildTestOperation(`${pointer}/name`, name)],
+      identityTests: [JsonPatch.test(`${pointer}/name`, name)],
       pointAtService: (targetService) => {
         if (currentService === null) return [];
         const destination = currentService.withService(targetService);
-        return [buildAddOperation(`${pointer}${PREVIEW_DESTINATION_POINTER}`, destination)];
+        return [JsonPatch.add(`${pointer}${PREVIEW_DESTINATION_POINTER}`, destination)];
       },
-      remove: [buildRemoveOperation(pointer)],
+      remove: [JsonPatch.remove(pointer)],
     });
   }
   return previewRules;

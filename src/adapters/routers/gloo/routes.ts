@@ -1,9 +1,9 @@
 // Reads the routes and destinations of Gloo's RouteTables and VirtualServices.
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 import type { Backend, ServiceNames } from '../base/weighted/adapter.ts';
-import { type BackendDescription, cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { type BackendDescription, cloneWith } from '../base/weighted/entries.ts';
 
 interface GlooResourceRef {
   readonly name?: string;
@@ -113,7 +113,7 @@ export const resolveDestinationService = (
   if (kube?.ref?.name !== undefined) {
     if (kube.ref.namespace !== namespace) return null;
     const withService = (otherService: string): Json =>
-      cloneJsonWithChanges({ ...destination, kube: { ...kube, ref: { ...kube.ref, name: otherService } } });
+      cloneWith({ ...destination, kube: { ...kube, ref: { ...kube.ref, name: otherService } } });
     return { service: kube.ref.name, withService, identityTests: ['/kube/ref/name'] };
   }
   const upstreamName = upstream?.name ?? '';
@@ -122,7 +122,7 @@ export const resolveDestinationService = (
     const port = upstreamName.slice(prefix.length);
     if (serviceName === null || !upstreamName.startsWith(prefix) || !PORT_NUMBER.test(port)) continue;
     const withService = (otherService: string): Json =>
-      cloneJsonWithChanges({ ...destination, upstream: { ...upstream, name: `${namespace}-${otherService}-${port}` } });
+      cloneWith({ ...destination, upstream: { ...upstream, name: `${namespace}-${otherService}-${port}` } });
     return { service: serviceName, withService, identityTests: ['/upstream/name'] };
   }
   return null;

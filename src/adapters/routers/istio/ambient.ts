@@ -1,14 +1,8 @@
 // Detects Istio's ambient mode, in which in-mesh calls may ignore a VirtualService.
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-} from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { DEPLOYMENT, type KubeObject, type ObjectCache } from '../../../base/kube/objects.ts';
+import { createObjectRef, formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
 import { getVirtualServiceSpec } from './virtual-service.ts';
@@ -32,7 +26,7 @@ const listCachedDeploymentPods = (cache: ObjectCache, deployment: KubeObject): r
 };
 
 const isStableInAmbientMode = (cache: ObjectCache, target: Target): boolean => {
-  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
+  const stable = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
   if (stable === null) return false;
   const mode = asBuiltInKind('Deployment', stable).spec?.template.metadata?.labels?.[DATAPLANE_MODE_LABEL];
   if (mode !== undefined) return mode === 'ambient';

@@ -1,5 +1,5 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Verification } from '../../../base/model/traffic.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asArray, asRecord, asString } from '../../../base/util/shape.ts';

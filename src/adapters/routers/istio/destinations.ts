@@ -1,9 +1,9 @@
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/objects/service-host.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/service-host.ts';
 import { asArray, asRecord, asString } from '../../../base/util/shape.ts';
 import { asObjectList } from '../base/typed-fields.ts';
 import type { BackendRole, ServiceNames } from '../base/weighted/adapter.ts';
-import { classifyBackendService } from '../base/weighted/entries.ts';
+import { classifyBackend } from '../base/weighted/entries.ts';
 import {
   type DestinationFields,
   listVirtualServiceRules,
@@ -67,7 +67,7 @@ export const listStableHttpRules = (object: KubeObject, service: string): readon
  * different Service.
  */
 export const classifyDestinationHost = (host: string, namespace: string, serviceNames: ServiceNames): BackendRole =>
-  classifyBackendService(parseServiceHost(host, namespace), serviceNames);
+  classifyBackend(parseServiceHost(host, namespace), serviceNames);
 
 /** Returns true if this subset of stable's host belongs to another Deployment. */
 export const isOtherDeploymentSubset = (subset: string | null, { subsets }: ServiceNames): boolean =>

@@ -1,6 +1,7 @@
-import { buildAddOperation } from '../../../base/kube/objects/json-patch.ts';
-import { createObjectRef, DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
-import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/objects/service-host.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import { DEPLOYMENT } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/service-host.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -11,10 +12,10 @@ import { asObjectList } from '../base/typed-fields.ts';
 import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  buildInsertAfterOperation,
-  buildRemoveBackendOperations,
-  cloneJsonWithChanges,
+  buildBackendRemoval,
+  cloneWith,
   DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
+  insertAfterBackend,
   parseBackendList,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter } from '../base/weighted/router.ts';
@@ -125,22 +126,22 @@ const virtualServiceAdapter: RouteAdapter = {
   parseRules: parseVirtualServiceRules,
   missingWeightIsZero: true,
   insert: (_rule, stable, { canary }, serviceNames) => [
-    buildInsertAfterOperation(
+    insertAfterBackend(
       stable,
-      cloneJsonWithChanges(stable.fields, {
-        destination: cloneJsonWithChanges(buildCanaryDestination(stable.fields, serviceNames)),
+      cloneWith(stable.fields, {
+        destination: cloneWith(buildCanaryDestination(stable.fields, serviceNames)),
         weight: canary,
       }),
     ),
   ],
-  remove: buildRemoveBackendOperations,
+  remove: buildBackendRemoval,
   rename: ({ pointer, fields }, { service, subsets }) => {
     const { host, subset } = parseIstioDestination(fields) ?? {};
     if (service === null || host === undefined) return [];
-    const operations = [buildAddOperation(`${pointer}/destination/host`, replaceServiceInHost(host, service))];
+    const operations = [JsonPatch.add(`${pointer}/destination/host`, replaceServiceInHost(host, service))];
     const stableSubset = subsets?.stableOnly[0];
     if (subset === null && stableSubset !== undefined)
-      operations.push(buildAddOperation(`${pointer}/destination/subset`, stableSubset));
+      operations.push(JsonPatch.add(`${pointer}/destination/subset`, stableSubset));
     return operations;
   },
   check: checkIstioVirtualService,

@@ -1,8 +1,8 @@
 // Implements traffic mirroring for VirtualServices.
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
-import { replaceServiceInHost } from '../../../base/kube/objects/service-host.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import { replaceServiceInHost } from '../../../base/kube/service-host.ts';
 import type { MirrorAdapter, MirroredRule } from '../base/mirror/router.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { listStableHttpRules, type StableHttpRule } from './destinations.ts';
 import { isIstioPreviewRule } from './preview.ts';
 
@@ -17,22 +17,20 @@ const readHttpRuleMirror = ({ rule, index, stable }: StableHttpRule, canaryServi
       share: null,
       identityTests: [],
       setShare: (share) => {
-        const mirror = cloneJsonWithChanges({
+        const mirror = cloneWith({
           destination: { ...destination, host },
           percentage: { value: share / 100 },
         });
-        return [
-          mirrors.length === 0 ? buildAddOperation(pointer, [mirror]) : buildAddOperation(`${pointer}/-`, mirror),
-        ];
+        return [mirrors.length === 0 ? JsonPatch.add(pointer, [mirror]) : JsonPatch.add(`${pointer}/-`, mirror)];
       },
       remove: [],
     };
   const mirrorPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((mirrors[mirrorIndex]?.percentage?.value ?? 100) * 100),
-    identityTests: [buildTestOperation(`${mirrorPointer}/destination/host`, host)],
-    setShare: (share) => [buildAddOperation(`${mirrorPointer}/percentage`, { value: share / 100 })],
-    remove: [buildRemoveOperation(mirrors.length === 1 ? pointer : mirrorPointer)],
+    identityTests: [JsonPatch.test(`${mirrorPointer}/destination/host`, host)],
+    setShare: (share) => [JsonPatch.add(`${mirrorPointer}/percentage`, { value: share / 100 })],
+    remove: [JsonPatch.remove(mirrors.length === 1 ? pointer : mirrorPointer)],
   };
 };
 

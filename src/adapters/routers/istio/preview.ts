@@ -1,11 +1,11 @@
 // Implements previews for VirtualServices, with rules that are inserted into `spec.http`.
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
-import { replaceServiceInHost } from '../../../base/kube/objects/service-host.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import { replaceServiceInHost } from '../../../base/kube/service-host.ts';
 import { toHeaderCondition } from '../../../base/model/header-routing.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { PreviewRule, PreviewRulesAdapter } from '../base/preview/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { listStableHttpRules, type StableHttpRule } from './destinations.ts';
 import {
   addHeaderCondition,
@@ -79,7 +79,7 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
     // Rules are inserted starting from the last, so that no index moves before it is used.
     const operations = stableRules.toReversed().map((stableRule) => {
       const previewRule = buildPreviewRule(stableRule, service, previewService, headerRouting);
-      return buildAddOperation(`/spec/http/${stableRule.index}`, cloneJsonWithChanges(previewRule));
+      return JsonPatch.add(`/spec/http/${stableRule.index}`, cloneWith(previewRule));
     });
     return ok(operations);
   },
@@ -98,11 +98,11 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
       const host = rule.route?.[0]?.destination?.host ?? '';
       previewRules.push({
         service: host.split('.')[0] ?? '',
-        identityTests: [buildTestOperation(`${pointer}/name`, name)],
+        identityTests: [JsonPatch.test(`${pointer}/name`, name)],
         pointAtService: (targetService) => [
-          buildAddOperation(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
+          JsonPatch.add(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
         ],
-        remove: [buildRemoveOperation(pointer)],
+        remove: [JsonPatch.remove(pointer)],
       });
     }
     return previewRules;

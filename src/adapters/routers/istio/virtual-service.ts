@@ -1,6 +1,6 @@
 // Types the fields of a VirtualService that the router reads:
 // https://istio.io/latest/docs/reference/config/networking/virtual-service/
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { asObjectList } from '../base/typed-fields.ts';
 

@@ -2,9 +2,9 @@
 // 1.11.0.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { listNginxAnnotationNames, readNginxAnnotation } from '../../../base/kube/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
+import { listNginxAnnotationNames, readNginxAnnotation } from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { hasMatchStep } from '../../../base/model/matched-users.ts';
 import { aboutRoute } from '../base/findings.ts';
 import type { TargetWithServices, UserRoute } from '../base/sibling/adapter.ts';
 import { reportStickyUnsupported } from '../base/sticky/adapter.ts';
@@ -45,7 +45,7 @@ const CONFLICTING_ANNOTATION = /^(?:affinity$|session-cookie-|upstream-hash-by$)
 
 const checkStickyCookieCanBeAdded = (userRoute: UserRoute, target: TargetWithServices, report: ReportFinding): void => {
   const reject = (reason: string, advice: string): void => reportStickyUnsupported(userRoute, reason, advice, report);
-  if (target.preview !== undefined && !routesUsersByHeaderOrCookie(target))
+  if (target.preview !== undefined && !hasMatchStep(target))
     reject("testers who have stable's cookie would not reach the preview", 'Remove `preview` or `sticky`.');
   const annotation = listNginxAnnotationNames(userRoute.object).find((name) => CONFLICTING_ANNOTATION.test(name));
   if (annotation !== undefined)

@@ -4,16 +4,11 @@ import {
   isNginxCanaryIngress,
   NGINX_ANNOTATION_PREFIX,
   readIngressClass,
-} from '../../../base/kube/objects/nginx-ingress.ts';
+} from '../../../base/kube/nginx-ingress.ts';
 import { aboutRoute } from '../base/findings.ts';
 import type { SiblingRouteAdapter, TargetWithServices, UserRoute } from '../base/sibling/adapter.ts';
 import { asRouteChangedWarnings } from '../base/sibling/router.ts';
-import {
-  describeOtherIngressController,
-  hasF5Annotations,
-  hasNginxAnnotations,
-  NGINX_COMPATIBLE_CLASS,
-} from './controller.ts';
+import { describeOtherClass, hasF5Annotations, hasNginxAnnotations, NGINX_COMPATIBLE_CLASS } from './controller.ts';
 import {
   formatHostAndPath,
   getDefaultBackendService,
@@ -49,7 +44,7 @@ const checkIngressClass = ({ ref, object }: UserRoute, report: ReportFinding): v
     return;
   }
   if (name !== null && NGINX_COMPATIBLE_CLASS.test(name)) return;
-  const otherController = describeOtherIngressController(object);
+  const otherController = describeOtherClass(object);
   if (otherController !== null) {
     report('nginx-other-controller', {
       ...aboutRoute({ ref }, ` ${otherController.clause} does not support canary annotations`),

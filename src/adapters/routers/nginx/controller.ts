@@ -5,8 +5,8 @@ import {
   isNginxCanaryIngress,
   NGINX_ANNOTATION_PREFIX,
   readIngressClass,
-} from '../../../base/kube/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { truncateIngressText } from './ingress.ts';
 import { isServedByIngressNginx, isServedByTraefik } from './version.ts';
 
@@ -64,9 +64,7 @@ const hasNginxClassOrAnnotations = (object: KubeObject): boolean =>
  * Describes the Ingress's controller if it does not support canary annotations, and returns null otherwise. The result
  * has the start of a clause for messages, and advice on what to use instead.
  */
-export const describeOtherIngressController = (
-  object: KubeObject,
-): { readonly clause: string; readonly advice: string } | null => {
+export const describeOtherClass = (object: KubeObject): { readonly clause: string; readonly advice: string } | null => {
   const name = readIngressClass(object);
   const advice = findAdviceForIngressClass(name);
   if (advice !== null) return { clause: `has class ${truncateIngressText(name ?? '')}, whose controller`, advice };
@@ -109,5 +107,5 @@ export const guessControllerFromAnnotations = (
 export const isNginxCompatibleIngress = (object: KubeObject): boolean =>
   !hasF5Annotations(object) &&
   !isNginxCanaryIngress(object) &&
-  describeOtherIngressController(object) === null &&
+  describeOtherClass(object) === null &&
   (hasNginxClassOrAnnotations(object) || isServedByIngressNginx(object));

@@ -1,12 +1,12 @@
-import type { IngressPath, IngressRule } from '../../../base/kube/objects/built-in.ts';
-import { buildAnnotationPointer } from '../../../base/kube/objects/json-patch.ts';
+import type { IngressPath, IngressRule } from '../../../base/kube/built-in.ts';
+import { buildAnnotationPointer } from '../../../base/kube/json-patch.ts';
 import {
   getIngressAnnotations,
   INGRESS_CLASS_ANNOTATION,
   isNginxCanaryIngress,
   readIngressClass,
-} from '../../../base/kube/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../../base/util/units.ts';

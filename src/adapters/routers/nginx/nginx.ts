@@ -6,9 +6,9 @@ import {
   readIngressClass,
   readNginxAnnotation,
   toNginxAnnotationPointer,
-} from '../../../base/kube/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+} from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { createIngressKind } from '../base/ingress.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
@@ -18,7 +18,7 @@ import { createSiblingRouter } from '../base/sibling/router.ts';
 import { INGRESS_NGINX_DATA_PLANE } from '../data-planes/ingress-nginx.ts';
 import { checkNginxIngress } from './check.ts';
 import {
-  describeOtherIngressController,
+  describeOtherClass,
   guessControllerFromAnnotations,
   hasF5Annotations,
   isNginxCompatibleIngress,
@@ -169,7 +169,7 @@ const describeUnsupportedIngress: NonNullable<TrafficRouter['describeOtherContro
       whose: `is itself a canary Ingress (annotation ${NGINX_ANNOTATION_PREFIX}canary)`,
       wayOut: "route the host's main Ingress to the Service, and delete this one",
     };
-  const otherController = describeOtherIngressController(object);
+  const otherController = describeOtherClass(object);
   if (otherController !== null)
     return {
       whose: `${otherController.clause} does not support ingress-nginx canary annotations`,

@@ -1,4 +1,4 @@
-import { toNginxAnnotationPointer } from '../../../base/kube/objects/nginx-ingress.ts';
+import { toNginxAnnotationPointer } from '../../../base/kube/nginx-ingress.ts';
 import { buildHeaderPatternRegex, type HeaderPattern } from '../../../base/model/header-pattern.ts';
 import { formatRegexRepetition, type RepetitionFormatter } from '../../../base/util/regex/format.ts';
 import { toRegexHexEscape } from '../../../base/util/regex/parse.ts';

@@ -7,8 +7,8 @@ import {
   isNginxCanaryIngress,
   readIngressClass,
   readNginxAnnotation,
-} from '../../../base/kube/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { aboutRoute } from '../base/findings.ts';
 import type { TargetWithServices, UserRoute } from '../base/sibling/adapter.ts';

@@ -2,29 +2,18 @@
 // the user or by `sticky: true`. The canary Ingress only decides whether the canary sets and honours it too.
 // Source: ingress-nginx 1.11.0, controller.go (mergeAlternativeBackend) and lua/balancer.lua.
 
-import type { FencingGuard } from '../../../base/kube/objects/fencing-tokens.ts';
-import { LAST_APPLIED_ANNOTATION, listFieldManagers } from '../../../base/kube/objects/field-managers.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestAbsentOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
+import type { FencingGuard } from '../../../base/kube/fencing-tokens.ts';
+import { listFieldManagers } from '../../../base/kube/field-managers.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import {
   getIngressAnnotations,
   listNginxAnnotationNames,
   NGINX_ANNOTATION_PREFIX,
   readNginxAnnotation,
   toNginxAnnotationPointer,
-} from '../../../base/kube/objects/nginx-ingress.ts';
-import {
-  formatObjectRef,
-  type ObjectCache,
-  toCacheKey,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/nginx-ingress.ts';
+import { LAST_APPLIED_ANNOTATION, type ObjectCache, type WriteRequest } from '../../../base/kube/objects.ts';
+import { formatObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
@@ -100,12 +89,12 @@ const planAnnotations = (
     if (currentValue === value) continue;
     const pointer = toNginxAnnotationPointer(name);
     operations.push(
-      currentValue === null ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, currentValue),
-      value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value),
+      currentValue === null ? JsonPatch.testAbsent(pointer) : JsonPatch.test(pointer, currentValue),
+      value === null ? JsonPatch.remove(pointer) : JsonPatch.add(pointer, value),
     );
   }
   if (operations.length === 0) return [];
-  return [buildJsonPatchRequest(ref, [buildFencingTokenTest(ref, guard.holder), ...operations])];
+  return [JsonPatch.request(ref, [buildFencingTokenTest(ref, guard.holder), ...operations])];
 };
 
 const planCookieRemoval = (ingresses: readonly StickyIngress[], guard: FencingGuard): readonly WriteRequest[] =>

@@ -1,14 +1,8 @@
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { listFieldManagers } from '../../../base/kube/objects/field-managers.ts';
-import { readIngressClass } from '../../../base/kube/objects/nginx-ingress.ts';
-import {
-  createObjectRef,
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectRef,
-  type ResourceKind,
-} from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { listFieldManagers } from '../../../base/kube/field-managers.ts';
+import { readIngressClass } from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { createObjectRef, formatObjectRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import type { GranularityLimit, TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { listExistingRoutes } from '../base/kinds.ts';
 import { truncateIngressText } from './ingress.ts';
@@ -85,10 +79,10 @@ const createWholePercentLimit = (versionClause: string): GranularityLimit => ({
  */
 export const findNginxGranularityLimit: NonNullable<TrafficRouter['findGranularityLimit']> = (cache, { routes }) => {
   for (const ref of routes) {
-    const ingress = getCachedObject(cache, ref);
+    const ingress = cache.get(ref);
     if (ingress === null || isServedByTraefik(ingress)) continue;
     const ingressClassRef = buildIngressClassRef(ingress);
-    const version = readIngressNginxVersion(ingressClassRef === null ? null : getCachedObject(cache, ingressClassRef));
+    const version = readIngressNginxVersion(ingressClassRef === null ? null : cache.get(ingressClassRef));
     if (version === null)
       return createWholePercentLimit(`the controller version for ${formatObjectRef(ref)} is unknown`);
     if (!supportsCanaryWeightTotal(version))

@@ -1,9 +1,9 @@
-import type { IngressRule } from '../../../base/kube/objects/built-in.ts';
-import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+import type { IngressRule } from '../../../base/kube/built-in.ts';
+import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { getIngressSpec, listIngressPaths } from '../base/ingress.ts';
 import { formatPublicAddress, type PreviewRouteAdapter } from '../base/preview/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { BACKEND_WEIGHTS_ANNOTATION, groupIngressBackendsByPath } from './ingress.ts';
 import { buildPreviewPredicates, hasPredicateOnPreviewHeader } from './predicates.ts';
 import {
@@ -56,7 +56,7 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
     return ok({
       labels: buildLabelsForCanaryObject(object),
       annotations: { ...Object.fromEntries(annotations), [SKIPPER_PREDICATE_ANNOTATION]: predicates },
-      fields: { spec: cloneJsonWithChanges({ ...spec, rules }) },
+      fields: { spec: cloneWith({ ...spec, rules }) },
     });
   },
   findAddress: (object, service) => {

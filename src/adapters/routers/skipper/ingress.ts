@@ -1,14 +1,12 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { IngressPath } from '../../../base/kube/objects/built-in.ts';
+import type { IngressPath } from '../../../base/kube/built-in.ts';
 import {
-  buildAddOperation,
   buildAnnotationPointer,
-  buildRemoveOperation,
-  buildTestOperation,
   escapePointerSegment,
+  JsonPatch,
   type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asCount, asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { aboutRoute, reportPodAffinity } from '../base/findings.ts';
@@ -28,7 +26,7 @@ import {
   encodeAnnotationOperations,
   parseAnnotationObject,
 } from '../base/weighted/annotation.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
 import { CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';
 import { checkAnnotationRoutePriorities, SKIPPER_PREDICATE_ANNOTATION } from './route-priority.ts';
@@ -204,7 +202,7 @@ const listIngressPathBackends = (
     .map(({ service, at, fields }) => ({
       ...buildWeightedBackend(service, service === serviceNames.service ? 'stable' : 'canary', weights),
       pointer: at,
-      identityTests: [buildTestOperation(`${at}/backend/service/name`, service)],
+      identityTests: [JsonPatch.test(`${at}/backend/service/name`, service)],
       fields,
     }));
   const otherServices = [...sharingServices].filter(
@@ -252,8 +250,8 @@ const parseSkipperIngressRules = (
 };
 
 const removeIngressPathAndWeight = ({ pointer, weightPointer }: Backend): readonly PatchOperation[] => [
-  buildRemoveOperation(pointer),
-  buildRemoveOperation(weightPointer),
+  JsonPatch.remove(pointer),
+  JsonPatch.remove(weightPointer),
 ];
 
 /**
@@ -265,7 +263,7 @@ const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule
   const weightOperations: PatchOperation[] = [];
   for (const backend of rule.backends) {
     if (backend.role === 'canary') {
-      weightOperations.push(buildRemoveOperation(backend.weightPointer));
+      weightOperations.push(JsonPatch.remove(backend.weightPointer));
       continue;
     }
     const originalWeight =
@@ -279,7 +277,7 @@ const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule
     weightOperations,
   );
   if (restoreOperations === null) return null;
-  return [...canaries.map(({ pointer }) => buildRemoveOperation(pointer)), ...restoreOperations];
+  return [...canaries.map(({ pointer }) => JsonPatch.remove(pointer)), ...restoreOperations];
 };
 
 const isStableDefaultBackend = (object: KubeObject, { service }: ServiceNames): boolean =>
@@ -341,21 +339,18 @@ export const skipperIngressAdapter: RouteAdapter = {
     return [
       // The canary is inserted ahead of its path's other entries, so that only its route gains Skipper predicates (see
       // `buildInsertFirstOperation`).
-      buildAddOperation(
-        entries?.[0]?.at ?? stable.pointer,
-        cloneJsonWithChanges({ ...stable.fields, backend: canaryBackend }),
-      ),
-      buildAddOperation(buildServiceWeightPointer(canaryService), canary),
+      JsonPatch.add(entries?.[0]?.at ?? stable.pointer, cloneWith({ ...stable.fields, backend: canaryBackend })),
+      JsonPatch.add(buildServiceWeightPointer(canaryService), canary),
     ];
   },
   remove: (_rule, backend) => removeIngressPathAndWeight(backend),
   restoreForm: restoreWeightsAnnotation,
   rename: ({ pointer }, { service }) =>
-    service === null ? [] : [buildAddOperation(`${pointer}/backend/service/name`, service)],
+    service === null ? [] : [JsonPatch.add(`${pointer}/backend/service/name`, service)],
   removeDefinitions: ({ object }, { canaryService }) => {
     const weights = parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION) ?? {};
     if (canaryService === null || !Object.hasOwn(weights, canaryService)) return [];
-    return [buildRemoveOperation(buildServiceWeightPointer(canaryService))];
+    return [JsonPatch.remove(buildServiceWeightPointer(canaryService))];
   },
   encode: ({ object }, operations, shouldTestOldText) =>
     mergeSkipperIngressOperations(object, BACKEND_WEIGHTS_ANNOTATION, operations, shouldTestOldText),

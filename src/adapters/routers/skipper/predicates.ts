@@ -1,4 +1,4 @@
-import { buildAddOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import { buildHeaderPatternRegex } from '../../../base/model/header-pattern.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import type { Json } from '../../../base/util/units.ts';
@@ -75,4 +75,4 @@ export const hasPredicateOnPreviewHeader = (predicates: string, { kind, name, pa
  * routing/matcher.go (leafWeight)
  */
 export const buildInsertFirstOperation = ({ pointer }: Pick<Backend, 'pointer'>, value: Json): PatchOperation =>
-  buildAddOperation(`${pointer.slice(0, pointer.lastIndexOf('/'))}/0`, value);
+  JsonPatch.add(`${pointer.slice(0, pointer.lastIndexOf('/'))}/0`, value);

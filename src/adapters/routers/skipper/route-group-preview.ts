@@ -1,10 +1,5 @@
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
@@ -14,7 +9,7 @@ import {
   type PreviewRulesAdapter,
   toPreviewServiceNames,
 } from '../base/preview/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { buildPreviewPredicates, hasPredicateOnPreviewHeader } from './predicates.ts';
 import {
   type BackendDefinition,
@@ -72,7 +67,7 @@ const resolveStableBackendPerRoute = (object: KubeObject, service: string): read
 };
 
 const buildPreviewRoute = ({ route, stableBackend, backendCount }: ResolvedRoute, headerRouting: HeaderRouting): Json =>
-  cloneJsonWithChanges({
+  cloneWith({
     ...route,
     predicates: [...(route.predicates ?? []), ...buildPreviewPredicates(headerRouting, backendCount)],
     backends: [{ backendName: toPreviewBackendName(stableBackend ?? '') }],
@@ -108,18 +103,18 @@ const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>
   for (const [index, route] of routes.entries()) {
     const pointer = `/spec/routes/${index}`;
     if (isAddedCatchAllRoute(route)) {
-      identityTests.push(buildTestOperation(pointer, CATCH_ALL_ROUTE));
-      removeOperations.unshift(buildRemoveOperation(pointer));
+      identityTests.push(JsonPatch.test(pointer, CATCH_ALL_ROUTE));
+      removeOperations.unshift(JsonPatch.remove(pointer));
     } else if (isRouteGroupPreviewRoute(route, previewNames)) {
       for (const [backendIndex, { backendName }] of (route.backends ?? []).entries()) {
-        identityTests.push(buildTestOperation(`${pointer}/backends/${backendIndex}/backendName`, backendName ?? null));
+        identityTests.push(JsonPatch.test(`${pointer}/backends/${backendIndex}/backendName`, backendName ?? null));
       }
-      removeOperations.unshift(buildRemoveOperation(pointer));
+      removeOperations.unshift(JsonPatch.remove(pointer));
     }
   }
   if (removeOperations.length === 0) return null;
   const hasOnlyAddedRoutes = removeOperations.length === routes.length;
-  const remove = hasOnlyAddedRoutes ? [buildRemoveOperation('/spec/routes')] : removeOperations;
+  const remove = hasOnlyAddedRoutes ? [JsonPatch.remove('/spec/routes')] : removeOperations;
   return { service: null, identityTests, pointAtService: () => [], remove };
 };
 
@@ -144,18 +139,18 @@ const appendPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, t
   const operations: PatchOperation[] = [];
   for (const { name, fields } of listStableBackendDefinitions(object, service)) {
     if (!usedNames.has(name)) continue;
-    const definition = cloneJsonWithChanges({
+    const definition = cloneWith({
       ...fields,
       name: toPreviewBackendName(name),
       serviceName: targetService,
     });
-    operations.push(buildAddOperation('/spec/backends/-', definition));
+    operations.push(JsonPatch.add('/spec/backends/-', definition));
   }
   const previewRoutes = stableRoutes.map((stableRoute) => buildPreviewRoute(stableRoute, headerRouting));
   if (listRouteGroupRoutes(object).length === 0) {
-    operations.push(buildAddOperation('/spec/routes', [cloneJsonWithChanges(CATCH_ALL_ROUTE), ...previewRoutes]));
+    operations.push(JsonPatch.add('/spec/routes', [cloneWith(CATCH_ALL_ROUTE), ...previewRoutes]));
   } else {
-    operations.push(...previewRoutes.map((route) => buildAddOperation('/spec/routes/-', route)));
+    operations.push(...previewRoutes.map((route) => JsonPatch.add('/spec/routes/-', route)));
   }
   return ok(operations);
 };
@@ -170,9 +165,9 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, 
     const pointer = `/spec/backends/${index}`;
     previewRules.push({
       service: serviceName ?? '',
-      identityTests: [buildTestOperation(`${pointer}/name`, name)],
-      pointAtService: (targetService) => [buildAddOperation(`${pointer}/serviceName`, targetService)],
-      remove: [buildRemoveOperation(pointer)],
+      identityTests: [JsonPatch.test(`${pointer}/name`, name)],
+      pointAtService: (targetService) => [JsonPatch.add(`${pointer}/serviceName`, targetService)],
+      remove: [JsonPatch.remove(pointer)],
     });
   }
   return previewRules;

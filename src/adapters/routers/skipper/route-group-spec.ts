@@ -1,5 +1,5 @@
 // Types the fields of a RouteGroup that the router reads: https://opensource.zalando.com/skipper/kubernetes/routegroups/
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 

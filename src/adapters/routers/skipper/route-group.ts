@@ -1,11 +1,6 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { problem, type Result } from '../../../base/util/units.ts';
 import { aboutRoute, reportPodAffinity } from '../base/findings.ts';
@@ -14,9 +9,9 @@ import type { BackendRole, RouteAdapter, RouteRule, ServiceNames, WeightedRoute 
 import {
   type BackendDescription,
   type BackendListFormat,
-  buildRemoveBackendOperations,
-  classifyBackendService,
-  cloneJsonWithChanges,
+  buildBackendRemoval,
+  classifyBackend,
+  cloneWith,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
@@ -81,7 +76,7 @@ export const classifyRouteGroupBackends = (
     const { name, type, serviceName } = fields;
     if (name === undefined || previewNames.has(name)) continue;
     const isService = (!type || type === 'service') && serviceName !== undefined;
-    const role = classifyBackendService(isService ? { name: serviceName, namespace } : null, serviceNames);
+    const role = classifyBackend(isService ? { name: serviceName, namespace } : null, serviceNames);
     definitions.push({ name, pointer: `/spec/backends/${index}`, role, fields });
   }
   return definitions;
@@ -172,9 +167,9 @@ const addCanaryBackendDefinitions = (
     .filter(({ name, role }) => role === 'stable' && usedNames.has(name))
     .filter(({ name }) => !definitions.some((candidate) => candidate.name === toCanaryBackendName(name)))
     .map(({ name, fields }) =>
-      buildAddOperation(
+      JsonPatch.add(
         '/spec/backends/-',
-        cloneJsonWithChanges({ ...fields, name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
+        cloneWith({ ...fields, name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
       ),
     );
 };
@@ -186,10 +181,10 @@ const removeCanaryBackendDefinitions = (
   const definitions = classifyRouteGroupBackends(object, serviceNames).filter(({ role }) => role === 'canary');
   return [
     ...definitions.flatMap(({ pointer, name }) => [
-      buildTestOperation(`${pointer}/name`, name),
-      buildTestOperation(`${pointer}/serviceName`, serviceNames.canaryService),
+      JsonPatch.test(`${pointer}/name`, name),
+      JsonPatch.test(`${pointer}/serviceName`, serviceNames.canaryService),
     ]),
-    ...[...definitions].reverse().map(({ pointer }) => buildRemoveOperation(pointer)),
+    ...[...definitions].reverse().map(({ pointer }) => JsonPatch.remove(pointer)),
   ];
 };
 
@@ -234,11 +229,11 @@ export const routeGroupAdapter: RouteAdapter = {
   insert: (_rule, stable, { canary }) => [
     buildInsertFirstOperation(
       stable,
-      cloneJsonWithChanges(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary }),
+      cloneWith(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary }),
     ),
   ],
-  remove: buildRemoveBackendOperations,
-  rename: ({ pointer, pairKey }) => [buildAddOperation(`${pointer}/backendName`, pairKey)],
+  remove: buildBackendRemoval,
+  rename: ({ pointer, pairKey }) => [JsonPatch.add(`${pointer}/backendName`, pairKey)],
   addDefinitions: addCanaryBackendDefinitions,
   removeDefinitions: removeCanaryBackendDefinitions,
   check: (route, serviceNames, isRolloutStarted, report) => {

@@ -1,6 +1,6 @@
 // Finds Skipper routes that would lose requests to the canary's route, because it has more predicates.
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { aboutRoute } from '../base/findings.ts';
 import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend } from '../base/weighted/rules.ts';

@@ -4,7 +4,7 @@ import {
   BALANCER_CONFLICT_ADVICE,
   isSameTraefikPort,
   listDifferingBalancerSettings,
-} from '../../../base/kube/objects/traefik-balancers.ts';
+} from '../../../base/kube/traefik-balancers.ts';
 import { aboutRoute, reportSplitsConnections } from '../base/findings.ts';
 import type { Backend, RouteCheck, RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';

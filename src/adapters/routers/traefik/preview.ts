@@ -1,12 +1,12 @@
 // Implements previews for IngressRoutes. Source paths refer to github.com/traefik/traefik at v3.7.10.
-import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+import { buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import { toHeaderCondition } from '../../../base/model/header-routing.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { asCount } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { PreviewRouteAdapter } from '../base/preview/adapter.ts';
 import { asObjectList } from '../base/typed-fields.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import {
   getIngressRouteSpec,
   type IngressRouteRule,
@@ -110,7 +110,7 @@ export const traefikPreviewAdapter: PreviewRouteAdapter = {
       return problem(
         `spec.routes[${tieIndex}] would have the same priority and could lose requests that match both rules. Raise its \`priority\``,
       );
-    const spec = cloneJsonWithChanges({
+    const spec = cloneWith({
       ...getIngressRouteSpec(object),
       routes: stableRoutes.map((route) => buildPreviewRoute(route, service, headerRouting)),
     });

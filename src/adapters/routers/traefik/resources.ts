@@ -1,6 +1,6 @@
 // Types the fields of Traefik's custom resources that the router reads:
 // https://doc.traefik.io/traefik/reference/routing-configuration/kubernetes/crd/http/traefikservice/
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { asObjectList } from '../base/typed-fields.ts';
 import type { Backend } from '../base/weighted/adapter.ts';

@@ -1,12 +1,7 @@
 // Implements `sticky: true` for TraefikServices with Traefik's own cookie for weighted services. Traefik ignores and
 // replaces a cookie for a service that is missing or has weight 0. A rollback therefore only has to set the weights
 // (v3.7.1, pkg/server/service/loadbalancer/wrr/wrr.go, ServeHTTP and Add).
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  getValueAtPointer,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
+import { getValueAtPointer, JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 import {
@@ -17,7 +12,7 @@ import {
   type StickyVersion,
 } from '../base/sticky/adapter.ts';
 import type { Backend, RouteAdapter } from '../base/weighted/adapter.ts';
-import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/entries.ts';
 import { getTraefikServiceEntry, getTraefikServiceSpec } from './resources.ts';
 
 const STICKY_POINTER = '/spec/weighted/sticky';
@@ -29,9 +24,7 @@ const hasRolloutStickyCookie = (route: StickyRoute): boolean =>
 
 const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
   if (!hasRolloutStickyCookie(route)) return [];
-  return [
-    route.original === null ? buildRemoveOperation(STICKY_POINTER) : buildAddOperation(STICKY_POINTER, route.original),
-  ];
+  return [route.original === null ? JsonPatch.remove(STICKY_POINTER) : JsonPatch.add(STICKY_POINTER, route.original)];
 };
 
 /**
@@ -44,12 +37,12 @@ const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undef
   const { name, maxAge } = route.cookie;
   const originalCookie = asRecord(asRecord(route.original)['cookie']);
   const port = stable && getTraefikServiceEntry(stable).port;
-  const desiredConfig = cloneJsonWithChanges({
+  const desiredConfig = cloneWith({
     cookie: { httpOnly: true, ...originalCookie, name: `${name}-${port}${getStickyRoundSuffix(route)}`, maxAge },
   });
   return toCanonicalJson(desiredConfig) === toCanonicalJson(readStickyConfig(route))
     ? []
-    : [buildAddOperation(STICKY_POINTER, desiredConfig)];
+    : [JsonPatch.add(STICKY_POINTER, desiredConfig)];
 };
 
 export const createTraefikStickyAdapter = (parseRules: RouteAdapter['parseRules']): StickyAdapter => {

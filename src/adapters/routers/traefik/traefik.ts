@@ -1,6 +1,6 @@
-import { buildAddOperation, buildRemoveOperation } from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import type { ServiceHost } from '../../../base/kube/objects/service-host.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ServiceHost } from '../../../base/kube/service-host.ts';
 import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../../../base/ports/traffic-router.ts';
 import { asCount, asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -11,8 +11,8 @@ import { asObjectList } from '../base/typed-fields.ts';
 import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  classifyBackendService,
-  createBackendListWriters,
+  classifyBackend,
+  createListWriters,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
@@ -54,7 +54,7 @@ const createTraefikBackendParser = (
     const port = asCount(entry.port) ?? asString(entry.port);
     const kind = isKubernetesServiceEntry(entry) ? 'Service' : entry.kind;
     return {
-      role: classifyBackendService(getBackendService(entry, namespace), serviceNames),
+      role: classifyBackend(getBackendService(entry, namespace), serviceNames),
       name,
       pairKey: toCanonicalJson([port, scheme]),
       key: toCanonicalJson([kind, entry.namespace ?? namespace, name, port]),
@@ -73,7 +73,7 @@ const commonAdapterFields: Pick<
   // has no ready endpoints, at any weight, unless `allowEmptyServices` is on
   // (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found").
   allowsZeroWeight: false,
-  ...createBackendListWriters('name', ({ text }) => text),
+  ...createListWriters('name', ({ text }) => text),
 };
 
 const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
@@ -86,8 +86,7 @@ const hasActiveStableBackend = (
 ): boolean => {
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   return entries.some(
-    (entry) =>
-      entry.weight !== 0 && classifyBackendService(getBackendService(entry, namespace), serviceNames) === 'stable',
+    (entry) => entry.weight !== 0 && classifyBackend(getBackendService(entry, namespace), serviceNames) === 'stable',
   );
 };
 
@@ -117,10 +116,10 @@ const restoreZeroWeightOfOnlyBackend: NonNullable<RouteAdapter['restoreForm']> =
   const [firstBackend, ...others] = listBackendsByRole(rule, 'stable');
   if (firstBackend === undefined || others.length > 0 || listBackendsByRole(rule, 'foreign').length > 0) return null;
   return [
-    buildAddOperation(firstBackend.weightPointer, 0),
+    JsonPatch.add(firstBackend.weightPointer, 0),
     ...listBackendsByRole(rule, 'canary')
       .toReversed()
-      .map(({ pointer }) => buildRemoveOperation(pointer)),
+      .map(({ pointer }) => JsonPatch.remove(pointer)),
   ];
 };
 

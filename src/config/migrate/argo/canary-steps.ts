@@ -1,6 +1,6 @@
 // Converts the steps of a Rollout's canary strategy.
 
-import { convertHeaderMatcherToMatchInput, readHeaderMatcher, SINGLE_MATCH_NOTE } from '../header-match.ts';
+import { readHeaderMatcher, SINGLE_MATCH_NOTE, toMatchInput } from '../header-match.ts';
 import type { SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import { Row } from '../row.ts';
@@ -67,7 +67,7 @@ const convertHeaderRouteStep = (part: SourceField, router: string): Row => {
   const preview =
     otherMatches.length > 0
       ? null
-      : convertHeaderMatcherToMatchInput(match.text('headerName'), readHeaderMatcher(match.get('headerValue')), router);
+      : toMatchInput(match.text('headerName'), readHeaderMatcher(match.get('headerValue')), router);
   if (preview === null) return Row.manual(part, `Not converted. ${SINGLE_MATCH_NOTE}`);
   const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
   return Row.changed(part, text, { preview });

@@ -1,9 +1,5 @@
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import {
-  buildPrometheusHeadersRow,
-  convertPrometheusAddress,
-  convertSkipTlsVerification,
-} from '../metrics/connection.ts';
+import { buildHeadersRow, convertAddress, convertSkipTls } from '../metrics/connection.ts';
 import { convertPrometheusMetric } from '../metrics/prometheus.ts';
 import {
   buildSkippedMetricRow,
@@ -101,10 +97,10 @@ const hasChildFields = (field: SourceField): boolean => field.children().length 
 
 const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMetric): readonly Row[] => {
   const address = readMetricSetting(argoMetric, 'provider', 'prometheus', 'address');
-  const rows = [convertPrometheusAddress(provider.get('address'), address)];
+  const rows = [convertAddress(provider.get('address'), address)];
   const authentication = provider.get('authentication');
   for (const field of [provider.get('headers'), authentication.get('basicAuth')]) {
-    if (hasChildFields(field)) rows.push(buildPrometheusHeadersRow(field));
+    if (hasChildFields(field)) rows.push(buildHeadersRow(field));
   }
   const oauth2 = authentication.get('oauth2');
   if (hasChildFields(oauth2)) {
@@ -121,7 +117,7 @@ const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMe
       ['timeout', Row.unsupported, 'The request timeout is not configurable.'],
       ['rangeQuery', Row.changed, 'The action polls instant queries instead of running a range query.'],
     ]),
-    ...convertSkipTlsVerification(provider.get('insecure')),
+    ...convertSkipTls(provider.get('insecure')),
   );
   return rows;
 };

@@ -1,4 +1,4 @@
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
 import { convertAlertProvider } from '../alerts.ts';
 import type { CanaryIdentifiers } from '../metrics/version-selectors.ts';
 import { getRootField, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';

@@ -1,7 +1,7 @@
 // Finds the objects that must change to replace an Argo Rollout with a Deployment (the cutover), and the conditions
 // that make this unsafe.
-import { DEPLOYMENT, POD, SERVICE } from '../../../base/kube/objects/objects.ts';
-import { asStringMap, matchesLabelSelector } from '../../../base/kube/objects/selecting.ts';
+import { DEPLOYMENT, POD, SERVICE } from '../../../base/kube/objects.ts';
+import { asStringMap, matchesLabelSelector } from '../../../base/kube/selecting.ts';
 import { getArgoStrategyField, getRolloutDeploymentName } from '../argo/rollout.ts';
 import {
   formatSourceKindAndName,

@@ -1,10 +1,5 @@
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import { DEPLOYMENT } from '../../../base/kube/objects.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { formatSourceKindAndName, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import { isSourceOwnedBy } from '../read/sources.ts';
@@ -99,9 +94,7 @@ const buildStartDeploymentCommands = (state: ArgoCutoverState): readonly string[
   const commands = [`replicas=${formatKubectlGetSubstitution(rollout, 'status.replicas')}`];
   if (!hasWorkloadRef(rollout)) commands.push(...buildCreateDeploymentCommands(state));
   if (isScaledDownByArgo) {
-    commands.push(
-      ...buildPatchRolloutAndWaitCommands(rollout, buildAddOperation('/spec/workloadRef/scaleDown', 'never')),
-    );
+    commands.push(...buildPatchRolloutAndWaitCommands(rollout, JsonPatch.add('/spec/workloadRef/scaleDown', 'never')));
   }
   commands.push(
     ...findWorkloadAutoscalers(deployment, sources).map(buildPinAutoscalerCommand),
@@ -117,8 +110,8 @@ const buildRemoveSubsetHashLabelCommands = (destinationRule: SourceObject): read
     const labels = subset.get('labels');
     if (!labels.isSet(ROLLOUTS_HASH_LABEL)) continue;
     operations.push(
-      buildTestOperation(toFieldJsonPointer(subset.get('name')), subset.text('name')),
-      buildAddOperation(toFieldJsonPointer(labels), withoutRolloutsHashLabel(labels)),
+      JsonPatch.test(toFieldJsonPointer(subset.get('name')), subset.text('name')),
+      JsonPatch.add(toFieldJsonPointer(labels), withoutRolloutsHashLabel(labels)),
     );
   }
   if (operations.length === 0) return [];
@@ -135,7 +128,7 @@ const buildDetachRolloutCommands = ({
 }: ArgoCutoverState): readonly string[] => {
   const labels = getStableMetadataLabels(rollout);
   const strategy = { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} };
-  const commands = [...buildPatchRolloutAndWaitCommands(rollout, buildAddOperation('/spec/strategy', strategy))];
+  const commands = [...buildPatchRolloutAndWaitCommands(rollout, JsonPatch.add('/spec/strategy', strategy))];
   for (const service of services.filter(hasRolloutsHashSelector)) {
     commands.push(
       formatKubectlPatch(service, {
@@ -148,7 +141,7 @@ const buildDetachRolloutCommands = ({
   // garbage-collected when the Rollout is deleted.
   for (const { route } of routePatches) {
     if (!isSourceOwnedBy(route, rollout)) continue;
-    commands.push(formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')]));
+    commands.push(formatKubectlPatch(route, [JsonPatch.remove('/metadata/ownerReferences')]));
   }
   commands.push(...buildRoutePatchCommands(routePatches));
   if (destinationRule !== null) commands.push(...buildRemoveSubsetHashLabelCommands(destinationRule));

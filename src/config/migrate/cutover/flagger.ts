@@ -1,4 +1,4 @@
-import { DEPLOYMENT, SERVICE } from '../../../base/kube/objects/objects.ts';
+import { DEPLOYMENT, SERVICE } from '../../../base/kube/objects.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { getApexServiceName, getServiceNameAfterCutover } from '../flagger/provider.ts';
@@ -119,9 +119,7 @@ const buildServiceSelectorPatches = ({ target, primary, sources }: FlaggerCutove
   getSpecField(primary)
     .children('selector', 'matchLabels')
     .flatMap((label) => {
-      const selector = {
-        [label.key]: getSpecField(target).text('selector', 'matchLabels', label.key),
-      };
+      const selector = { [label.key]: getSpecField(target).text('selector', 'matchLabels', label.key) };
       return sources
         .filter(
           (source) =>

@@ -1,12 +1,5 @@
-import {
-  applyJsonPatch,
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  escapePointerSegment,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/objects/service-host.ts';
+import { applyJsonPatch, escapePointerSegment, JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/service-host.ts';
 import type { Json } from '../../../base/util/units.ts';
 import {
   formatSourceKindAndName,
@@ -58,15 +51,15 @@ const buildBackendPatchOperations = (
   const service = parseServiceHost(field.text(), backend.text('namespace') || (namespace ?? ''));
   if (service === null || service.namespace !== namespace) return [];
 
-  const guard = buildTestOperation(toFieldJsonPointer(field), field.text());
+  const guard = JsonPatch.test(toFieldJsonPointer(field), field.text());
   const isCanary =
     service.name === canary || (service.name === from && backend.text('destination', 'subset') === canarySubset);
   if (isCanary) {
     if (isSoleBackend || (backend.number('weight') ?? 0) > 0) return [];
-    return [guard, buildRemoveOperation(toFieldJsonPointer(backend))];
+    return [guard, JsonPatch.remove(toFieldJsonPointer(backend))];
   }
   if (service.name !== from || from === to) return [];
-  return [guard, buildAddOperation(toFieldJsonPointer(field), replaceServiceInHost(field.text(), to))];
+  return [guard, JsonPatch.add(toFieldJsonPointer(field), replaceServiceInHost(field.text(), to))];
 };
 
 /**

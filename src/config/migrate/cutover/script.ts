@@ -1,5 +1,5 @@
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects/objects.ts';
-import { describeManagingTool, findManagingTool } from '../../../base/kube/objects/owner.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects.ts';
+import { describeManagingTool, findManagingTool } from '../../../base/kube/owner.ts';
 import type { Result } from '../../../base/util/units.ts';
 import { formatSourceKindAndName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
 import { isSourceOfKind } from '../read/sources.ts';

@@ -1,10 +1,6 @@
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatDurationInput } from '../../text/durations.ts';
-import {
-  buildPrometheusHeadersRow,
-  convertPrometheusAddress,
-  convertSkipTlsVerification,
-} from '../metrics/connection.ts';
+import { buildHeadersRow, convertAddress, convertSkipTls } from '../metrics/connection.ts';
 import { convertPrometheusMetric } from '../metrics/prometheus.ts';
 import {
   buildSkippedMetricRow,
@@ -188,12 +184,10 @@ const buildThresholdMetric = (
 };
 
 const convertFlaggerPrometheusProvider = (provider: SourceField): readonly Row[] => [
-  convertPrometheusAddress(provider.get('address')),
-  ...[provider.get('secretRef'), provider.get('headers')]
-    .filter((field) => field.isSet())
-    .map(buildPrometheusHeadersRow),
+  convertAddress(provider.get('address')),
+  ...[provider.get('secretRef'), provider.get('headers')].filter((field) => field.isSet()).map(buildHeadersRow),
   ...applyFieldMappings(provider, [['type', Row.converted, '`prometheus`']]),
-  ...convertSkipTlsVerification(provider.get('insecureSkipVerify')),
+  ...convertSkipTls(provider.get('insecureSkipVerify')),
 ];
 
 const isPrometheusProvider = (provider: SourceField): boolean => ['', 'prometheus'].includes(provider.text('type'));
@@ -269,7 +263,7 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
   const usesMetricsServer = metrics.some((metric) => !metric.isSet('templateRef'));
   const hasTemplateAddress = customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
   if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {
-    rows.push(convertPrometheusAddress(spec.get('metricsServer'), server));
+    rows.push(convertAddress(spec.get('metricsServer'), server));
   } else {
     rows.push(...applyFieldMappings(spec, [['metricsServer', Row.converted, 'No metric uses it.']]));
   }

@@ -1,4 +1,4 @@
-import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
+import { DEPLOYMENT } from '../../../base/kube/objects.ts';
 import { getOwnValue } from '../../../base/util/shape.ts';
 import { getOwnProperty, getRootField, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import { isSourceOfKind, isSourceOwnedBy } from '../read/sources.ts';

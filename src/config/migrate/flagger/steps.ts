@@ -1,10 +1,5 @@
 import type { Ms } from '../../../base/util/units.ts';
-import {
-  convertHeaderMatcherToMatchInput,
-  isExactMatchInput,
-  readHeaderMatcher,
-  SINGLE_MATCH_NOTE,
-} from '../header-match.ts';
+import { isExactMatchInput, readHeaderMatcher, SINGLE_MATCH_NOTE, toMatchInput } from '../header-match.ts';
 import type { SourceField } from '../read/field.ts';
 import { applyFieldMappings, Row } from '../row.ts';
 import {
@@ -68,7 +63,7 @@ const convertMatchConditions = (match: SourceField, provider: string): readonly 
   const routings = match.items().map((condition) => {
     const [header, ...otherHeaders] = condition.children('headers');
     if (header === undefined || otherHeaders.length > 0 || condition.children().length > 1) return null;
-    return convertHeaderMatcherToMatchInput(header.key, readHeaderMatcher(header), provider);
+    return toMatchInput(header.key, readHeaderMatcher(header), provider);
   });
   const exactIndex = routings.findIndex((headerRouting) => headerRouting !== null && isExactMatchInput(headerRouting));
   const chosenIndex = exactIndex >= 0 ? exactIndex : routings.findIndex((headerRouting) => headerRouting !== null);

@@ -22,7 +22,7 @@ export const toRunnerReachableUrl = (address: string): string | null => {
   return `service://${namespace}/${service}${path.replace(/\/$/, '')}`;
 };
 
-export const convertPrometheusAddress = (field: SourceField, address: string = field.text()): Row => {
+export const convertAddress = (field: SourceField, address: string = field.text()): Row => {
   const prometheus = toRunnerReachableUrl(address);
   if (prometheus !== null) return Row.config(field, { prometheus });
   const why = /[@?]/.test(address)
@@ -32,7 +32,7 @@ export const convertPrometheusAddress = (field: SourceField, address: string = f
   return { ...Row.manual(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
 };
 
-export const buildPrometheusHeadersRow = (field: SourceField): Row => ({
+export const buildHeadersRow = (field: SourceField): Row => ({
   ...Row.manual(
     field,
     'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.',
@@ -44,7 +44,7 @@ export const buildPrometheusHeadersRow = (field: SourceField): Row => ({
  * Builds the migration report row for a setting that disables TLS verification for Prometheus. This action always
  * verifies certificates.
  */
-export const convertSkipTlsVerification = (field: SourceField): readonly Row[] => {
+export const convertSkipTls = (field: SourceField): readonly Row[] => {
   if (!field.isSet()) return [];
   if (!field.isTrue()) return [Row.converted(field, 'Disabled.')];
   return [Row.manual(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];

@@ -5,7 +5,7 @@ import { mergeConversionRowsIntoConfig } from '../print/merge-rows.ts';
 import type { SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import { type ConfigValues, Row } from '../row.ts';
-import { convertPrometheusAddress } from './connection.ts';
+import { convertAddress } from './connection.ts';
 import type { CanaryIdentifiers } from './version-selectors.ts';
 
 export type ThresholdRange = { readonly min?: number; readonly max?: number };
@@ -79,6 +79,6 @@ export const withFallbackMetricsPreset = (field: SourceField, rows: readonly Row
     'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
   const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
   const fallbackRows = [Row.manual(field, text, { metrics: [{ preset: 'auto' }] })];
-  if (!hasAddress) fallbackRows.push(convertPrometheusAddress(field, address));
+  if (!hasAddress) fallbackRows.push(convertAddress(field, address));
   return [...rows, ...fallbackRows.map(Row.remark)];
 };

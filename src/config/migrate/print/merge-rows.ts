@@ -25,11 +25,7 @@ export interface ValidatedRows {
 
 const getConversionRowSettings = (row: Row): ConfigValues => ({ ...row.config, ...row.inputs });
 
-const toManualStepRow = (row: Row, text: string): Row => ({
-  ...row,
-  ...Row.manual(row.field, text),
-  inputs: {},
-});
+const toManualStepRow = (row: Row, text: string): Row => ({ ...row, ...Row.manual(row.field, text), inputs: {} });
 
 /**
  * Keeps the first value of each setting, and reports later fields with a different value as manual steps. Flagger and

@@ -2,7 +2,7 @@ import { markdownTable } from 'markdown-table';
 import { createSecretFragmentRedactor } from '../../../base/util/redact.ts';
 import { SUMMARY_SIZE_LIMIT } from '../../../report/document.ts';
 import { toMarkdownCodeBlock, toMarkdownInlineCode } from '../../../report/escape.ts';
-import { inlineTextToMarkdown, messageToInlineText } from '../../../report/inline.ts';
+import { inlineMessage, toMarkdown } from '../../../report/inline.ts';
 import { findCredentialsInText } from '../../text/credentials.ts';
 import { renderCutoverScript } from '../cutover/script.ts';
 import type { ConversionStatus, Row } from '../row.ts';
@@ -21,7 +21,7 @@ const WITHOUT_CONTROLLER_NOTES = [
   'If the runner dies, the canary keeps its traffic until the watchdog, a sweep or the next run recovers it.',
 ];
 
-const toMarkdownProse = (message: string): string => inlineTextToMarkdown(messageToInlineText(message));
+const toMarkdownProse = (message: string): string => toMarkdown(inlineMessage(message));
 const formatBulletList = (lines: readonly string[]): string =>
   lines.map((line) => `- ${toMarkdownProse(line)}`).join('\n');
 const formatMarkdownTable = (rows: readonly (readonly string[])[]): string =>

@@ -1,13 +1,12 @@
 import {
-  createListRef,
   DEPLOYMENT,
   getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
   POD,
-  type ResourceKind,
   SCALED_OBJECT,
   SERVICE,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/objects.ts';
+import { createListRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import type { CallProblem, CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { getCanaryAnalysisField } from '../flagger/canary.ts';
 import type { MigrationSources } from '../translate.ts';

@@ -1,7 +1,8 @@
 import { listDocumentObjects } from '../../../base/kube/manifests/lists.ts';
 import { readSingleManifestDocument } from '../../../base/kube/manifests/read.ts';
 import { type DocumentText, splitManifestDocuments } from '../../../base/kube/manifests/split.ts';
-import { getApiGroup, type ResourceKind } from '../../../base/kube/objects/objects.ts';
+import { getApiGroup } from '../../../base/kube/objects.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ConfigFile } from '../../file.ts';

@@ -1,8 +1,8 @@
 // With `route: selector` the versions never have users at the same time. Stable is counted before the switch, and the
 // canary is compared with that baseline afterwards.
-import type { Evidence } from '../../../base/model/metric.ts';
+import type { Evidence, EvidenceStream, MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { EvidenceStream, MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { formatCount } from '../../../base/util/format.ts';

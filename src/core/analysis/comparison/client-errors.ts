@@ -1,16 +1,15 @@
 // Detects a version that returns 3xx, 4xx or a gRPC client error where stable succeeds. A bot that keeps its connection
 // to the canary looks the same, so a finding is rechecked before it causes a rollback.
 
-import type { StepResponses } from '../../../base/model/metric.ts';
+import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
-  listHttpRoutesInRequestCounts,
-  parseRouteCountKey,
+  listCountedRoutes,
+  parseCountKey,
   type RouteCounts,
-  sumMatchingRouteCounts,
+  sumMatchingCounts,
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
-import type { MetricState } from '../../../base/model/rollout.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
 import { CLIENT_ERRORS_KEY, countAllRequests, countSymptom, countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { selectCountedResponses } from './counted-requests.ts';
@@ -33,14 +32,14 @@ interface ClientErrorComparison extends ResponseComparison {
 const listClientErrorStatuses = (counts: RouteCounts): readonly string[] => [
   ...new Set(
     Object.keys(counts)
-      .map((key) => parseRouteCountKey(key)[0])
+      .map((key) => parseCountKey(key)[0])
       .filter(isClientError),
   ),
 ];
 
 /** Lists the tests: one for each route, one for each status, and one for all client errors together. */
 const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRoute: boolean): readonly Symptom[] => {
-  const routes = byRoute ? listHttpRoutesInRequestCounts(stable).filter((route) => route !== '') : [];
+  const routes = byRoute ? listCountedRoutes(stable).filter((route) => route !== '') : [];
   const statuses = new Set(listClientErrorStatuses(addRouteCounts([canary, stable])).map(toStatusGroup));
   const signal = 'client-errors';
   return [
@@ -77,7 +76,7 @@ const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: 
 
 const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string => {
   const countStatus = (status: string): number =>
-    sumMatchingRouteCounts(canary, (name, route) => name === status && (symptom.route ?? route) === route);
+    sumMatchingCounts(canary, (name, route) => name === status && (symptom.route ?? route) === route);
   const statuses = listClientErrorStatuses(canary).filter((status) =>
     [CLIENT_ERRORS_KEY, toStatusGroup(status)].includes(symptom.countName),
   );

@@ -1,14 +1,21 @@
 // Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
-import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
-import type { ComparisonState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type {
+  ComparisonState,
+  EvidenceStream,
+  MetricState,
+  OpenReading,
+  RecentReadings,
+  RequestCounts,
+} from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
-import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/alignment.ts';
-import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';
+import { sumScrapedCounts } from '../counting/counting.ts';
 import { getVersionUnderTest, NO_REQUEST_COUNTS } from '../counting/metric-state.ts';
 import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
@@ -55,7 +62,7 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
 export const withoutRecentScrapes = ({ recent, shareMeasurement: _unsaved, ...metric }: MetricState): MetricState => {
   const { uncovered = [] } = recent ?? {};
   const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
-    addPendingCounts(stream, metric.versionUnderTest, sumScrapedRequestsAndFailures(uncovered, index));
+    addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncovered, index));
   return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
 };
 
@@ -86,7 +93,7 @@ export const compareCanaryAndStableScrapes = (
   const open = [...before.openReadings, ...labelled.map((reading) => ({ ...reading, step }))];
   const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
-  if (rollout.phase === 'rolling-back' || isCountingMatchedUserTraffic(rollout) || isOneSided) {
+  if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
     return {
       ...addScrapePairsToEvidence(rollout, spec, state, pairs),
@@ -168,22 +175,21 @@ const addScrapePairsToEvidence = (
   const recentReference = (metric.recent?.readings[getOtherVersion(subject)] ?? []).filter(
     ({ to }) => to > getLastRecheckEnd(rollout),
   );
-  const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
-  const sumRecentReferenceCounts = (index: number): RequestCounts =>
-    sumScrapedRequestsAndFailures(recentReference, index);
+  const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchStep(rollout);
+  const sumRecentReferenceCounts = (index: number): RequestCounts => sumScrapedCounts(recentReference, index);
   const streams = metric.streams.map((stream, index) =>
     pairs.reduce((current, pair) => {
       const withSubjectCounts =
         pair.subject.failures.length === 0
           ? current
-          : addPendingCounts(current, subject, sumScrapedRequestsAndFailures([pair.subject], index));
+          : addPendingCounts(current, subject, sumScrapedCounts([pair.subject], index));
       const withBothCounts =
         pair.cautiousReference === null
           ? withSubjectCounts
           : addPendingCounts(
               withSubjectCounts,
               getOtherVersion(subject),
-              sumScrapedRequestsAndFailures([pair.cautiousReference], index),
+              sumScrapedCounts([pair.cautiousReference], index),
             );
       return isAnalysed
         ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step, sumRecentReferenceCounts(index))
@@ -238,12 +244,7 @@ const addPendingCountsToEvidence = (
   const referenceUpperLimit = isWithoutReference
     ? estimateIdleVersionFailureRatio(stream.total[getOtherVersion(subject)], recentReference, calibration.dispersion)
     : null;
-  const tick = {
-    step,
-    subject: subjectCounts,
-    reference: referenceCounts ?? NO_REQUEST_COUNTS,
-    referenceUpperLimit,
-  };
+  const tick = { step, subject: subjectCounts, reference: referenceCounts ?? NO_REQUEST_COUNTS, referenceUpperLimit };
   const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.bound);
   const evidence = isVersionWithoutUsers(rollout, spec, getOtherVersion(subject))
     ? compareWithStableBaseline(rescaledStream, tick, settings)

@@ -1,8 +1,8 @@
 // Detects a canary that stops responding at full load. An app never counts a request that hangs, and a router counts it
 // only when the client gives up. Until then, the only sign is that responses are missing.
-import type { StepTraffic } from '../../../base/model/metric.ts';
+import type { MetricState, MetricVerdict, StepTraffic } from '../../../base/model/metric.ts';
 import { REQUESTS_KEY } from '../../../base/model/readings.ts';
-import type { MetricState, MetricVerdict, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatNumber } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
@@ -27,7 +27,7 @@ const findLastStepTraffic = ({ stage }: Rollout, { traffic, isPartial }: MetricS
  * result only decides how long the stage waits. It is `unclear` until a loss of three quarters is ruled out.
  * Ruling out a smaller loss would cost many good releases another scrape.
  */
-export const assessFirstResponsesAtFullLoad = (
+export const assessFullLoad = (
   rollout: Rollout,
   metric: MetricState,
   since: Ms,

@@ -5,15 +5,15 @@ import {
   addRouteCounts,
   getRouteCount,
   LATENCY_SUM_KEY,
-  listHistogramBoundsInCounts,
-  listHttpRoutesInRequestCounts,
-  parseRouteCountKey,
+  listCountedBounds,
+  listCountedRoutes,
+  parseCountKey,
   REQUESTS_KEY,
   type RouteCounts,
   scaleRouteCounts,
-  sumCountsOverHttpRoutes,
-  toRouteCountKey,
-  toSlowRequestCountKey,
+  sumOverRoutes,
+  toCountKey,
+  toSlowCountKey,
 } from '../../../base/model/readings.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { ReadingPair } from '../counting/alignment.ts';
@@ -50,7 +50,7 @@ const WARM_HALF_LIFE_MS: Ms = 120_000;
 const MIN_WARM_REQUESTS_KEPT = 2_000;
 
 const decayWarmProfile = (warm: RouteCounts, elapsedMs: Ms): RouteCounts => {
-  const minFactor = MIN_WARM_REQUESTS_KEPT / sumCountsOverHttpRoutes(warm, REQUESTS_KEY);
+  const minFactor = MIN_WARM_REQUESTS_KEPT / sumOverRoutes(warm, REQUESTS_KEY);
   return minFactor >= 1 ? warm : scaleRouteCounts(warm, Math.max(minFactor, 0.5 ** (elapsedMs / WARM_HALF_LIFE_MS)));
 };
 
@@ -67,14 +67,12 @@ interface LatencyMoments {
  * is estimated in the same way.
  */
 const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMoments => {
-  const bounds = listHistogramBoundsInCounts(counts).filter(
-    (bound) => toRouteCountKey(toSlowRequestCountKey(bound), route) in counts,
-  );
+  const bounds = listCountedBounds(counts).filter((bound) => toCountKey(toSlowCountKey(bound), route) in counts);
   if (bounds.length === 0)
     return { sum: getRouteCount(counts, LATENCY_SUM_KEY, route), sumOfMidpoints: 0, sumOfSquares: 0 };
   const requestsAbove = [
     getRouteCount(counts, REQUESTS_KEY, route),
-    ...bounds.map((bound) => getRouteCount(counts, toSlowRequestCountKey(bound), route)),
+    ...bounds.map((bound) => getRouteCount(counts, toSlowCountKey(bound), route)),
   ];
   let [sumOfMidpoints, squares] = [0, 0];
   for (const [index, bound] of bounds.entries()) {
@@ -84,7 +82,7 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMome
     ];
     [sumOfMidpoints, squares] = [sumOfMidpoints + requests * middle, squares + requests * middle ** 2];
   }
-  const [overflowRequests, sum] = [requestsAbove.at(-1) ?? 0, counts[toRouteCountKey(LATENCY_SUM_KEY, route)]];
+  const [overflowRequests, sum] = [requestsAbove.at(-1) ?? 0, counts[toCountKey(LATENCY_SUM_KEY, route)]];
   // The last bucket has no upper bound, so its requests are assigned the remainder of the latency sum.
   const overflowLatency = Math.max(
     2 * (bounds.at(-1) ?? 0),
@@ -100,22 +98,20 @@ const estimateLatencyMoments = (counts: RouteCounts, route: string): LatencyMome
 
 const buildRouteLatencyProfile = (counts: RouteCounts, route: string): RouteCounts => {
   const { sum, sumOfMidpoints, sumOfSquares } = estimateLatencyMoments(counts, route);
-  const slowCounts = listHistogramBoundsInCounts(counts).map((bound) => [
-    toRouteCountKey(toSlowRequestCountKey(bound), ''),
-    getRouteCount(counts, toSlowRequestCountKey(bound), route),
+  const slowCounts = listCountedBounds(counts).map((bound) => [
+    toCountKey(toSlowCountKey(bound), ''),
+    getRouteCount(counts, toSlowCountKey(bound), route),
   ]);
   return {
-    [toRouteCountKey(LATENCY_SUM_KEY, route)]: sum,
-    [toRouteCountKey(VARIANCE_KEYS.sum, route)]: sumOfMidpoints,
-    [toRouteCountKey(VARIANCE_KEYS.squares, route)]: sumOfSquares,
+    [toCountKey(LATENCY_SUM_KEY, route)]: sum,
+    [toCountKey(VARIANCE_KEYS.sum, route)]: sumOfMidpoints,
+    [toCountKey(VARIANCE_KEYS.squares, route)]: sumOfSquares,
     ...Object.fromEntries(slowCounts),
   };
 };
 
 const mergeCountsOfAllRoutes = (counts: RouteCounts): RouteCounts =>
-  addRouteCounts(
-    Object.entries(counts).map(([key, count]) => ({ [toRouteCountKey(parseRouteCountKey(key)[0], '')]: count })),
-  );
+  addRouteCounts(Object.entries(counts).map(([key, count]) => ({ [toCountKey(parseCountKey(key)[0], '')]: count })));
 
 /**
  * Builds both versions' latency sums, route by route. A route that only one version has is ignored. If that affects
@@ -124,12 +120,12 @@ const mergeCountsOfAllRoutes = (counts: RouteCounts): RouteCounts =>
 const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts, history: RouteCounts): RouteCounts => {
   const findReferenceCounts = (route: string): RouteCounts | undefined =>
     [reference, history].find((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
-  const routes = listHttpRoutesInRequestCounts(subject).filter((route) => findReferenceCounts(route) !== undefined);
+  const routes = listCountedRoutes(subject).filter((route) => findReferenceCounts(route) !== undefined);
   const comparableRequests = routes.reduce((sum, route) => sum + getRouteCount(subject, REQUESTS_KEY, route), 0);
   const areRenamed =
-    2 * comparableRequests < sumCountsOverHttpRoutes(subject, REQUESTS_KEY) &&
-    sumCountsOverHttpRoutes(subject, REQUESTS_KEY) >= MIN_ROUTE_REQUESTS;
-  if (areRenamed && listHttpRoutesInRequestCounts(subject).some((route) => route !== ''))
+    2 * comparableRequests < sumOverRoutes(subject, REQUESTS_KEY) &&
+    sumOverRoutes(subject, REQUESTS_KEY) >= MIN_ROUTE_REQUESTS;
+  if (areRenamed && listCountedRoutes(subject).some((route) => route !== ''))
     return buildPairedLatencyProfile(
       mergeCountsOfAllRoutes(subject),
       mergeCountsOfAllRoutes(reference),
@@ -147,8 +143,8 @@ const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts,
       );
       return [
         {
-          [toRouteCountKey(REQUESTS_KEY, route)]: subjectRequests,
-          [toRouteCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: subjectRequests ** 2 / referenceRequests,
+          [toCountKey(REQUESTS_KEY, route)]: subjectRequests,
+          [toCountKey(REFERENCE_VARIANCE_WEIGHT_KEY, route)]: subjectRequests ** 2 / referenceRequests,
         },
         buildRouteLatencyProfile(subject, route),
         Object.fromEntries(scaledEntries.map(([key, count]) => [toReferenceVersionCountKey(key), count])),
@@ -206,7 +202,7 @@ const MEAN_LOG_ODDS_KEY = 'log-odds';
  */
 const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): RouteCounts => {
   const logOdds: Record<string, number> = {};
-  for (const route of listHttpRoutesInRequestCounts(profile)) {
+  for (const route of listCountedRoutes(profile)) {
     const requests = getRouteCount(profile, REQUESTS_KEY, route);
     const referenceMean = Math.max(
       getRouteCount(profile, toReferenceVersionCountKey(LATENCY_SUM_KEY), route) / requests,
@@ -215,7 +211,7 @@ const scoreMeanLatencyByRoute = (profile: RouteCounts, history: RouteCounts): Ro
     if (requests < 1 || !(referenceMean > 0)) continue;
     const ratio = getRouteCount(profile, LATENCY_SUM_KEY, route) / requests / (MEAN_TEST.tolerance * referenceMean);
     const factor = 1 - MEAN_TEST.stake + MEAN_TEST.stake * Math.min(MEAN_TEST.maxRatio, ratio);
-    logOdds[toRouteCountKey(MEAN_LOG_ODDS_KEY, route)] = Math.log(factor);
+    logOdds[toCountKey(MEAN_LOG_ODDS_KEY, route)] = Math.log(factor);
   }
   return logOdds;
 };

@@ -83,7 +83,7 @@ export const INITIAL_LOAD_STATE: LoadState = {
 };
 
 /** Describes why a response counts as failed, or returns null if it succeeded. The response body is never quoted. */
-export const describeLoadResponseError = (
+export const describeLoadError = (
   { status, timeoutMs }: PlannedRequest,
   response: LoadResult['response'],
 ): string | null => {
@@ -152,7 +152,7 @@ const updateLoadRequestState = (
   results: readonly LoadResult[],
   options: LoadAnalysisOptions,
 ): RequestState => {
-  const describeFailure = ({ response }: LoadResult): string | null => describeLoadResponseError(request, response);
+  const describeFailure = ({ response }: LoadResult): string | null => describeLoadError(request, response);
   const isFailure = (result: LoadResult): boolean => describeFailure(result) !== null;
   const successes = results.filter((result) => !isFailure(result));
   const stableSuccesses = successes.filter(({ version }) => version === 'stable');
@@ -237,7 +237,7 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
   const { load, analysis } = options;
   const describeFailure = ({ request, response }: LoadResult): string | null => {
     const plannedRequest = load.requests[request];
-    return plannedRequest === undefined ? 'an unknown request' : describeLoadResponseError(plannedRequest, response);
+    return plannedRequest === undefined ? 'an unknown request' : describeLoadError(plannedRequest, response);
   };
   const [first] = round.results;
   if (first === undefined) return { ...state, problem: round.problem ?? state.problem };

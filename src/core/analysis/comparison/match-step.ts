@@ -1,5 +1,5 @@
+import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../../base/model/rollout.ts';
 import { computeFailureRatio } from './evidence.ts';
 import { formatFailureRates } from './verdict-text.ts';
 

@@ -1,12 +1,14 @@
 // Collects everything that the verdict of a counter metric depends on.
+
+import type { MetricState } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
   getRouteCount,
-  listHttpRoutesInRequestCounts,
+  listCountedRoutes,
   REQUESTS_KEY,
   type RouteCounts,
 } from '../../../base/model/readings.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isLowTrafficStep } from '../counting/low-traffic.ts';
 import { assessSymptom } from '../recheck/doubt.ts';
@@ -51,7 +53,7 @@ const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, numbe
   const canary = addRouteCounts(responses.map((step) => step.canary));
   const stable = addRouteCounts(responses.map((step) => step.stable));
   const shares = new Map<string, number>();
-  for (const route of listHttpRoutesInRequestCounts(canary)) {
+  for (const route of listCountedRoutes(canary)) {
     const toRate = (counts: RouteCounts) => ({
       events: countUnsuccessfulResponses(counts, route),
       exposure: getRouteCount(counts, REQUESTS_KEY, route),

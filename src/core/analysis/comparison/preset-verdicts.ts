@@ -1,8 +1,9 @@
 // Applies a preset's checks that do not compare the versions statistically: a canary without users or successes, and a
 // service that got worse on both versions.
 
+import type { MetricState, MetricVerdict, RequestCounts } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
-import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../../../base/model/signals.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { wereClientsSplitForStep } from '../../../base/model/sticky-round.ts';
@@ -141,7 +142,7 @@ const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held'
  * Combines the verdict on error rate or latency with the preset's additional checks. Those checks can only make the
  * verdict worse.
  */
-export const applyPresetChecksToVerdict = (
+export const applyPresetChecks = (
   rollout: Rollout,
   spec: EvidenceSpec,
   metric: MetricState,

@@ -1,8 +1,8 @@
 // Records both versions' responses by step, route and status, and computes the evidence for any subset of them.
 
-import type { Evidence, StepResponses } from '../../../base/model/metric.ts';
+import type { Evidence, RequestCounts, StepResponses } from '../../../base/model/metric.ts';
 import { addRouteCounts, type RouteCounts } from '../../../base/model/readings.ts';
-import type { RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 import type { ReadingPair } from '../counting/alignment.ts';
 import { computeEvidenceScore, type EvidenceSettings, NO_EVIDENCE, updateEvidence } from './evidence.ts';

@@ -1,14 +1,13 @@
 // Compares the error rate of each route, because the overall rate hides a broken route with little traffic.
-import type { RequestCounts, StepResponses } from '../../../base/model/metric.ts';
+import type { MetricState, RequestCounts, StepResponses } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
   getRouteCount,
-  listHttpRoutesInRequestCounts,
+  listCountedRoutes,
   REQUESTS_KEY,
   type RouteCounts,
 } from '../../../base/model/readings.ts';
-import type { MetricState } from '../../../base/model/rollout.ts';
 import { selectCountedResponses } from './counted-requests.ts';
 import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
@@ -59,7 +58,7 @@ export interface RouteComparison extends ResponseComparison {
  * multiple tests. Returns null if the canary served fewer than two routes.
  */
 export const findWorstRoute = (steps: readonly StepResponses[], dispersion: number): RouteComparison | null => {
-  const routes = listHttpRoutesInRequestCounts(addRouteCounts(steps.map(({ canary }) => canary)));
+  const routes = listCountedRoutes(addRouteCounts(steps.map(({ canary }) => canary)));
   const comparisons = routes.map((route) => {
     const selectCounts = (counts: RouteCounts): RequestCounts => countRouteRequests(counts, route);
     const comparison = compareResponseCounts(steps, selectCounts, { dispersion, tolerance: ROUTE_TOLERANCE });

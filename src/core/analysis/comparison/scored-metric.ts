@@ -1,10 +1,9 @@
 // The types that the scoring of a metric and the wording of its verdict share.
 
-import type { EvidenceStart } from '../../../base/model/metric.ts';
+import type { EvidenceStart, EvidenceStream, MetricState } from '../../../base/model/metric.ts';
 import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
-import type { EvidenceStream, MetricState } from '../../../base/model/rollout.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import type { EvidenceSettings } from './evidence.ts';

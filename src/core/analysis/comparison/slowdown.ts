@@ -5,12 +5,12 @@ import type { LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts
 import {
   getRouteCount,
   LATENCY_SUM_KEY,
-  listHistogramBoundsInCounts,
-  listHttpRoutesInRequestCounts,
+  listCountedBounds,
+  listCountedRoutes,
   REQUESTS_KEY,
   type RouteCounts,
-  sumCountsOverHttpRoutes,
-  toSlowRequestCountKey,
+  sumOverRoutes,
+  toSlowCountKey,
 } from '../../../base/model/readings.ts';
 import { computeKlDivergence } from './evidence.ts';
 import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEYS } from './latency-profiles.ts';
@@ -137,7 +137,7 @@ const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLa
 };
 
 const listRouteMeanLatencies = (profile: RouteCounts): readonly MeanLatencyComparison[] =>
-  listHttpRoutesInRequestCounts(profile)
+  listCountedRoutes(profile)
     .map((route) => compareRouteMeanLatency(profile, route))
     .filter(({ requests }) => requests > 0);
 
@@ -164,7 +164,7 @@ const hasSlowedUnrepairedRequests = (
   { repairedShares, minUnrepairedScore }: SlowdownThreshold,
 ): boolean =>
   listReferenceLatencyBounds(profile).some((bound) => {
-    const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+    const slowRequests = getRouteCount(profile, toSlowCountKey(bound), '');
     const allowed = 1.2 * countReferenceMisses(profile, bound, repairedShares) + 1;
     return scorePoissonExcess(slowRequests, allowed) > minUnrepairedScore;
   });
@@ -211,10 +211,10 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
  */
 const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
   const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
-  const requests = sumCountsOverHttpRoutes(profile, REQUESTS_KEY);
+  const requests = sumOverRoutes(profile, REQUESTS_KEY);
   const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests);
   const isSlower = (bound: number): boolean => {
-    const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+    const slowRequests = getRouteCount(profile, toSlowCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
       const isApart = bound >= factor * lower && bound - lower >= minIncrease;
       const expected = countReferenceMisses(profile, lower, repairedShares);
@@ -225,7 +225,7 @@ const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThresh
       return !needsSignificance || logOdds >= SIGNIFICANCE_LIMITS.tail;
     });
   };
-  return listHistogramBoundsInCounts(profile).some(isSlower) ? { kind: 'tail' } : null;
+  return listCountedBounds(profile).some(isSlower) ? { kind: 'tail' } : null;
 };
 
 /**
@@ -233,7 +233,7 @@ const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThresh
  * these are the ones that it fails and the version under test does not.
  */
 const countReferenceMisses = (profile: RouteCounts, bound: number, repairedShares: RepairedShares): number => {
-  let misses = getRouteCount(profile, toReferenceVersionCountKey(toSlowRequestCountKey(bound)), '');
+  let misses = getRouteCount(profile, toReferenceVersionCountKey(toSlowCountKey(bound)), '');
   for (const [route, share] of repairedShares) misses += share * getRouteCount(profile, REQUESTS_KEY, route);
   return misses;
 };
@@ -243,7 +243,7 @@ const findSlowdownAboveBound = (
   bound: number,
   { needsSignificance, repairedShares }: SlowdownThreshold,
 ): Slowdown | null => {
-  const slowRequests = getRouteCount(profile, toSlowRequestCountKey(bound), '');
+  const slowRequests = getRouteCount(profile, toSlowCountKey(bound), '');
   const expected = countReferenceMisses(profile, bound, repairedShares);
   const minScore = needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0;
   return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > minScore ? { kind: 'tail' } : null;
@@ -345,6 +345,6 @@ export const classifySlowdown = (
     findRelevantSlowdown(recent, suspected) ??
     (looksSlow(recent) ? findRelevantSlowdown(afterShortWarmUp, suspected) : null);
   if (slowdown === null) return { kind: 'none' };
-  const wasFastWhenWarm = sumCountsOverHttpRoutes(afterLongWarmUp, REQUESTS_KEY) >= 100 && !looksSlow(afterLongWarmUp);
+  const wasFastWhenWarm = sumOverRoutes(afterLongWarmUp, REQUESTS_KEY) >= 100 && !looksSlow(afterLongWarmUp);
   return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
 };

@@ -2,11 +2,11 @@
 // no failures, only fewer requests than its weight should send it. Traffic that bypasses the route also lowers the
 // canary's share, but only hanging requests are missing from the service's total.
 
-import type { StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
+import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { REQUESTS_KEY } from '../../../base/model/readings.ts';
 import type { Doubt } from '../../../base/model/recheck.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatCount, formatRatio } from '../../../base/util/format.ts';
@@ -41,7 +41,7 @@ const estimateExpectedCanaryRequests = ({ stable, weight }: WeightedStepTraffic)
   (stable * weight) / (1 - weight);
 
 /** Returns the requests that the canary served, and the number that its weights should have sent it. */
-export const countServedAndExpectedRequests = (
+export const countExpectedRequests = (
   traffic: TrafficCounts,
   plan: Pick<Plan, 'steps'>,
 ): { readonly answered: number; readonly due: number } => {
@@ -69,7 +69,7 @@ export const findCanaryIdlePeriod = (
   { probes }: Signals,
 ): CanaryIdlePeriod | null => {
   const { silence, steps } = traffic;
-  const { answered, due: totalExpected } = countServedAndExpectedRequests(traffic, plan);
+  const { answered, due: totalExpected } = countExpectedRequests(traffic, plan);
   const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
   const expectedRequests =
     silence.expectedRequests *

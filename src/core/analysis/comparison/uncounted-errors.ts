@@ -1,10 +1,10 @@
 // Catches a broken canary whose errors the metric's `failures` selector misses. That selector may name a metric that is
 // not exported, or leave out a status. The 5xx responses among the `requests` series still reveal those errors.
 
-import type { UncountedErrors } from '../../../base/model/metric.ts';
+import type { MetricState, MetricVerdict, RequestCounts, UncountedErrors } from '../../../base/model/metric.ts';
 import type { CountedSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
-import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { listExpressionSelectors, parsePromql, type SelectorExpression } from '../../../base/promql/expression.ts';
 import { classifyStatusMatcher, isServerError } from '../../../base/promql/statuses.ts';
@@ -144,7 +144,7 @@ const computeIncreaseSince = (
 };
 
 /** Combines the metric's own verdict with the uncounted 5xx responses, which can only make it worse. */
-export const applyUncountedErrorsToVerdict = (
+export const applyUncountedErrors = (
   { plan, analysis }: Rollout,
   spec: MetricSpec,
   { uncountedErrors, total, versionUnderTest }: MetricState,

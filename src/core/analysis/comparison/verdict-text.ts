@@ -1,7 +1,14 @@
-import type { CountsByVersion, Evidence, EvidenceStart } from '../../../base/model/metric.ts';
+import type {
+  CountsByVersion,
+  Evidence,
+  EvidenceStart,
+  EvidenceStream,
+  MetricState,
+  MetricVerdict,
+  RequestCounts,
+} from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
-import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../../base/model/rollout.ts';
 import {
   formatCount,
   formatDuration,

@@ -1,8 +1,7 @@
-import type { Evidence } from '../../../base/model/metric.ts';
+import type { Evidence, EvidenceStream, MetricVerdict } from '../../../base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import { LATENCY_SUM_KEY } from '../../../base/model/readings.ts';
 import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
-import type { EvidenceStream, MetricVerdict } from '../../../base/model/rollout.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { toStreamCountName } from '../recheck/symptom.ts';
 import { findEvidenceWithoutBurstAllowance } from '../service/dispersion-learning.ts';

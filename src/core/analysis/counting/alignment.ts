@@ -8,11 +8,11 @@ import type { OpenReading } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
-  parseRouteCountKey,
+  parseCountKey,
   REQUESTS_KEY,
   type RouteCounts,
   type ScrapeReading,
-  toRouteCountKey,
+  toCountKey,
 } from '../../../base/model/readings.ts';
 import { isClientError } from '../../../base/promql/statuses.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -129,12 +129,9 @@ const prorateScrapeIntervalCounts = (
   };
   const counts: RouteCounts = Object.fromEntries(
     Object.entries(reading.counts).map(([key, count]) => {
-      const [countName, route] = parseRouteCountKey(key);
+      const [countName, route] = parseCountKey(key);
       if (countName !== FAILED_KEY && !isClientError(countName)) return [key, share * count * timeFraction];
-      return [
-        key,
-        prorateFailures(count, previous?.counts[key], reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0),
-      ];
+      return [key, prorateFailures(count, previous?.counts[key], reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0)];
     }),
   );
   const failures = reading.failures.map((count, index) =>

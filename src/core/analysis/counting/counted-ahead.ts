@@ -1,12 +1,12 @@
 // A direct scrape is ahead of Prometheus. A job that resumes a rollout starts from Prometheus's last point before the
 // gap, and would count the requests between that point and the last direct scrape a second time.
 
-import type { MetricState, RequestCounts } from '../../../base/model/rollout.ts';
+import type { MetricState, RequestCounts } from '../../../base/model/metric.ts';
 import type { Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type Cursors, getPodFirstSeenTime, type Increment, isValidCounterValue, sumIncrements } from './increments.ts';
 import { mapSampleSeries } from './new-series.ts';
-import { type CounterSample, groupSeriesByCounterType } from './scrape-counts.ts';
+import { type CounterSample, groupSeriesByRole } from './scrape-counts.ts';
 
 /** The saved state must fit into a ConfigMap, however many pods stable has. */
 const MAX_SAVED_PODS = 200;
@@ -50,7 +50,7 @@ const listRemainingFractions = (increments: readonly Increment[], overlap: numbe
 };
 
 interface PollIncrements {
-  /** The increments of each series group, in the order of `groupSeriesByCounterType`. */
+  /** The increments of each series group, in the order of `groupSeriesByRole`. */
   readonly increments: readonly (readonly Increment[])[];
   readonly cursors: Cursors;
 }
@@ -65,7 +65,7 @@ export const withoutRequestsCountedAhead = (
   poll: PollIncrements,
 ): PollIncrements & Pick<MetricState, 'directScrapeSums'> => {
   if (metric.directScrapeSums === undefined && sample.hasDirectScrape !== true) return poll;
-  const groups = groupSeriesByCounterType(sample);
+  const groups = groupSeriesByRole(sample);
   const seriesByPod = groups.map(({ series }) => Map.groupBy(series, ({ pod }) => pod));
   const incrementsByPod = poll.increments.map((increments) => Map.groupBy(increments, ({ pod }) => pod));
   const cursors = { ...poll.cursors };

@@ -1,5 +1,6 @@
+import type { MetricState, RequestCounts, SuspectedCounterReset } from '../../../base/model/metric.ts';
+import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
-import type { MetricState, RequestCounts, SuspectedCounterReset, VersionStatus } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Signals } from '../../../base/model/signals.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -23,12 +24,7 @@ import {
 } from './increments.ts';
 import type { NewSeriesOptions } from './new-series.ts';
 import { type SmokeTestRequests, withoutProbeRequests } from './probes.ts';
-import {
-  type CounterSample,
-  groupSeriesByCounterType,
-  mergeIncrementsByScrape,
-  type SeriesGroup,
-} from './scrape-counts.ts';
+import { type CounterSample, groupSeriesByRole, mergeIncrementsByScrape, type SeriesGroup } from './scrape-counts.ts';
 import type { StableUpdateWindow } from './stable-update.ts';
 
 /** One version's counts from a single poll. */
@@ -110,7 +106,7 @@ export const countVersionRequests = (
 ): PollCounts => {
   const { version, since, stepSince = since, analysedSince = since, bounds, signals } = options;
   const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, since);
-  const groups = groupSeriesByCounterType(sample);
+  const groups = groupSeriesByRole(sample);
   const decreases = classifyCounterDecreases(metric, groups, options);
   const extracted = extractIncrementsOfAllSeries(
     metric.cursors,
@@ -135,7 +131,7 @@ export const countVersionRequests = (
     userTraffic.cursors,
     options,
   );
-  const totalCounts = sumScrapedRequestsAndFailures(readings);
+  const totalCounts = sumScrapedCounts(readings);
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
   // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
   // left out if they may come from the `load` input's generated requests.
@@ -151,7 +147,7 @@ export const countVersionRequests = (
       (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
     ),
     routes: converted.routes,
-    step: sumScrapedRequestsAndFailures(readings.filter(({ to }) => to > stepSince)),
+    step: sumScrapedCounts(readings.filter(({ to }) => to > stepSince)),
     totals:
       signals === undefined && generatedRequests === undefined
         ? addRequestCounts(totalCounts, firstScrapeCounts)
@@ -175,7 +171,7 @@ export const countVersionRequests = (
 export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: ReadonlyMap<string, Ms>): Cursors => {
   if (ends.size === 0 || (sample.kind !== 'counters' && sample.kind !== 'buckets')) return cursors;
   const remaining = { ...cursors };
-  for (const { role, series } of groupSeriesByCounterType(sample)) {
+  for (const { role, series } of groupSeriesByRole(sample)) {
     for (const { id } of series) {
       const key = `${role}|${sample.version}|${id}`;
       const end = ends.get(role === 'buckets' ? id.slice(id.indexOf(' ') + 1) : id);
@@ -189,7 +185,7 @@ export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: Read
  * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
  * histogram bound.
  */
-export const sumScrapedRequestsAndFailures = (
+export const sumScrapedCounts = (
   readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
   stream = 0,
 ): RequestCounts => ({
@@ -387,7 +383,7 @@ const recordContainerInstanceAfterReset = (
  * pod's counters are first read, each poll overwrites its entry with the newest instance. After that, this function
  * leaves the entry alone.
  */
-export const recordObservedContainerInstances = (
+export const recordContainers = (
   metric: MetricState,
   version: VersionRole,
   restartFingerprints: VersionStatus['restartFingerprints'],

@@ -1,5 +1,6 @@
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 
 /** The interval at which pods are scraped directly, in addition to the metrics provider's scrapes. */

@@ -2,8 +2,9 @@
 // releases the router may keep counting, or delete the series and start them again at 0. Prometheus returns the old
 // points either way.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { forgetDeletedSeries } from './counting.ts';

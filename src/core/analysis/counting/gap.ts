@@ -1,7 +1,8 @@
 // Tracks the requests that were served while no job ran the rollout, until the metrics provider has reported them.
 
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { getStageProperties } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';

@@ -5,11 +5,11 @@ import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { GeneratedRequest } from '../../../base/model/load.ts';
 import {
   FAILED_KEY,
-  listHttpRoutesInRequestCounts,
-  parseRouteCountKey,
+  listCountedRoutes,
+  parseCountKey,
   REQUESTS_KEY,
   type ScrapeReading,
-  toRouteCountKey,
+  toCountKey,
 } from '../../../base/model/readings.ts';
 import type { Series } from '../../../base/model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
@@ -70,8 +70,8 @@ const matchesRouteTemplate = (route: string, path: string): boolean => {
 };
 
 const listRoutesForPath = ({ counts }: ScrapeReading, path: string): readonly string[] => {
-  const routes = listHttpRoutesInRequestCounts(counts).toSorted(
-    (a, b) => (counts[toRouteCountKey(REQUESTS_KEY, b)] ?? 0) - (counts[toRouteCountKey(REQUESTS_KEY, a)] ?? 0),
+  const routes = listCountedRoutes(counts).toSorted(
+    (a, b) => (counts[toCountKey(REQUESTS_KEY, b)] ?? 0) - (counts[toCountKey(REQUESTS_KEY, a)] ?? 0),
   );
   const matchingRoutes = routes.includes(path) ? [path] : routes.filter((route) => matchesRouteTemplate(route, path));
   return matchingRoutes.length > 0 ? matchingRoutes : routes;
@@ -84,15 +84,15 @@ const subtractGeneratedRequestsFromCounters = (
   status: number,
 ): ScrapeReading => {
   const counts = { ...reading.counts };
-  const getCount = (countName: string): number => counts[toRouteCountKey(countName, route)] ?? 0;
-  const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseRouteCountKey(key)[0]));
+  const getCount = (countName: string): number => counts[toCountKey(countName, route)] ?? 0;
+  const hasStatuses = Object.keys(counts).some((key) => isHttpStatusOrZero(parseCountKey(key)[0]));
   const label = [String(status), `${String(status)[0]}xx`].find((countName) => getCount(countName) > 0);
   const unlabelled = status >= 500 ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
   const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? getCount(label ?? '') : unlabelled));
   const failures = status >= 500 ? Math.min(amount, getCount(FAILED_KEY)) : 0;
-  counts[toRouteCountKey(REQUESTS_KEY, route)] = getCount(REQUESTS_KEY) - amount;
-  if (label !== undefined) counts[toRouteCountKey(label, route)] = getCount(label) - amount;
-  if (failures > 0) counts[toRouteCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
+  counts[toCountKey(REQUESTS_KEY, route)] = getCount(REQUESTS_KEY) - amount;
+  if (label !== undefined) counts[toCountKey(label, route)] = getCount(label) - amount;
+  if (failures > 0) counts[toCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
   return {
     ...reading,
     requests: reading.requests - amount,
@@ -110,12 +110,12 @@ const subtractGeneratedRequestsFromHistogram = (
   maxRequests: number,
   route: string,
 ): ScrapeReading => {
-  const routeRequests = reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0;
+  const routeRequests = reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0;
   const amount = Math.min(maxRequests, routeRequests);
   if (amount <= 0) return reading;
   const counts = Object.entries(reading.counts).map(([key, count]) => [
     key,
-    parseRouteCountKey(key)[1] === route ? (count * (routeRequests - amount)) / routeRequests : count,
+    parseCountKey(key)[1] === route ? (count * (routeRequests - amount)) / routeRequests : count,
   ]);
   const requests = reading.requests - amount;
   const failures = reading.failures.map((count) => (count * requests) / reading.requests);

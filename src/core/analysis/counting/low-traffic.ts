@@ -1,6 +1,7 @@
 // Recognises steps with too little traffic for `min-requests`. Most services have them at their first weights.
 
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';
 import { getMetricCalibration } from '../comparison/verdict.ts';

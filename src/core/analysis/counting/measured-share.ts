@@ -6,7 +6,9 @@
 // The cluster is polled only every few seconds. If a poll finds that the pods or the route have changed, the scrapes
 // since the previous poll are discarded.
 
-import type { MetricState, Observation, Rollout } from '../../../base/model/rollout.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Observation } from '../../../base/model/observation.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { PodRequestTally, ShareMeasurement, SharePeriod } from '../../../base/model/share.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, type VersionRole } from '../../../base/util/units.ts';

@@ -1,6 +1,6 @@
-import type { PendingShareCounts } from '../../../base/model/metric.ts';
+import type { EvidenceStream, MetricState, PendingShareCounts, RequestCounts } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { EvidenceStream, MetricState, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { NO_EVIDENCE } from '../comparison/evidence.ts';
@@ -62,7 +62,7 @@ const resetSequentialTestEvidence = ({ bound, total, overdispersion }: EvidenceS
  * Lists the latency bounds at which a metric is tested. An error metric has the single entry null, and so has a
  * latency metric without buckets, whose means are compared. A threshold metric has none.
  */
-export const listAnalysedLatencyBounds = (
+export const listAnalysedBounds = (
   spec: MetricSpec,
   analysis: Rollout['plan']['analysis'],
 ): readonly (number | null)[] => {

@@ -2,7 +2,8 @@
 // Prometheus after its canary is gone. Names cannot tell old series from new ones. A router's series is named after the
 // Service, and an earlier canary with the same image has the same pod name prefix.
 
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import type { Signals } from '../../../base/model/signals.ts';

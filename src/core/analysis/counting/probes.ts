@@ -4,10 +4,10 @@
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import {
   FAILED_KEY,
-  parseRouteCountKey,
+  parseCountKey,
   REQUESTS_KEY,
   type ScrapeReading,
-  toRouteCountKey,
+  toCountKey,
 } from '../../../base/model/readings.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { getHttpStatusClass, isResponseStatus } from '../../../base/promql/statuses.ts';
@@ -45,7 +45,7 @@ const subtractRequestsFromScrapeCounts = (
   route: string | null,
   status: string | null,
 ): ScrapeReading => {
-  const hasStatuses = Object.keys(reading.counts).some((key) => isResponseStatus(parseRouteCountKey(key)[0]));
+  const hasStatuses = Object.keys(reading.counts).some((key) => isResponseStatus(parseCountKey(key)[0]));
   const matchesStatus = (countName: string): boolean => {
     if (!hasStatuses) return status === null && countName === REQUESTS_KEY;
     return status === null
@@ -55,27 +55,26 @@ const subtractRequestsFromScrapeCounts = (
   const counts = { ...reading.counts };
   let [remaining, removedFailures] = [maxRequests, 0];
   for (const [key, count] of Object.entries(counts).sort(([, a], [, b]) => b - a)) {
-    const [countName, countRoute] = parseRouteCountKey(key);
+    const [countName, countRoute] = parseCountKey(key);
     if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
     // Without statuses, the request count includes the failed requests, which must not be removed.
     const amount = Math.max(
       0,
-      Math.min(remaining, count - (hasStatuses ? 0 : (counts[toRouteCountKey(FAILED_KEY, countRoute)] ?? 0))),
+      Math.min(remaining, count - (hasStatuses ? 0 : (counts[toCountKey(FAILED_KEY, countRoute)] ?? 0))),
     );
     const failures =
-      getHttpStatusClass(countName) === 5 ? Math.min(amount, counts[toRouteCountKey(FAILED_KEY, countRoute)] ?? 0) : 0;
-    for (const countKey of new Set([key, toRouteCountKey(REQUESTS_KEY, countRoute)]))
+      getHttpStatusClass(countName) === 5 ? Math.min(amount, counts[toCountKey(FAILED_KEY, countRoute)] ?? 0) : 0;
+    for (const countKey of new Set([key, toCountKey(REQUESTS_KEY, countRoute)]))
       counts[countKey] = (counts[countKey] ?? 0) - amount;
     if (failures > 0)
-      counts[toRouteCountKey(FAILED_KEY, countRoute)] =
-        (counts[toRouteCountKey(FAILED_KEY, countRoute)] ?? 0) - failures;
+      counts[toCountKey(FAILED_KEY, countRoute)] = (counts[toCountKey(FAILED_KEY, countRoute)] ?? 0) - failures;
     [remaining, removedFailures] = [remaining - amount, removedFailures + failures];
   }
   const requests = reading.requests - (maxRequests - remaining);
   // A histogram does not show how long the probes took. They count as its fastest requests, which may be slow too.
   for (const [key, count] of Object.entries(counts)) {
     if (key.startsWith('>'))
-      counts[key] = Math.min(count, counts[toRouteCountKey(REQUESTS_KEY, parseRouteCountKey(key)[1])] ?? 0);
+      counts[key] = Math.min(count, counts[toCountKey(REQUESTS_KEY, parseCountKey(key)[1])] ?? 0);
   }
   const isHistogram = Object.keys(counts).some((key) => key.startsWith('>'));
   const failures = reading.failures.map((count) => (isHistogram ? Math.min(count, requests) : count - removedFailures));
@@ -110,7 +109,7 @@ const dropDisprovedProbes = (
   for (const { route, intervalMs, isStartup, isInferred } of probes) {
     if (isInferred !== true || isStartup) continue;
     const requests =
-      route === null ? reading.requests - perScrape : (reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0);
+      route === null ? reading.requests - perScrape : (reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0);
     const key = `heard|${pod}|${route}`;
     const heardAt = memory[key]?.[0];
     if (requests > 0) memory[key] = [reading.to, 0];
@@ -189,7 +188,7 @@ const subtractSmokeTestRequests = (
     const route = path.replace(/\?.*/, '');
     const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
     if (!isPending || (routeLabels.length > 0 && isProbeRoute(route))) continue;
-    const hasRouteCounts = toRouteCountKey(REQUESTS_KEY, route) in reading.counts;
+    const hasRouteCounts = toCountKey(REQUESTS_KEY, route) in reading.counts;
     const next = subtractRequestsFromScrapeCounts(
       rest,
       1,

@@ -6,8 +6,8 @@ import {
   LATENCY_SUM_KEY,
   REQUESTS_KEY,
   type ScrapeReading,
-  toRouteCountKey,
-  toSlowRequestCountKey,
+  toCountKey,
+  toSlowCountKey,
 } from '../../../base/model/readings.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
@@ -29,7 +29,7 @@ export interface SeriesGroup {
  * Groups a sample's series into requests, failures, histogram buckets and latency sums, with the requests first. The id
  * of each bucket series is prefixed with its bound and a space.
  */
-export const groupSeriesByCounterType = (sample: CounterSample): readonly SeriesGroup[] => {
+export const groupSeriesByRole = (sample: CounterSample): readonly SeriesGroup[] => {
   if (sample.kind === 'counters')
     return [
       { role: 'requests', series: sample.requests },
@@ -92,7 +92,7 @@ const readResponseStatus = (labels: ReadonlyMap<string, string>, { statusLabel }
 };
 
 const addRouteCount = ({ counts }: DraftReading, countName: string, route: string, amount: number): void => {
-  counts[toRouteCountKey(countName, route)] = (counts[toRouteCountKey(countName, route)] ?? 0) + amount;
+  counts[toCountKey(countName, route)] = (counts[toCountKey(countName, route)] ?? 0) + amount;
 };
 
 /**
@@ -109,7 +109,7 @@ const addSlowRequestCounts = (
   const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
   const countSlowerThan = (bound: number | undefined): number =>
     bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
-  for (const bound of seriesBounds) addRouteCount(draft, toSlowRequestCountKey(bound), route, countSlowerThan(bound));
+  for (const bound of seriesBounds) addRouteCount(draft, toSlowCountKey(bound), route, countSlowerThan(bound));
   for (const [index, bound] of bounds.entries()) {
     const nextBound = bound === null ? undefined : seriesBounds.find((seriesBound) => seriesBound >= bound);
     draft.failures[index] = (draft.failures[index] ?? 0) + countSlowerThan(nextBound);
@@ -134,7 +134,7 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
 
 /**
  * Merges counter increments into one set of counts per target and scrape. `extracted` holds the increments of each
- * series group, in the order of `groupSeriesByCounterType`. A scrape with only probe requests is kept, with zero
+ * series group, in the order of `groupSeriesByRole`. A scrape with only probe requests is kept, with zero
  * requests.
  */
 export const mergeIncrementsByScrape = (

@@ -1,7 +1,8 @@
 // Finds the period in which stable's series mix requests to its old and its new version.
 
-import { FAILED_KEY, REQUESTS_KEY, sumCountsOverHttpRoutes } from '../../../base/model/readings.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import { FAILED_KEY, REQUESTS_KEY, sumOverRoutes } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -23,8 +24,8 @@ const MIN_LOG_ODDS_OF_FIX = Math.log(5);
 const mayOldVersionFailMoreOften = ({ counts }: MetricState): boolean => {
   if (counts === undefined) return true;
   const toRate = (version: VersionRole): EventRate => ({
-    events: sumCountsOverHttpRoutes(counts[version], FAILED_KEY),
-    exposure: sumCountsOverHttpRoutes(counts[version], REQUESTS_KEY),
+    events: sumOverRoutes(counts[version], FAILED_KEY),
+    exposure: sumOverRoutes(counts[version], REQUESTS_KEY),
   });
   return scoreHigherRate(toRate('stable'), toRate('canary'), 1) >= MIN_LOG_ODDS_OF_FIX;
 };

@@ -1,9 +1,9 @@
 // Counts the requests that each version served in each step, over exactly the same time range.
 
-import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
-import type { StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import type { EvidenceSpec } from '../comparison/verdict.ts';
@@ -159,7 +159,7 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   if (
     !isApplicable ||
     metric.versionUnderTest !== 'canary' ||
-    isCountingMatchedUserTraffic(rollout) ||
+    isCountingMatchStep(rollout) ||
     canary.length === 0 ||
     stable.length === 0
   )

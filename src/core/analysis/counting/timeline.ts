@@ -1,16 +1,17 @@
 // Records a metric's values over time, for the report's charts.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
-import { LATENCY_SUM_KEY, type ScrapeReading, toRouteCountKey } from '../../../base/model/readings.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { LATENCY_SUM_KEY, type ScrapeReading, toCountKey } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { addToTimeline, type MetricTimeline } from '../../../base/model/timeline.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 
 /** Prometheus's default scrape interval: https://prometheus.io/docs/prometheus/latest/configuration/configuration/ */
 const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 60_000;
-const LATENCY_SUM_PREFIX = toRouteCountKey(LATENCY_SUM_KEY, '');
+const LATENCY_SUM_PREFIX = toCountKey(LATENCY_SUM_KEY, '');
 
-/** This runs for every scrape of every pod, so it does not parse each key as `sumCountsOverHttpRoutes` does. */
+/** This runs for every scrape of every pod, so it does not parse each key as `sumOverRoutes` does. */
 const sumLatency = ({ counts }: ScrapeReading): number => {
   let sum = 0;
   for (const key in counts) if (key.startsWith(LATENCY_SUM_PREFIX)) sum += counts[key] ?? 0;

@@ -1,9 +1,9 @@
 // Counts the requests from which a step's observed traffic share is computed.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
-import type { MetricState } from '../../../base/model/rollout.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
-import { sumScrapedRequestsAndFailures } from './counting.ts';
+import { sumScrapedCounts } from './counting.ts';
 import type { CountingGap } from './increments.ts';
 import { NO_PENDING_SHARE } from './metric-state.ts';
 
@@ -49,7 +49,7 @@ export const recordRequestsForTrafficShare = (
   pods: number,
   scrapesByPod: readonly number[],
 ): Pick<MetricState, 'pendingShare' | 'idleScrapes'> => {
-  const { requests } = sumScrapedRequestsAndFailures(verifiedReadings);
+  const { requests } = sumScrapedCounts(verifiedReadings);
   const { ms = NO_TIME } = unshared;
   const pendingShare = {
     ...unshared,

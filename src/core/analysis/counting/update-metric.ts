@@ -1,6 +1,7 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
@@ -22,12 +23,7 @@ import {
   type PodScrapeCounts,
   recordFailureBurstsOfTestedVersion,
 } from '../service/overdispersion.ts';
-import {
-  type CountingOptions,
-  countVersionRequests,
-  type PollCounts,
-  sumScrapedRequestsAndFailures,
-} from './counting.ts';
+import { type CountingOptions, countVersionRequests, type PollCounts, sumScrapedCounts } from './counting.ts';
 import { countScrapesPerPod } from './direct-scrape.ts';
 import { closeUncountedGap } from './gap.ts';
 import type { CountingGap } from './increments.ts';
@@ -340,7 +336,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
     ...stream,
     total: {
       ...stream.total,
-      [version]: addRequestCounts(stream.total[version], sumScrapedRequestsAndFailures(pollCounts.analysed, index)),
+      [version]: addRequestCounts(stream.total[version], sumScrapedCounts(pollCounts.analysed, index)),
     },
   })),
   step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.step) },
@@ -405,7 +401,7 @@ const getStepStartTime = (rollout: Rollout): Ms => rollout.record.steps.at(-1)?.
  * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped if it may
  * contain mirrored requests, an A/B test's requests, or requests to stable's old version.
  */
-export const getFirstAnalysedTimeBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
+export const getFirstBucketStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
   const { stage } = rollout;
   const { steps } = rollout.record;
   if (getVersionUnderTest(rollout) === 'stable') return getNextTimeBucketBoundary(provider, stage.since);
@@ -425,7 +421,7 @@ const buildTimeBucketCountingOptions = (
 ): Partial<CountingOptions> => {
   const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.provider;
   if (provider === undefined) return {};
-  const since = Math.max(getFirstAnalysedTimeBucketStart(rollout, provider), bucketsReadUntil?.[version] ?? 0);
+  const since = Math.max(getFirstBucketStart(rollout, provider), bucketsReadUntil?.[version] ?? 0);
   return {
     since,
     stepSince: Math.max(since, rollout.record.steps.at(-1)?.startedAt ?? 0),

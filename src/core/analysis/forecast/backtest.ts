@@ -1,7 +1,6 @@
 import type { Backtest, BacktestRemedy } from '../../../base/model/forecast.ts';
-import type { Evidence } from '../../../base/model/metric.ts';
+import type { Evidence, RequestCounts } from '../../../base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
-import type { RequestCounts } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { findObviousFailure } from '../comparison/backstop.ts';
 import { addRequestCounts, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from '../comparison/evidence.ts';

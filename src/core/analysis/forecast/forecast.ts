@@ -9,7 +9,7 @@ import type {
 } from '../../../base/model/forecast.ts';
 import type { Evidence } from '../../../base/model/metric.ts';
 import type { Calibration, Plan, PlannedAnalysis } from '../../../base/model/plan.ts';
-import { findDelayedMetricsProviderToAwait } from '../../../base/model/provider-delay.ts';
+import { findDelayedProvider } from '../../../base/model/provider-delay.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { type BasisPoints, type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from '../comparison/evidence.ts';
@@ -20,7 +20,7 @@ import {
   getMetricCalibration,
 } from '../comparison/verdict.ts';
 import { DIRECT_SCRAPE_INTERVAL_MS } from '../counting/direct-scrape.ts';
-import { listPodCountsPerScrapeInterval } from '../service/history.ts';
+import { listPodIntervals } from '../service/history.ts';
 import { withoutProbesInHistory } from '../service/user-history.ts';
 import { computeMinStepDuration } from '../thresholds/query-windows.ts';
 import { type MetricHistory, runBacktest } from './backtest.ts';
@@ -84,7 +84,7 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
  * never promises a faster detection than the rollout can deliver.
  */
 const getTimingsOfDelayedProvider = (plan: Plan): Partial<ForecastSchedule> => {
-  const provider = findDelayedMetricsProviderToAwait({
+  const provider = findDelayedProvider({
     ...plan,
     metrics: plan.metrics.filter(({ kind }) => kind === 'counted'),
   });
@@ -155,7 +155,7 @@ const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample
   calibration,
   streams: (spec.kind === 'counted' ? [null] : calibration.latencyBounds).map((bound) => ({
     bound,
-    intervals: listPodCountsPerScrapeInterval(sample, bound),
+    intervals: listPodIntervals(sample, bound),
   })),
 });
 

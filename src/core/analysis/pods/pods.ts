@@ -122,7 +122,7 @@ export const describePodFailures = ({ canary, stable }: PodsState): string | nul
     : `canary pods ${describeRestartsAndUnreadiness(canary)}, stable pods ${describeRestartsAndUnreadiness(stable)}`;
 
 /** Explains why the canary's OOM kill, restarts or unreadiness require a rollback. Returns null if they do not. */
-export const findPodHealthRollbackReason = (
+export const findPodFailure = (
   state: PodsState,
   { rollbackOdds, minFailures }: Pick<PlannedAnalysis, 'rollbackOdds' | 'minFailures'>,
 ): string | null => {

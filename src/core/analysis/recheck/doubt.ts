@@ -1,8 +1,9 @@
 // Decides whether a finding against the canary needs a recheck before it causes a rollback.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import { LATENCY_SUM_KEY, REQUESTS_KEY, type RouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Doubt, Recheck, Symptom } from '../../../base/model/recheck.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { computePoissonLogLikelihoodRatio, scoreHigherRate } from '../comparison/poisson.ts';

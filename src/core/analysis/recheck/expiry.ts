@@ -9,7 +9,7 @@ import { hasOtherCauseEnded } from './doubt.ts';
  * Drops the baseline of each recheck whose cause has ended, because it would hide a real fault of the same size. The
  * metric's evidence starts again, as it still holds that cause's requests. An overload adds no evidence.
  */
-export const withoutExpiredRecheckBaselines = (rollout: Rollout): Rollout => {
+export const expireBaselines = (rollout: Rollout): Rollout => {
   let current = rollout;
   for (const [index, recheck] of (rollout.analysis.rechecks ?? []).entries()) {
     const metric = current.analysis.metrics.find(({ name }) => name === recheck.reason.metric);

@@ -1,6 +1,8 @@
 // Decides whether a symptom stopped or continued while the canary had no traffic.
+
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { scorePoissonExcess } from '../comparison/poisson.ts';
 import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';

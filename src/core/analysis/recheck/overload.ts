@@ -2,16 +2,17 @@
 // nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
 // same, except that it does not follow the weight.
 
-import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { MetricState, MetricVerdict, RequestCounts } from '../../../base/model/metric.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
-import type { MetricState, MetricVerdict, RequestCounts, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { formatDuration, formatNumber, formatRatio } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { addRequestCounts, computeFailureRatio, computeKlDivergence } from '../comparison/evidence.ts';
 import { getMsPerHistogramUnit } from '../comparison/slowdown.ts';
 import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
-import { sumScrapedRequestsAndFailures } from '../counting/counting.ts';
+import { sumScrapedCounts } from '../counting/counting.ts';
 import { canRecheck, getLastRecheckEnd, isSymptomExplained } from './doubt.ts';
 import { toStreamCountName } from './symptom.ts';
 
@@ -66,7 +67,7 @@ const toOverloadSymptom = (index: number): Symptom => ({
 export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { recent, degraded } = metric;
   const isApplicable =
-    metric.versionUnderTest === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchedUserTraffic(rollout);
+    metric.versionUnderTest === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchStep(rollout);
   if (!isApplicable || recent === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
   const at = Math.max(recent.readings.canary.at(-1)?.to ?? 0, recent.readings.stable.at(-1)?.to ?? 0);
   if (at === 0) return metric;
@@ -78,7 +79,7 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
     if (baseline === null || threshold === null || isSymptomExplained(rollout, metric, toOverloadSymptom(index)))
       return [];
     const sumRecentCounts = (version: VersionRole): RequestCounts =>
-      sumScrapedRequestsAndFailures(
+      sumScrapedCounts(
         recent.readings[version].filter(({ from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout)),
         index,
       );

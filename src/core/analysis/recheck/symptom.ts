@@ -1,4 +1,6 @@
 // Measures a symptom in the whole service, which is the sum of both versions.
+
+import type { MetricState } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
   FAILED_KEY,
@@ -6,12 +8,11 @@ import {
   type RouteCounts,
   type ScrapeReading,
   scaleRouteCounts,
-  sumCountsOverHttpRoutes,
-  sumMatchingRouteCounts,
-  toRouteCountKey,
+  sumMatchingCounts,
+  sumOverRoutes,
+  toCountKey,
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
-import type { MetricState } from '../../../base/model/rollout.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
@@ -23,13 +24,13 @@ export const CLIENT_ERRORS_KEY = 'client-errors';
 export const toStreamCountName = (index: number): string => `stream-${index}`;
 
 export const countSymptom = (counts: RouteCounts, { countName, route }: Pick<Symptom, 'countName' | 'route'>): number =>
-  sumMatchingRouteCounts(counts, (name, countRoute) => {
+  sumMatchingCounts(counts, (name, countRoute) => {
     if (route !== null && route !== countRoute) return false;
     if (!isClientError(name)) return name === countName;
     return countName === CLIENT_ERRORS_KEY || countName === toStatusGroup(name);
   });
 
-export const countAllRequests = (counts: RouteCounts): number => sumCountsOverHttpRoutes(counts, REQUESTS_KEY);
+export const countAllRequests = (counts: RouteCounts): number => sumOverRoutes(counts, REQUESTS_KEY);
 
 /** Counts the responses that were errors, redirects or client errors, on one route or on all. */
 export const countUnsuccessfulResponses = (counts: RouteCounts, route: string | null): number =>
@@ -37,7 +38,7 @@ export const countUnsuccessfulResponses = (counts: RouteCounts, route: string | 
   countSymptom(counts, { countName: CLIENT_ERRORS_KEY, route });
 
 const toStreamCounts = (failures: readonly number[]): RouteCounts =>
-  Object.fromEntries(failures.map((count, index) => [toRouteCountKey(toStreamCountName(index), ''), count]));
+  Object.fromEntries(failures.map((count, index) => [toCountKey(toStreamCountName(index), ''), count]));
 
 export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCounts =>
   addRouteCounts(readings.flatMap(({ counts, failures }) => [counts, toStreamCounts(failures)]));

@@ -5,7 +5,7 @@ import type { CountedSpec, LatencySpec, MetricSpec } from '../../../base/model/m
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { listPodCountsPerScrapeInterval, type PodInterval } from './history.ts';
+import { listPodIntervals, type PodInterval } from './history.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 import {
   DEFAULT_TOLERANCE,
@@ -44,10 +44,10 @@ export const calibrateMetric = (
 ): Omit<Calibration, 'evidenceShare'> => {
   const latencyBounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
   const streams = (metric.kind === 'counted' ? [null] : latencyBounds).map((bound) =>
-    history === null ? [] : listPodCountsPerScrapeInterval(history, bound),
+    history === null ? [] : listPodIntervals(history, bound),
   );
   const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
-  const [firstStream = history === null ? [] : listPodCountsPerScrapeInterval(history, null)] = nonEmptyStreams;
+  const [firstStream = history === null ? [] : listPodIntervals(history, null)] = nonEmptyStreams;
   const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(ticks, canaryPods));
   const historySummary = summariseHistory(firstStream);
   const shouldLearn = (historySummary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
@@ -161,7 +161,7 @@ const findBoundAfterLatencyIncident = (
   historyCounts: readonly BoundCounts[],
 ): readonly number[] => {
   const hasRecovered = ({ bound }: BoundCounts): boolean => {
-    const ticks = history === null ? [] : listPodCountsPerScrapeInterval(history, bound);
+    const ticks = history === null ? [] : listPodIntervals(history, bound);
     const [, end] = getTimeSpan(ticks);
     const recentCounts = sumRequestCounts(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
     return [recentCounts, sumNewestScrapes(ticks)].some(
@@ -192,7 +192,7 @@ const countSlowRequestsByBound = (
 };
 
 const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
-  sumRequestCounts(listPodCountsPerScrapeInterval(sample, bound));
+  sumRequestCounts(listPodIntervals(sample, bound));
 
 /**
  * Counts the requests slower than `bound` since stable's pods started. A metrics source without history can provide

@@ -28,7 +28,7 @@ interface SignedSeries {
  * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
  * decreases, because the cause may be a reset or a second Prometheus replica.
  */
-export const listPodCountsPerScrapeInterval = (sample: Sample, bound: number | null): readonly PodInterval[] => {
+export const listPodIntervals = (sample: Sample, bound: number | null): readonly PodInterval[] => {
   const pods = new Map<string, SignedSeries[]>();
   for (const signedSeries of listRequestAndFailureSeries(sample, bound)) {
     const pod = signedSeries.series.pod ?? '';

@@ -188,14 +188,11 @@ const selectSignificantDispersion = (
  * multinomial distribution.
  */
 const estimateDispersionFromFailureSplit = (groups: readonly CellGroup[]): DispersionEstimate =>
-  toDispersionEstimate(groups.reduce(addFailureSplitToDispersionSums, EMPTY_DISPERSION_SUMS));
+  toDispersionEstimate(groups.reduce(addFailureSplit, EMPTY_DISPERSION_SUMS));
 
 export const EMPTY_DISPERSION_SUMS: DispersionSums = { failures: 0, deviation: 0, expected: 0, variance: 0 };
 
-export const addFailureSplitToDispersionSums = (
-  split: DispersionSums,
-  group: readonly RequestCounts[],
-): DispersionSums => {
+export const addFailureSplit = (split: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
   const { requests, failures } = sumRequestCounts(group);
   if (failures === 0) return split;
   let [deviation, squares, cubes] = [split.deviation, 0, 0];

@@ -3,11 +3,7 @@ import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } fr
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { addRequestCounts } from '../comparison/evidence.ts';
-import {
-  addFailureSplitToDispersionSums,
-  EMPTY_DISPERSION_SUMS,
-  toDispersionEstimate,
-} from './overdispersion-estimate.ts';
+import { addFailureSplit, EMPTY_DISPERSION_SUMS, toDispersionEstimate } from './overdispersion-estimate.ts';
 
 /** One pod's counts between two scrapes. `at` is the time of the second scrape. */
 export interface PodScrapeCounts extends RequestCounts {
@@ -117,7 +113,7 @@ const addTimeWindowToDispersionSums = (
 ): DispersionSums =>
   cells.length < 2
     ? split
-    : addFailureSplitToDispersionSums(
+    : addFailureSplit(
         split,
         cells.map(([, tally]) => tally),
       );

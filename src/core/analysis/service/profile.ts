@@ -1,8 +1,9 @@
 // Measures the service's warm-up and routed share during a rollout, for the next release.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { LatencySpec } from '../../../base/model/metric-spec.ts';
-import { REQUESTS_KEY, sumCountsOverHttpRoutes } from '../../../base/model/readings.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { REQUESTS_KEY, sumOverRoutes } from '../../../base/model/readings.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ServiceProfile } from '../../../base/model/service-profile.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -18,7 +19,7 @@ const MAX_MEASURED_WARM_UP_MS: Ms = 600_000;
 /** Returns how long the newest pods have been slow, 0 if they are fast, or null if that is not known yet. */
 const measureWarmUpMs = (spec: LatencySpec, { latency, warmUp }: MetricState): Ms | null => {
   if (latency?.duringShortWarmUp === undefined || warmUp === undefined) return null;
-  if (sumCountsOverHttpRoutes(latency.duringShortWarmUp, REQUESTS_KEY) < MIN_COLD_REQUESTS) return null;
+  if (sumOverRoutes(latency.duringShortWarmUp, REQUESTS_KEY) < MIN_COLD_REQUESTS) return null;
   if (!isSlowNow(spec, latency)) return 0;
   return Math.round(Math.min(MAX_MEASURED_WARM_UP_MS, Math.max(0, latency.updatedAt - warmUp.since)));
 };

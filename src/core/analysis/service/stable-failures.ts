@@ -16,11 +16,7 @@ const NEARLY_ALL_RATIO = 0.9;
  * successes, or is swapped with `requests`. A canary that fails every request would look no worse than stable.
  * `history` covers stable's last minutes, and is null if unavailable.
  */
-export const checkForNearlyAllRequestsFailing = (
-  where: string,
-  history: Sample | null,
-  report: ReportFinding,
-): void => {
+export const checkStableFailures = (where: string, history: Sample | null, report: ReportFinding): void => {
   if (history?.kind !== 'counters') return;
   const { requests, failures } = sumCounterSample(history);
   if (Math.max(requests, failures) < MIN_REQUESTS_FOR_CHECK || failures < NEARLY_ALL_RATIO * requests) return;

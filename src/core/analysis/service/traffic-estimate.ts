@@ -4,7 +4,7 @@ import type { Sample } from '../../../base/model/sample.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import { formatCount, formatDuration, formatNumber, formatWeight } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { listPodCountsPerScrapeInterval } from './history.ts';
+import { listPodIntervals } from './history.ts';
 
 /** Stable's history must be at least this long to give a reliable request rate. */
 const MIN_HISTORY_MS: Ms = 2 * 60_000;
@@ -28,7 +28,7 @@ export const checkTrafficIsSufficient = (
   spec: PlanSpec,
   report: ReportFinding,
 ): void => {
-  const rate = computeHistoricalRequestRate(history);
+  const rate = computeRequestRate(history);
   if (rate === null) return;
   const shortage =
     spec.analysis.isPerStep === true
@@ -105,8 +105,8 @@ const describeStepTrafficShortage = (
 const estimateRequestsAtWeight = (rate: number, weight: number, ms: Ms): number => (rate * weight * ms) / 10_000;
 
 /** Returns stable's requests per millisecond, or null if its history is too short. */
-export const computeHistoricalRequestRate = (history: Sample | null): number | null => {
-  const intervals = history === null ? [] : listPodCountsPerScrapeInterval(history, null);
+export const computeRequestRate = (history: Sample | null): number | null => {
+  const intervals = history === null ? [] : listPodIntervals(history, null);
   const from = intervals.reduce((earliest, interval) => Math.min(earliest, interval.from), Number.POSITIVE_INFINITY);
   const to = intervals.reduce((latest, interval) => Math.max(latest, interval.to), 0);
   return to - from < MIN_HISTORY_MS ? null : intervals.reduce((sum, { requests }) => sum + requests, 0) / (to - from);

@@ -5,7 +5,7 @@ import { type BucketSeries, parseSeriesLabels, type Sample, type Series } from '
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from '../counting/new-series.ts';
-import { listPodCountsPerScrapeInterval, type PodInterval } from './history.ts';
+import { listPodIntervals, type PodInterval } from './history.ts';
 
 /**
  * Stable's requests are compared with its expected health probes over windows of this length. A window is long enough
@@ -40,7 +40,7 @@ export const listScrapeIntervalsForRoute = (
   signals: Signals,
   route: string | null,
 ): readonly PodInterval[] =>
-  listPodCountsPerScrapeInterval(
+  listPodIntervals(
     mapSampleSeries(withAppPodNames(sample, signals), (series) =>
       route === null || getSeriesRoute(series, signals) === route ? series : withZeroValues(series),
     ),

@@ -1,6 +1,7 @@
+import type { MetricVerdict } from '../../../base/model/metric.ts';
 import type { MeasuredSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
-import type { MetricVerdict, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { listExpressionSelectors, parsePromql } from '../../../base/promql/expression.ts';
 import { classifyQueryLookback } from '../../../base/promql/ranges.ts';
@@ -21,7 +22,7 @@ export type ThresholdResult =
  * Checks a measured value against a metric's thresholds. A value equal to a threshold passes. `max-increase` and
  * `max-decrease` can only fail if stable's value is above zero.
  */
-export const checkValueAgainstThresholds = (
+export const checkThresholds = (
   spec: MeasuredSpec,
   canary: number,
   stable: number | null,
@@ -184,7 +185,6 @@ export const explainBreachCausedByOldVersion = (rollout: Rollout, spec: Measured
     .flatMap(({ metrics }) => metrics)
     .findLast(({ name, stable }) => name === spec.name && stable !== null);
   const wasOutsideThresholds =
-    lastResult?.stable != null &&
-    checkValueAgainstThresholds(spec, lastResult.stable, lastResult.canary).kind === 'failed';
+    lastResult?.stable != null && checkThresholds(spec, lastResult.stable, lastResult.canary).kind === 'failed';
   return wasOutsideThresholds ? explainOldVersionInQuery(rollout, spec, now) : null;
 };

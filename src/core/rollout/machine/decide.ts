@@ -4,9 +4,9 @@
 import type { Reason } from '../../../base/model/reason.ts';
 import { isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
-import { describeRouterNeedForReadyStablePod, findUnmetNeedForReadyStablePod } from '../../../base/model/serving.ts';
+import { describeStableRequirement, findUnmetRequirement, isSplitByRouter } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
@@ -20,8 +20,9 @@ import { findFailoverDuringStableWait } from './phases/failover.ts';
 import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } from './phases/in-place.ts';
 import { withUnusedMatchWarning } from './phases/match.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
-import { findFreshObservation, isTrafficSplitByRouter, type StageDefinition } from './phases/stage-definition.ts';
+import type { StageDefinition } from './phases/stage-definition.ts';
 import { findFailureAfterPromotion } from './phases/verify-stable.ts';
+import { findFreshObservation } from './phases/waits.ts';
 import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
 import { findBlockedRecheckReason, findDoubtToRecheck, finishRecheck, startRecheck } from './recheck.ts';
 import { recordRolloutEvent } from './record.ts';
@@ -98,12 +99,10 @@ const isIgnoredEvent = (rollout: Rollout, event: RolloutEvent): boolean =>
  * otherwise leave no trace in a successful report.
  */
 const withStableOutageWarning = (rollout: Rollout): Rollout => {
-  const requirement = findUnmetNeedForReadyStablePod(rollout);
+  const requirement = findUnmetRequirement(rollout);
   if (requirement === null) return rollout;
-  const warning = `Stable lost all ready pods. ${describeRouterNeedForReadyStablePod(requirement)}`;
-  return rollout.record.warnings.includes(warning)
-    ? rollout
-    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, warning] } });
+  const warning = `Stable lost all ready pods. ${describeStableRequirement(requirement)}`;
+  return rollout.record.warnings.includes(warning) ? rollout : withWarnings(rollout, warning);
 };
 
 /**
@@ -152,13 +151,13 @@ const handleStageFailure = (
   if (doubt !== null) return startRecheck(rollout, doubt, reason, now);
   if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
   const warning = describeIncompleteCleanup(rollout, reason);
-  return enterNextStage(updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, warning] } }), now);
+  return enterNextStage(withWarnings(rollout, warning), now);
 };
 
 /** True if the canary has too few pods for its weight, as happens when stable is scaled up during a step. */
 const isCanaryUndersized = (rollout: Rollout): boolean =>
   hasStageFlag(rollout.stage, 'holdsStep') &&
-  isTrafficSplitByRouter(rollout) &&
+  isSplitByRouter(rollout) &&
   findFreshObservation(rollout)?.canary != null &&
   (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout);
 
@@ -168,7 +167,7 @@ const isCanaryUndersized = (rollout: Rollout): boolean =>
  */
 const hasCanaryBackendReappeared = (rollout: Rollout): boolean =>
   hasStageFlag(rollout.stage, 'needsRestoredRoute') &&
-  isTrafficSplitByRouter(rollout) &&
+  isSplitByRouter(rollout) &&
   findFreshObservation(rollout)?.isRouteRestored === false &&
   !rollout.effects.wasRouteRestoredTwice;
 
@@ -283,25 +282,20 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
   if (promotion.isUndoing) return rollout;
   if (hasStageFlag(stage, 'awaitsUpdatedStable')) {
     const bypassWarning = describeBypassTraffic(rollout);
-    if (bypassWarning !== null && !warnings.includes(bypassWarning))
-      return updateRollout(rollout, { record: { warnings: [...warnings, bypassWarning] } });
+    if (bypassWarning !== null && !warnings.includes(bypassWarning)) return withWarnings(rollout, bypassWarning);
   }
   const missingFullLoadData = hasStageFlag(stage, 'isFullLoad') ? describeMissingData(rollout) : null;
   if (missingFullLoadData !== null)
-    return updateRollout(rollout, {
-      record: { warnings: [...warnings, `The canary was not analysed at full load (${missingFullLoadData})`] },
-    });
+    return withWarnings(rollout, `The canary was not analysed at full load (${missingFullLoadData})`);
   // Without a router, no traffic is shifted back to the updated stable, so there is no reason to warn of missing metric
   // data.
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.capabilities.supportsAllTraffic) return rollout;
   const lateErrors = hasStageFlag(stage, 'isFirstTrafficReturn') ? null : describeLateErrors(rollout);
-  if (lateErrors !== null) return updateRollout(rollout, { record: { warnings: [...warnings, lateErrors] } });
+  if (lateErrors !== null) return withWarnings(rollout, lateErrors);
   const missingData = describeMissingData(rollout);
   if (missingData === null) return rollout;
   const trafficText = hasStageFlag(stage, 'isFirstTrafficReturn') ? 'with part of the traffic' : 'with all traffic';
-  return updateRollout(rollout, {
-    record: { warnings: [...warnings, `The updated stable was not analysed ${trafficText} (${missingData})`] },
-  });
+  return withWarnings(rollout, `The updated stable was not analysed ${trafficText} (${missingData})`);
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {

@@ -8,19 +8,17 @@ import {
   getTimeBucketStart,
   type TimeBuckets,
 } from '../../../base/model/buckets.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
-import {
-  findDelayedErrorCountProvider,
-  findDelayedMetricsProviderToAwait,
-} from '../../../base/model/provider-delay.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import { findDelayedErrorProvider, findDelayedProvider } from '../../../base/model/provider-delay.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatDuration, formatTime } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import {
-  getFirstAnalysedTimeBucketStart,
+  getFirstBucketStart,
   getVersionUnderTest,
   type MetricUpdate,
   markMetricWithoutData,
@@ -55,7 +53,7 @@ const getLastReportedTimeBucketEnd = (rollout: Rollout, { bucketsReadUntil }: Me
  * waiting for such a provider.
  */
 export const getProviderDataReadyTime = (rollout: Rollout): Ms => {
-  const provider = findDelayedMetricsProviderToAwait(rollout.plan);
+  const provider = findDelayedProvider(rollout.plan);
   return provider === null ? 0 : getRequiredMetricDataEndTime(rollout, provider) + provider.delayMs;
 };
 
@@ -128,9 +126,7 @@ const dropDataBeforeCanaryStart = (
   const { plan, record } = rollout;
   const boundary = getTimeBucketStart(
     provider,
-    plan.target.mirrors
-      ? getFirstAnalysedTimeBucketStart(rollout, provider)
-      : (record.steps[0]?.startedAt ?? record.startedAt),
+    plan.target.mirrors ? getFirstBucketStart(rollout, provider) : (record.steps[0]?.startedAt ?? record.startedAt),
   );
   const since = mayHoldEarlierCanaryFailures(rollout, provider, getSample('canary'), boundary)
     ? boundary + provider.bucketMs
@@ -190,10 +186,8 @@ export const recordDelayedSamples = (
  * provider.
  */
 export const withProviderLagWarning = (rollout: Rollout): Rollout => {
-  const provider = findDelayedErrorCountProvider(rollout.plan);
+  const provider = findDelayedErrorProvider(rollout.plan);
   if (provider === null || rollout.phase !== 'rolling-back') return rollout;
   const text = `The metrics provider lags by ${formatDuration(provider.delayMs)}, so these numbers do not include the canary's last requests and errors`;
-  return rollout.record.warnings.includes(text)
-    ? rollout
-    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, text] } });
+  return rollout.record.warnings.includes(text) ? rollout : withWarnings(rollout, text);
 };

@@ -1,4 +1,5 @@
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { formatNumber, formatRate } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { hasOnlyMeanLatency } from '../../analysis/figures.ts';

@@ -1,9 +1,10 @@
 // Detects the failures for which a rollout is rolled back or halted.
 
-import { isSameImage } from '../../../base/kube/objects/image-name.ts';
+import { isSameImage } from '../../../base/kube/image-name.ts';
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
+import type { Observation, VersionStatus } from '../../../base/model/observation.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
-import { type Observation, RETRY_NEVER, type Rollout, type VersionStatus } from '../../../base/model/rollout.ts';
+import { RETRY_NEVER, type Rollout } from '../../../base/model/rollout.ts';
 import { isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../../base/model/workload-kind.ts';
@@ -12,7 +13,8 @@ import type { Ms } from '../../../base/util/units.ts';
 import { isCanaryDownAndStableUp, isStableDownWithTraffic } from './phases/in-place.ts';
 import { checkLoadTestFailure } from './phases/load.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
-import { findFreshObservation, type StageDefinition } from './phases/stage-definition.ts';
+import type { StageDefinition } from './phases/stage-definition.ts';
+import { findFreshObservation } from './phases/waits.ts';
 import { getTimeWithoutReleaseProgressMs } from './phases/whole-release.ts';
 import { findCheckFailureReason } from './phases/workflows.ts';
 import { checkOomKill, checkPodAnalysis } from './pods.ts';

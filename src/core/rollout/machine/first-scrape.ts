@@ -1,14 +1,15 @@
 // After the last step, three stages each set a weight and end as soon as the metrics reflect it: the canary at full
 // load, and the two stages that return traffic to the updated stable.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../../base/model/provider-delay.ts';
+import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
 import { MAX_OVERLOAD_RETURN_MS } from '../../../base/model/recheck.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../../analysis/samples.ts';
 import { computeMinStepDuration } from '../../analysis/timing.ts';
-import { assessFirstResponsesAtFullLoad } from '../../analysis/verdicts.ts';
+import { assessFullLoad } from '../../analysis/verdicts.ts';
 import { MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import {
   describeMissingStableRequests,
@@ -26,7 +27,7 @@ const FINAL_QUERY_GRACE_MS: Ms = 15_000;
  */
 export const getMaxWaitForMetricsMs = (plan: Plan): Ms => {
   const { noDataTimeoutMs, minWindowMs } = plan.timings;
-  const minWaitMs = computeMinStepDuration(plan, 'return') + 2 * getMaxMetricsBucketWaitPerStep(plan);
+  const minWaitMs = computeMinStepDuration(plan, 'return') + 2 * getStepBucketWaitMs(plan);
   return Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataTimeoutMs, Math.max(60_000, 2 * minWindowMs)));
 };
 
@@ -59,7 +60,7 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   const { recent, sampledAt, streams } = metric;
   const { finalHoldMs, counterIntervalMs } = rollout.plan.timings;
   const dueAt = verifiedAt + finalHoldMs;
-  const responses = assessFirstResponsesAtFullLoad(rollout, metric, verifiedAt);
+  const responses = assessFullLoad(rollout, metric, verifiedAt);
   // The first scrapes still hold requests of the last step, which make a fault look smaller than it is.
   if (looksWorseAtFullLoad(rollout, metric) || responses === 'missing')
     return (sampledAt ?? 0) >= verifiedAt + 2 * counterIntervalMs;

@@ -1,5 +1,5 @@
 // Describes the objects that the user must restore by hand after a cleanup stage has failed.
-import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ExistingCanary, PinnedAutoscaler, Target } from '../../../base/model/target.ts';

@@ -1,9 +1,10 @@
 // Decides when `preset: logs` reads the pods' logs, and how its verdict affects the rollout.
 
 import { LOGS_METRIC_NAME, type LogsReading } from '../../../base/model/logs.ts';
+import type { MetricVerdict } from '../../../base/model/metric.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { MetricVerdict, Rollout, StepMetric, Wait } from '../../../base/model/rollout.ts';
+import type { Rollout, StepMetric, Wait } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';

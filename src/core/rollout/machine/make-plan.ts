@@ -11,7 +11,7 @@ import type {
   Timings,
 } from '../../../base/model/plan.ts';
 import { toReplicaSteps } from '../../../base/model/pod-share.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../../base/model/provider-delay.ts';
+import { getStepBucketWaitMs } from '../../../base/model/provider-delay.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import type { AnalysisSpec, Spec, StepSpec } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -140,7 +140,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
  * Returns a finding if a good release could exceed `timeout` because each step waits for a delayed metrics provider.
  */
 const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
-  const slackMs = getMaxMetricsBucketWaitPerStep(plan);
+  const slackMs = getStepBucketWaitMs(plan);
   const neededMs = plan.steps.reduce((total, _, index) => total + computeMinStepDuration(plan, index) + slackMs, 0);
   if (slackMs === 0 || neededMs < plan.timings.timeoutMs) return null;
   const message = `Each step waits for the metrics provider, so the steps can take ${formatDuration(neededMs)}. \`timeout\` is ${formatDuration(plan.timings.timeoutMs)}`;

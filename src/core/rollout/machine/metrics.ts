@@ -1,13 +1,15 @@
-import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { MetricState, Observation, Rollout } from '../../../base/model/rollout.ts';
+import type { Observation } from '../../../base/model/observation.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatCount } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { POD_NAME_PATTERN } from '../../analysis/figures.ts';
-import { withoutExpiredRecheckBaselines } from '../../analysis/recheck.ts';
+import { expireBaselines } from '../../analysis/recheck.ts';
 import {
   addMeasurementToTimeline,
   countObservedCanaryPods,
@@ -18,7 +20,7 @@ import {
   markMetricWithoutData,
   meetsProratedMinimum,
   preferShortenedRangeSample,
-  recordObservedContainerInstances,
+  recordContainers,
   type SampleLookup,
   trackUncountedServerErrors,
   updateCounterMetric,
@@ -31,10 +33,10 @@ import {
   analyseMatchStep,
   analyseMetrics,
   analyseThresholdMetric,
-  applyPresetChecksToVerdict,
-  applyUncountedErrorsToVerdict,
+  applyPresetChecks,
+  applyUncountedErrors,
   buildMetricInput,
-  checkValueAgainstThresholds,
+  checkThresholds,
   countAnalysedSteps,
   explainBreachCausedByOldVersion,
   getEvidenceStepIndex,
@@ -90,7 +92,7 @@ export const recordMetricSamples = (
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
   const podsWithDecreasedCounters = results.flatMap(({ podsWithDrop }) => podsWithDrop);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
-  if (rollout.phase !== 'rolling-back') updatedRollout = withoutExpiredRecheckBaselines(updatedRollout);
+  if (rollout.phase !== 'rolling-back') updatedRollout = expireBaselines(updatedRollout);
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );
@@ -123,9 +125,7 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
       `${subject} of about ${formatCount(dispersion)}, so a small regression needs that many times more failures to be detected. An obvious failure is still rolled back. Lengthen \`interval\` to detect smaller regressions`,
     );
   }
-  return newWarnings.length === 0
-    ? rollout
-    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, ...newWarnings] } });
+  return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
 };
 
 const SHORTENED_RANGE_NOTE =
@@ -158,9 +158,7 @@ const withQueryAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[
       listAssumptionsBehindQueryValue(rollout, sample, now).map((text) => `Metric "${sample.metric}": ${text}`),
     );
   const newWarnings = texts.filter((text) => !rollout.record.warnings.includes(text));
-  return newWarnings.length === 0
-    ? rollout
-    : updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, ...newWarnings] } });
+  return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
 };
 
 /**
@@ -183,8 +181,8 @@ export const recordPodRestarts = (
   { stable, canary }: Observation,
 ): readonly MetricState[] =>
   metrics.map((metric) =>
-    recordObservedContainerInstances(
-      recordObservedContainerInstances(metric, 'stable', stable?.restartFingerprints ?? null),
+    recordContainers(
+      recordContainers(metric, 'stable', stable?.restartFingerprints ?? null),
       'canary',
       canary?.restartFingerprints ?? null,
     ),
@@ -251,8 +249,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
-  if (isCountingMatchedUserTraffic(rollout))
-    return metrics.map((state) => analyseMatchStep(findMetricSpec(state), state));
+  if (isCountingMatchStep(rollout)) return metrics.map((state) => analyseMatchStep(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
   const versionUnderTest = getVersionUnderTest(rollout);
   const inputs: MetricInput[] = [];
@@ -276,8 +273,8 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
     const spec = findMetricSpec(metric);
     const verdict = byName.get(metric.name);
     if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
-    const withErrors = applyUncountedErrorsToVerdict(rollout, spec, metric, verdict);
-    return { ...metric, verdict: applyPresetChecksToVerdict(rollout, spec, metric, withErrors) };
+    const withErrors = applyUncountedErrors(rollout, spec, metric, verdict);
+    return { ...metric, verdict: applyPresetChecks(rollout, spec, metric, withErrors) };
   });
 };
 
@@ -302,7 +299,7 @@ const selectSampleToAnalyse = (
   reference: number | null,
 ): Sample | undefined => {
   const isStableValue = sample?.version === 'stable' && sample.kind === 'value';
-  if (isStableValue && checkValueAgainstThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
+  if (isStableValue && checkThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
   return preferShortenedRangeSample(sample);
 };
 
@@ -326,7 +323,7 @@ const recordQueryMeasurement = (
   const limits = meetsProratedMinimum(rollout, spec, sample.value, isRangeShortened, now)
     ? { ...spec, min: null }
     : spec;
-  const result = checkValueAgainstThresholds(limits, sample.value, referenceValue, versionUnderTest);
+  const result = checkThresholds(limits, sample.value, referenceValue, versionUnderTest);
   const value = { [versionUnderTest]: sample.value, [getOtherVersion(versionUnderTest)]: referenceValue } as Record<
     VersionRole,
     number | null

@@ -1,8 +1,9 @@
 // Computes the canary's observed share of the traffic, and checks it against the weight.
 
-import { isCountingMatchedUserTraffic, routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
+import { hasMatchStep, isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatCount, formatWeight } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../base/util/units.ts';
@@ -99,17 +100,12 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const observed = estimateTrafficShare(rollout);
   const state = findTrafficShareMetric(rollout);
   const { steps, capabilities, target } = rollout.plan;
-  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingMatchedUserTraffic(rollout) || state === undefined)
-    return null;
+  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingMatchStep(rollout) || state === undefined) return null;
   // With sticky sessions, the router splits clients and not requests. A few busy clients can give the canary any share.
   if (hasStickySessions(target)) return null;
   // If the canary's own pods serve the `preview` input, the testers' requests add to the canary's traffic share, so the
   // share cannot be checked.
-  if (
-    observed === null ||
-    capabilities.splitUnit === 'pods' ||
-    (target.preview?.pod === null && !routesUsersByHeaderOrCookie(target))
-  )
+  if (observed === null || capabilities.splitUnit === 'pods' || (target.preview?.pod === null && !hasMatchStep(target)))
     return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
   const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;

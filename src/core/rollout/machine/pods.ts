@@ -1,7 +1,8 @@
+import type { Observation } from '../../../base/model/observation.ts';
 import { PODS_METRIC_NAME } from '../../../base/model/pod-health.ts';
 import type { OomKill, PodsState } from '../../../base/model/pods-state.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { Observation, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -9,7 +10,7 @@ import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import {
   describeOomKill,
   findCanaryOnlyOomKill,
-  findPodHealthRollbackReason,
+  findPodFailure,
   INITIAL_PODS_STATE,
   recordOomKills,
   updatePodHealthEvidence,
@@ -132,6 +133,6 @@ export const checkPodAnalysis = (rollout: Rollout): Reason | null => {
   const { plan } = rollout;
   const { pods } = rollout.analysis;
   const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.analysis.pods === 'decide';
-  const why = canFailRollout ? findPodHealthRollbackReason(pods, plan.analysis) : null;
+  const why = canFailRollout ? findPodFailure(pods, plan.analysis) : null;
   return why === null ? null : { code: 'metric-failed', metric: PODS_METRIC_NAME, text: `${PODS_METRIC_NAME}: ${why}` };
 };

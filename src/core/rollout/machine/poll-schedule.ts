@@ -2,9 +2,10 @@
 
 import { isWaitingForGroup } from '../../../base/model/group.ts';
 import type { Effect, Rollout } from '../../../base/model/rollout.ts';
+import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/stage-definition.ts';
+import { findFreshObservation, isRouteChangeSettling } from './phases/waits.ts';
 import { isPodPollDue, needsFinalPodPoll } from './pods.ts';
 import { findStageDefinition, getStageChangeTime } from './stage.ts';
 
@@ -24,7 +25,7 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
   if (isWaitingForGroup(rollout)) return rollout.plan.timings.pollIntervalMs;
   if (stage.name === 'settle' || isRouteChangeSettling(rollout, now))
     return getPollIntervalWhileRouteSettlesMs(rollout);
-  if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))
+  if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isSplitByRouter(rollout)))
     return rollout.plan.timings.pollIntervalMs;
   if (hasStageFlag(stage, 'isRecheck') && stage.verifiedAt !== null) return rollout.plan.timings.pollIntervalMs;
   const age = now - stage.since;

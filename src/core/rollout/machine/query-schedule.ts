@@ -1,7 +1,8 @@
 // Decides when each metric is queried, and for which time range.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { SampleRequest } from '../../../base/model/sample.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -16,7 +17,7 @@ import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters 
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import {
   getMeasurementDueTime,
-  getScrapeTimeQueryDueTime,
+  getScrapeQueryTime,
   getScrapeTimeQueryRangeStart,
   shouldLimitQueryToCurrentWeight,
 } from './scrapes.ts';
@@ -48,7 +49,7 @@ const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly MetricDueTime[]
   for (const spec of rollout.plan.metrics) {
     const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (spec.kind !== 'measured' || state === undefined) continue;
-    dueTimes.push({ name: spec.name, dueAt: getScrapeTimeQueryDueTime(rollout, spec, state, stage.verifiedAt) });
+    dueTimes.push({ name: spec.name, dueAt: getScrapeQueryTime(rollout, spec, state, stage.verifiedAt) });
   }
   return dueTimes;
 };

@@ -1,13 +1,14 @@
 // Implements the `read-stable` stage. When a promotion that has begun is resumed or aborted, the version that stable
 // runs decides whether it is finished or undone.
 
+import type { Observation } from '../../../base/model/observation.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { Observation, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../../../base/model/serving.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
-import { findFreshObservation } from './phases/stage-definition.ts';
+import { findFreshObservation } from './phases/waits.ts';
 import { enterStageByName } from './stage.ts';
 import { endJobWithRolloutPaused, enterTerminalPhase } from './transitions.ts';
 import { checkHoldExpired } from './waiting.ts';

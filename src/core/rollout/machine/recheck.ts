@@ -3,13 +3,13 @@
 import type { Reason } from '../../../base/model/reason.ts';
 import { type Doubt, MAX_OVERLOAD_RETURN_MS, type Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { canRecheck } from '../../analysis/recheck.ts';
 import { resetMetricForNewStep, withoutEvidence } from '../../analysis/samples.ts';
 import { findFinishedRecheck } from './phases/recheck.ts';
-import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { enterStageByName } from './stage.ts';
 import { dropCancellableEffects, isStableUnableToTakeTraffic, rollBackOrHalt } from './transitions.ts';
 
@@ -100,5 +100,5 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
     analysis: { metrics: metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })) },
   });
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
-  return enterStageByName(restartLatestStep(restarted), isTrafficSplitByRouter(rollout) ? 'scale' : 'shift', now);
+  return enterStageByName(restartLatestStep(restarted), isSplitByRouter(rollout) ? 'scale' : 'shift', now);
 };

@@ -2,25 +2,23 @@
 
 import type { SmokeOutcome } from '../../../base/model/checks.ts';
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
-import { type Effect, type Observation, RETRY_NEVER, type Rollout, type Stage } from '../../../base/model/rollout.ts';
+import type { Observation } from '../../../base/model/observation.ts';
+import { type Effect, RETRY_NEVER, type Rollout, type Stage } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
+import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { addWeightChange } from '../../../base/model/timeline.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
 import { recordLogsReading } from './logs.ts';
 import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
-import { getCanaryReplicasForAllTraffic } from './phases/in-place.ts';
+import { getFullCanarySize } from './phases/in-place.ts';
 import { recordLoadRounds } from './phases/load.ts';
 import { getCurrentStepReplicas } from './phases/progressing.ts';
 import { describeLingeringPodsWarning, needsRollbackByServiceSelector } from './phases/rolling-back.ts';
-import {
-  describeWeightVerificationWait,
-  findFreshObservation,
-  isTrafficSplitByRouter,
-} from './phases/stage-definition.ts';
+import { describeWeightWait, findFreshObservation } from './phases/waits.ts';
 import { recordCheckOutcome } from './phases/workflows.ts';
 import { recordObservedPods, withPodPollDue } from './pods.ts';
 import { recordScrapeTimes } from './scrapes.ts';
@@ -144,7 +142,7 @@ const recordClusterPoll = (rollout: Rollout, observation: Observation, now: Ms):
 const withLingeringPodsWarning = (rollout: Rollout): Rollout => {
   const text = describeLingeringPodsWarning(rollout);
   if (text === null || rollout.record.warnings.includes(text)) return rollout;
-  return updateRollout(rollout, { record: { warnings: [...rollout.record.warnings, text] } });
+  return withWarnings(rollout, text);
 };
 
 const markCommandAcknowledged = (rollout: Rollout, raw: string): Rollout =>
@@ -251,7 +249,7 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
 
 const getStageCanaryReplicas = (rollout: Rollout): number => {
   const { scalesCanaryFor } = getStageProperties(rollout.stage);
-  if (scalesCanaryFor === 'all-traffic') return getCanaryReplicasForAllTraffic(rollout);
+  if (scalesCanaryFor === 'all-traffic') return getFullCanarySize(rollout);
   return scalesCanaryFor === 'step' ? getCurrentStepReplicas(rollout) : 0;
 };
 
@@ -264,12 +262,11 @@ const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
 const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
   const definition = findStageDefinition(rollout);
   const shiftsTraffic = definition !== null && definition.desiredTraffic(rollout) !== null;
-  if (!shiftsTraffic || rollout.stage.verifiedAt !== null || describeWeightVerificationWait(rollout, now) !== null)
-    return rollout;
+  if (!shiftsTraffic || rollout.stage.verifiedAt !== null || describeWeightWait(rollout, now) !== null) return rollout;
   const verification = rollout.observation?.verification;
   const verificationLevel = verification?.kind === 'reached' ? verification.level : rollout.traffic.verificationLevel;
   // With `route: replicas`, traffic is back on stable when the canary's pods are gone, not when the write was accepted.
-  const isRollbackDone = hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isTrafficSplitByRouter(rollout);
+  const isRollbackDone = hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isSplitByRouter(rollout);
   const rollbackDoneAt = isRollbackDone ? now : rollout.traffic.rollbackDoneAt;
   const { desired } = rollout.traffic;
   return updateRollout(rollout, {

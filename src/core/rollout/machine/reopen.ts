@@ -1,6 +1,7 @@
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import { isTerminalPhase, type OpenPhase, type Rollout, type UnanalysedPeriod } from '../../../base/model/rollout.ts';
+import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { withImageDigests } from '../../../base/stored/earlier-versions.ts';
@@ -9,7 +10,6 @@ import { withoutRecentScrapes, withUncountedGap } from '../../analysis/samples.t
 import { canUndoPromotion } from './commands.ts';
 import { disableKeepingFailedCanary } from './held-canary.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
-import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { extendCheckDeadlines } from './phases/workflows.ts';
 import { createStageState, enterPhase, enterStageByName } from './stage.ts';
 
@@ -87,7 +87,7 @@ const MAX_IGNORED_GAP_MS: Ms = 20_000;
 const resumeRolloutBeforePromotion = (rollout: Rollout, now: Ms): Rollout => {
   const resumeStage = rollout.phase === 'preparing' ? undefined : getStageProperties(rollout.stage).resumesAt;
   if (resumeStage === undefined) return rollout;
-  const name = resumeStage === 'scale' && !isTrafficSplitByRouter(rollout) ? 'shift' : resumeStage;
+  const name = resumeStage === 'scale' && !isSplitByRouter(rollout) ? 'shift' : resumeStage;
   return { ...rollout, stage: createStageState(name, now) };
 };
 

@@ -1,6 +1,7 @@
 import { getFirstFullTimeBucketEnd } from '../../../base/model/buckets.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -186,12 +187,7 @@ export const getMeasurementDueTime = (
 };
 
 /** Returns when to query the provider for the pods' scrape times, or Infinity if the metric is not waiting for them. */
-export const getScrapeTimeQueryDueTime = (
-  rollout: Rollout,
-  spec: MeasuredSpec,
-  metric: MetricState,
-  verifiedAt: Ms,
-): Ms => {
+export const getScrapeQueryTime = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
   if (metric.measurements > 0 || spec.provider !== undefined) return Number.POSITIVE_INFINITY;
   const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || wereAllPodsScraped(rollout, metric, requirement)) return Number.POSITIVE_INFINITY;

@@ -2,13 +2,13 @@
 // pods for the whole load. The `minReplicas` of stable's HorizontalPodAutoscaler is therefore raised to that size, and
 // the canary is scaled to it before it gets all traffic.
 
-import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { MIN_REPLICAS_PATH, type PinnedAutoscaler, type Target } from '../../../base/model/target.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 
@@ -108,7 +108,7 @@ export const recordAutoscalerResize = (rollout: Rollout, replicas: number, outco
     return updateRollout(rollout, { effects: { autoscalerResizeAt: now + RESIZE_RETRY_MS } });
   const ref = rollout.plan.target.autoscaler?.ref;
   const warning = `The load needs ${replicas} pods, but minReplicas of ${ref === undefined ? 'the autoscaler' : formatObjectRef(ref)} could not be raised: ${outcome.reason}`;
-  return updateRollout(updatedRollout, { record: { warnings: [...rollout.record.warnings, warning] } });
+  return withWarnings(updatedRollout, warning);
 };
 
 /**

@@ -1,12 +1,12 @@
-import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
-import type { Effect, Phase, Rollout, Stage, StageName, StepRecord } from '../../../base/model/rollout.ts';
-import { hasStageFlag } from '../../../base/model/stages.ts';
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { Effect, Phase, Rollout, Stage, StepRecord } from '../../../base/model/rollout.ts';
+import { hasStageFlag, type StageName } from '../../../base/model/stages.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
   createMetricState,
   createSequentialTestState,
-  listAnalysedLatencyBounds,
+  listAnalysedBounds,
   NO_COMPARISON_STATE,
   resetMetricForNewStep,
 } from '../../analysis/samples.ts';
@@ -95,11 +95,11 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['analysis'
   // against the canary, because a request may fail just for being a duplicate.
   if (traffic.desired.mirror > 0)
     return plan.metrics.map((spec) => ({
-      ...createMetricState(spec.name, listAnalysedLatencyBounds(spec, plan.analysis)),
+      ...createMetricState(spec.name, listAnalysedBounds(spec, plan.analysis)),
       nextQueryAt: now,
     }));
   const resetMetrics = analysis.metrics.map((metric) => resetMetricForNewStep(metric, now));
-  if (!isCountingMatchedUserTraffic(rollout)) return resetMetrics;
+  if (!isCountingMatchStep(rollout)) return resetMetrics;
   // Failed requests of the `match` step stay in the count of harm to users. They are dropped from the evidence on which
   // the canary is compared with stable.
   return resetMetrics.map((metric) => ({

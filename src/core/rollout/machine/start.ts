@@ -1,8 +1,8 @@
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../base/model/traffic.ts';
+import { toTrafficSplit } from '../../../base/model/traffic.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { createMetricState, listAnalysedLatencyBounds } from '../../analysis/samples.ts';
+import { createMetricState, listAnalysedBounds } from '../../analysis/samples.ts';
 import { preparingStages } from './phases/preparing.ts';
 import { createStageState, enterStage } from './stage.ts';
 
@@ -15,7 +15,7 @@ export const createInitialRollout = (plan: Plan, now: Ms): Rollout => {
     stage: createStageState('claim', now),
     step: -1,
     traffic: {
-      desired: buildTrafficSplitFromWeight(0),
+      desired: toTrafficSplit(0),
       verified: null,
       verificationLevel: null,
       firstTrafficAt: null,
@@ -24,7 +24,7 @@ export const createInitialRollout = (plan: Plan, now: Ms): Rollout => {
       rollbackRejections: 0,
     },
     analysis: {
-      metrics: plan.metrics.map((spec) => createMetricState(spec.name, listAnalysedLatencyBounds(spec, plan.analysis))),
+      metrics: plan.metrics.map((spec) => createMetricState(spec.name, listAnalysedBounds(spec, plan.analysis))),
       suspectedMs: 0,
       suspectedUntil: now,
       unanalysedPeriods: [],

@@ -1,9 +1,10 @@
 import { LOGS_METRIC_NAME } from '../../../base/model/logs.ts';
-import { isCountingMatchedUserTraffic } from '../../../base/model/matched-users.ts';
+import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { MetricState, Rollout, Wait } from '../../../base/model/rollout.ts';
+import type { Rollout, Wait } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
@@ -34,7 +35,7 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
 export const listMetricsThatCanFailRollout = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
   if (rollout.plan.analysis.mode === 'dry-run') return [];
-  if (isZeroWeightStep(rollout) && !isCountingMatchedUserTraffic(rollout)) return [];
+  if (isZeroWeightStep(rollout) && !isCountingMatchStep(rollout)) return [];
   const metrics: [MetricSpec, MetricState][] = [];
   for (const spec of rollout.plan.metrics) {
     const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
@@ -67,7 +68,7 @@ type MetricWait = Extract<Wait, { metric: string }>;
  */
 export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[] => {
   const waits: MetricWait[] = [...listWaitsForStableBaseline(rollout)];
-  if (isCountingMatchedUserTraffic(rollout)) return waits;
+  if (isCountingMatchStep(rollout)) return waits;
   for (const [spec, state] of listMetricsThatCanFailRollout(rollout)) {
     const wait = findMetricWait(rollout, spec, state);
     if (wait !== null) waits.push(wait);

@@ -1,5 +1,5 @@
-import type { CountsByVersion } from '../../../base/model/metric.ts';
-import type { MetricState, RequestCounts, Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
+import type { CountsByVersion, MetricState, RequestCounts } from '../../../base/model/metric.ts';
+import type { Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { VerificationLevel } from '../../../base/model/traffic.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -129,11 +129,7 @@ export const addGapToEndedStep = (rollout: Rollout, before: readonly MetricState
       });
     };
     const since = earlier.uncountedSince?.canary ?? earlier.uncountedSince?.stable ?? 0;
-    const verdict = {
-      verdict: 'ignored',
-      odds: null,
-      explanation: `not analysed after ${formatTime(since)}`,
-    } as const;
+    const verdict = { verdict: 'ignored', odds: null, explanation: `not analysed after ${formatTime(since)}` } as const;
     return { ...stepMetric, ...verdict, ...toStepCounts({ canary: addGap('canary'), stable: addGap('stable') }) };
   });
   return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), { ...record, metrics }] } });

@@ -1,8 +1,9 @@
 // `route: selector` exposes all users to the canary at once. Missing data therefore blocks the switch, and after the
 // switch it fails the rollout without a long wait.
 
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { MetricState, Rollout, Wait } from '../../../base/model/rollout.ts';
+import type { Rollout, Wait } from '../../../base/model/rollout.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { isBaselineStep, usesStableBaseline } from '../../analysis/verdicts.ts';

@@ -1,11 +1,11 @@
 // Detects an image tag that is pushed again during a rollout. The image digests of the first canary pods are recorded,
 // and every later pod of either version is compared with them.
 
-import { isSameDigestType, isSameImageId } from '../../../base/kube/objects/image-id.ts';
+import { isSameDigestType, isSameImageId } from '../../../base/kube/image-id.ts';
 import type { ImageDigests, Observation, VersionStatus } from '../../../base/model/observation.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 
 /** Returns the platforms on which an image ran. The list is empty if they are unknown. */
 const listImagePlatforms = ({ platforms = [] }: ImageDigests, id: string): readonly string[] =>
@@ -166,7 +166,5 @@ export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
     const text = `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatTruncatedList(imageTexts)}`;
     if (!warnings.includes(text)) newWarnings.push(text);
   }
-  return newWarnings.length === 0
-    ? rollout
-    : updateRollout(rollout, { record: { warnings: [...warnings, ...newWarnings] } });
+  return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
 };

@@ -1,9 +1,10 @@
+import type { Observation } from '../../../base/model/observation.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../../../base/model/rollout.ts';
+import type { Effect, OpenPhase, Rollout, TerminalPhase } from '../../../base/model/rollout.ts';
 import { isTerminalPhase } from '../../../base/model/rollout.ts';
-import { findRouterNeedForReadyStablePod, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
+import { findStableRequirement, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isUpdatedStableAtFault } from './phases/in-place.ts';
@@ -63,7 +64,7 @@ export const isStableUnableToTakeTraffic = (
   observation: Pick<Observation, 'stable' | 'canary'> | null,
 ): boolean =>
   observation !== null &&
-  findRouterNeedForReadyStablePod(plan) === null &&
+  findStableRequirement(plan) === null &&
   ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.endpoints === 0) &&
   traffic.desired.canary > 0 &&
   (observation.canary?.ready ?? 0) > 0;
@@ -82,13 +83,7 @@ export const startFailover = (
   versions: Pick<Observation, 'stable' | 'canary'> | null,
   now: Ms,
 ): Rollout =>
-  enterStageByName(
-    updateRollout(rollout, {
-      record: { warnings: [...rollout.record.warnings, formatFailoverWarning(rollout, failover, versions)] },
-    }),
-    failover,
-    now,
-  );
+  enterStageByName(withWarnings(rollout, formatFailoverWarning(rollout, failover, versions)), failover, now);
 
 /**
  * Halts the rollout after a failure during its promotion, or when a rollback cannot continue. Traffic stays on the

@@ -4,8 +4,8 @@ import {
   listFieldManagers,
   OWN_FIELD_MANAGER,
   toManagedFieldPath,
-} from '../../../base/kube/objects/field-managers.ts';
-import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/field-managers.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 

@@ -1,6 +1,6 @@
 // Makes the last check before a promotion rules out an automatic rollback: whether stable can still be updated.
 
-import { getCachedObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../../../base/kube/objects.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableOnOldVersion } from '../../../base/model/serving.ts';
 import { shouldPauseAtPromotion } from '../machine/phases/in-place.ts';
@@ -17,7 +17,7 @@ const canRollBack = (
   cache: ObjectCache,
 ): boolean => {
   const refs = [...listCanaryServiceRefs(target), ...target.routes, workload.getCanaryRef(target)];
-  return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(getCachedObject(cache, ref), guard));
+  return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(cache.get(ref), guard));
 };
 
 /**

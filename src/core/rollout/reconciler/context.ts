@@ -1,6 +1,6 @@
 import type { Finding } from '../../../base/findings/finding.ts';
-import { createRolloutFencingTokens, type FencingGuard } from '../../../base/kube/objects/fencing-tokens.ts';
-import type { Permission } from '../../../base/kube/objects/objects.ts';
+import { createFencingGuard, type FencingGuard } from '../../../base/kube/fencing-tokens.ts';
+import type { Permission } from '../../../base/kube/objects.ts';
 import type { JobCheck } from '../../../base/model/checks.ts';
 import { prefixWithDeployment } from '../../../base/model/group.ts';
 import type { JournalEntry } from '../../../base/model/journal.ts';
@@ -130,7 +130,7 @@ export const createReconcileContext = (
   ...(dependencies.wholeRelease === undefined ? {} : { wholeRelease: dependencies.wholeRelease }),
   clock: dependencies.clock,
   readsLogs: dependencies.readsLogs !== false,
-  guard: createRolloutFencingTokens(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
+  guard: createFencingGuard(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
   log: dependencies.log,
   cancelled: dependencies.cancelled,
 });

@@ -1,6 +1,6 @@
 // Runs the effects and the background watches of one Deployment's rollout, and logs its progress.
 
-import { EMPTY_CACHE } from '../../../base/kube/objects/objects.ts';
+import { ObjectCache } from '../../../base/kube/objects.ts';
 import { type Effect, isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import type { ReconcileContext } from './context.ts';
@@ -40,7 +40,7 @@ export const startEffectRunner = (
   const running: RunningEffects = new Map();
   const stopWatches = new AbortController();
   const load = createLoadGenerator(context, initialRollout.plan, stopWatches.signal);
-  const loopState: LoopState = { cache: EMPTY_CACHE, open: [], writtenSplits: null, load };
+  const loopState: LoopState = { cache: ObjectCache.EMPTY, open: [], writtenSplits: null, load };
   const logEvent = createProgressLogger(context.log, clock.now());
   let current = initialRollout;
   const watches = [

@@ -1,29 +1,16 @@
 // Builds the patches that write and remove fencing tokens: the annotations or labels that show which run may change an
 // object.
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import {
   buildFencingTokenPath,
   type FencingGuard,
   type FencingToken,
   getFencingTokenField,
   readFencingToken,
-} from '../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import {
-  createObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  SERVICE,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/fencing-tokens.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import { type KubeObject, type ObjectCache, SERVICE, type WriteRequest } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
@@ -40,25 +27,24 @@ export const buildTakeOwnershipPatch = (
   ref: ObjectRef,
   tokens: readonly FencingToken[],
 ): WriteRequest | null => {
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null) return null;
   const tokensToWrite = tokens.filter((token) => readFencingToken(object, token) !== token.value);
   if (tokensToWrite.length === 0) return null;
 
-  const operations = [buildTestOperation('/metadata/uid', object.metadata.uid ?? '')];
+  const operations = [JsonPatch.test('/metadata/uid', object.metadata.uid ?? '')];
   if (tokensToWrite.some((token) => readFencingToken(object, token) === null))
-    operations.push(buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? ''));
+    operations.push(JsonPatch.test('/metadata/resourceVersion', object.metadata.resourceVersion ?? ''));
   for (const token of tokensToWrite) {
     const currentValue = readFencingToken(object, token);
-    if (currentValue !== null)
-      operations.push(buildTestOperation(buildFencingTokenPath(object.kind, token), currentValue));
+    if (currentValue !== null) operations.push(JsonPatch.test(buildFencingTokenPath(object.kind, token), currentValue));
   }
 
   const field = getFencingTokenField(object.kind);
-  if (object.metadata[field] === undefined) operations.push(buildAddOperation(`/metadata/${field}`, {}));
+  if (object.metadata[field] === undefined) operations.push(JsonPatch.add(`/metadata/${field}`, {}));
   for (const token of tokensToWrite)
-    operations.push(buildAddOperation(buildFencingTokenPath(object.kind, token), token.value));
-  return buildJsonPatchRequest(ref, operations);
+    operations.push(JsonPatch.add(buildFencingTokenPath(object.kind, token), token.value));
+  return JsonPatch.request(ref, operations);
 };
 
 /**
@@ -71,11 +57,11 @@ export const buildDisableRollbackPatch = (
   ref: ObjectRef,
   { holder, rollbackPatch }: FencingGuard,
 ): WriteRequest | null => {
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null || readFencingToken(object, rollbackPatch) !== rollbackPatch.value) return null;
-  return buildJsonPatchRequest(ref, [
+  return JsonPatch.request(ref, [
     ...buildFencingTokenTests(object, [holder, rollbackPatch]),
-    buildRemoveOperation(buildFencingTokenPath(object.kind, rollbackPatch)),
+    JsonPatch.remove(buildFencingTokenPath(object.kind, rollbackPatch)),
   ]);
 };
 
@@ -88,17 +74,17 @@ export const buildReleaseOwnershipPatch = (
   ref: ObjectRef,
   { holder, rollbackPatch }: FencingGuard,
 ): WriteRequest | null => {
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null || readFencingToken(object, holder) !== holder.value) return null;
   const ownTokens = [holder, rollbackPatch].filter((token) => readFencingToken(object, token) === token.value);
-  return buildJsonPatchRequest(ref, [
+  return JsonPatch.request(ref, [
     ...buildFencingTokenTests(object, ownTokens),
-    ...ownTokens.map((token) => buildRemoveOperation(buildFencingTokenPath(object.kind, token))),
+    ...ownTokens.map((token) => JsonPatch.remove(buildFencingTokenPath(object.kind, token))),
   ]);
 };
 
 const buildFencingTokenTests = (object: KubeObject, tokens: readonly FencingToken[]): readonly PatchOperation[] =>
-  tokens.map((token) => buildTestOperation(buildFencingTokenPath(object.kind, token), token.value));
+  tokens.map((token) => JsonPatch.test(buildFencingTokenPath(object.kind, token), token.value));
 
 /**
  * True if the object's `way-back` annotation or label is missing or belongs to another rollout. Rollback patches test
@@ -124,10 +110,8 @@ export const buildPatchPointingCanaryServiceAtStable = (
   // With `route: selector`, no user traffic goes through the canary Service, so pointing it at stable would not help.
   if (target.canaryService === null || target.service === null || target.selectors !== undefined) return null;
   const ref = createObjectRef(SERVICE, target.namespace, target.canaryService);
-  const canary = getCachedObject(cache, ref);
-  const stableSelector = getServiceSelector(
-    getCachedObject(cache, createObjectRef(SERVICE, target.namespace, target.service)),
-  );
+  const canary = cache.get(ref);
+  const stableSelector = getServiceSelector(cache.get(createObjectRef(SERVICE, target.namespace, target.service)));
   const selector = { ...stableSelector, ...target.subsets?.labels };
   if (
     canary === null ||
@@ -135,9 +119,9 @@ export const buildPatchPointingCanaryServiceAtStable = (
     toCanonicalJson(getServiceSelector(canary)) === toCanonicalJson(selector)
   )
     return null;
-  return buildJsonPatchRequest(ref, [
-    buildTestOperation(buildFencingTokenPath('Service', guard.rollbackPatch), guard.rollbackPatch.value),
-    buildAddOperation('/spec/selector', selector),
+  return JsonPatch.request(ref, [
+    JsonPatch.test(buildFencingTokenPath('Service', guard.rollbackPatch), guard.rollbackPatch.value),
+    JsonPatch.add('/spec/selector', selector),
   ]);
 };
 

@@ -2,40 +2,30 @@
 // and deletes it again if it does not become ready. No state is saved. A label on the Deployment lets the next run
 // finish the work of a lost runner.
 
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
-import { retryUntilOk, sleepIgnoringCancellation } from '../../../base/calls/retry.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
+import { retryUntilOk, sleepUncancelled } from '../../../base/calls/retry.ts';
 import type { Finding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import {
   ANNOTATION_PREFIX,
   buildFencingTokenPath,
   type FencingToken,
   readFencingToken,
-} from '../../../base/kube/objects/fencing-tokens.ts';
-import { hasCanaryRolloutFieldManager } from '../../../base/kube/objects/field-managers.ts';
+} from '../../../base/kube/fencing-tokens.ts';
+import { hasCanaryRolloutFieldManager } from '../../../base/kube/field-managers.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import { hashManifestTemplate } from '../../../base/kube/manifest.ts';
 import {
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import { hashManifestTemplate } from '../../../base/kube/objects/manifest.ts';
-import {
-  createListRef,
-  createObjectRef,
   DEPLOYMENT,
-  EMPTY_CACHE,
-  formatObjectRef,
-  getCachedList,
-  getCachedObject,
   type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
+  ObjectCache,
   type Permission,
   POD,
   REPLICA_SET,
   type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
+} from '../../../base/kube/objects.ts';
+import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
+import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { type FirstRelease, type JobResult, type ReleaseSubject, toJobResult } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import { buildRejectedRunOutcome } from '../../../base/model/rejection.ts';
@@ -167,11 +157,7 @@ const deleteUnreadyFirstDeployment = async (
   request: WorkloadRequest,
   created: CreatedDeployment,
 ): Promise<void> => {
-  const read = await readObjectsIntoCache(
-    input.cluster,
-    input.workload.discoveryReads(request),
-    createRequestTimeoutSignal(),
-  );
+  const read = await readObjects(input.cluster, input.workload.discoveryReads(request), createRequestTimeoutSignal());
   // The Deployment is kept if it is ready, or if its status cannot be read.
   if (read.kind !== 'read' || input.workload.isUnchanged(read.cache, request))
     return removeFirstReleaseLabel(input, created.ref);
@@ -221,7 +207,7 @@ const removeFirstReleaseLabel = async ({ cluster }: FirstReleaseInput, ref: Obje
   const value = readResult.kind === 'ok' ? readFencingToken(readResult.value, buildFirstReleaseLabel('')) : null;
   if (value === null) return;
   const path = buildFencingTokenPath(ref.kind, buildFirstReleaseLabel(value));
-  await cluster.send(buildJsonPatchRequest(ref, [buildTestOperation(path, value), buildRemoveOperation(path)]), {
+  await cluster.send(JsonPatch.request(ref, [JsonPatch.test(path, value), JsonPatch.remove(path)]), {
     dryRun: false,
     signal: createRequestTimeoutSignal(),
   });
@@ -321,7 +307,7 @@ const awaitDeploymentReady = async (
   const { cluster, clock, workload, cancelled, spec } = input;
   const name = formatObjectRef(created.ref);
   const until = clock.now() + spec.readyTimeoutMs;
-  let cache = EMPTY_CACHE;
+  let cache = ObjectCache.EMPTY;
   let lastLogged = '';
   const buildFailure = (code: ReadinessFailure['code'], why: string): ReadinessFailure => ({
     kind: 'not-ready',
@@ -335,14 +321,14 @@ const awaitDeploymentReady = async (
     'Could not read the pods';
   while ((await checkLockLoss()) === null) {
     if (cancelled.aborted) return buildFailure('cancelled', 'The workflow run was cancelled');
-    const read = await readObjectsIntoCache(
+    const read = await readObjects(
       cluster,
       workload.discoveryReads(request),
       AbortSignal.any([cancelled, createRequestTimeoutSignal()]),
     );
     if (read.kind === 'read') {
       cache = read.cache;
-      if (getCachedObject(cache, created.ref)?.metadata.uid !== created.uid) {
+      if (cache.get(created.ref)?.metadata.uid !== created.uid) {
         const text = `${name} was deleted before it became ready`;
         return { kind: 'ended', end: { status: 'rolled-back', code: 'stable-changed', text } };
       }
@@ -375,10 +361,10 @@ const listDeploymentPods = (
     uids: readonly (string | undefined)[],
   ): readonly KubeObject[] =>
     objects.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => uids.includes(owner.uid)) === true);
-  const replicaSetUids = filterOwnedBy(getCachedList(cache, createListRef(REPLICA_SET, namespace)), [uid]).map(
+  const replicaSetUids = filterOwnedBy(cache.list(createListRef(REPLICA_SET, namespace)), [uid]).map(
     ({ metadata }) => metadata.uid,
   );
-  return filterOwnedBy(getCachedList(cache, createListRef(POD, namespace)), replicaSetUids);
+  return filterOwnedBy(cache.list(createListRef(POD, namespace)), replicaSetUids);
 };
 
 // --- remove -------------------------------------------------------------------
@@ -424,7 +410,7 @@ const deleteCreatedDeploymentUnlessChanged = async (
     );
     if (response.kind !== 'ok') return problem(response.message);
     while (clock.now() < giveUpAt) {
-      await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
+      await sleepUncancelled(clock, POLL_INTERVAL_MS);
       if ((await cluster.read(ref, createRequestTimeoutSignal())).kind === 'missing') break;
     }
     return ok('deleted');

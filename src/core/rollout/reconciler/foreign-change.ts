@@ -1,5 +1,6 @@
-import { type FencingGuard, readFencingToken } from '../../../base/kube/objects/fencing-tokens.ts';
-import { type ObjectCache, toCacheKey, type WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { type FencingGuard, readFencingToken } from '../../../base/kube/fencing-tokens.ts';
+import type { ObjectCache, WriteRequest } from '../../../base/kube/objects.ts';
+import { toCacheKey } from '../../../base/kube/refs.ts';
 import type { Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
 import type { Result } from '../../../base/util/units.ts';

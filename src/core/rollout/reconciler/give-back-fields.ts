@@ -1,17 +1,8 @@
 // Returns the fields of the user's objects to their field managers, once the rollout has stopped writing them.
-import { hasOtherHolder } from '../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildManagedFieldsPatch,
-  giveFieldsToOwners,
-  isDeployToolEntry,
-} from '../../../base/kube/objects/field-owners.ts';
-import {
-  formatObjectRef,
-  type KubeObject,
-  type ManagedFieldsEntry,
-  type ObjectRef,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
+import { hasOtherHolder } from '../../../base/kube/fencing-tokens.ts';
+import { buildManagedFieldsPatch, giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/field-owners.ts';
+import type { KubeObject, ManagedFieldsEntry } from '../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
 import type { Target } from '../../../base/model/target.ts';

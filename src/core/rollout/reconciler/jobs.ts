@@ -1,13 +1,14 @@
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import {
   buildCheckJobCreateRequest,
   buildCheckJobDeleteRequest,
   buildCheckJobRef,
   buildJobPodsRef,
-} from '../../../base/kube/objects/check-job.ts';
-import { getJobOutcome } from '../../../base/kube/objects/job-outcome.ts';
-import { CONFIG_MAP, createObjectRef, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../../base/kube/objects/state-name.ts';
+} from '../../../base/kube/check-job.ts';
+import { getJobOutcome } from '../../../base/kube/job-outcome.ts';
+import { CONFIG_MAP, type KubeObject } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
+import { buildStateObjectName } from '../../../base/kube/state-name.ts';
 import {
   isJobCheck,
   type JobPlaceholder,
@@ -30,7 +31,7 @@ const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_ERROR_LENGTH = 500;
 const MISSING_MANIFEST_ADVICE = 'Add a checkout step and the same `checks` to this job';
 
-export const buildJobPlaceholderValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
+export const buildJobValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
   ...buildWorkflowInputs(plan, step),
   image: plan.target.images[0]?.image ?? '',
 });
@@ -62,7 +63,7 @@ const startJobCheck = async (
   const order = {
     target,
     step,
-    values: buildJobPlaceholderValues(plan, step),
+    values: buildJobValues(plan, step),
     stateUid: state.value.metadata.uid ?? '',
   };
   const response = await cluster.send(buildCheckJobCreateRequest(check, order), { dryRun: false, signal });

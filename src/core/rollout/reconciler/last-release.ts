@@ -1,22 +1,16 @@
 // Reads and writes the `last-release` annotation on stable.
 
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
-import { buildAddOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import {
   buildLastRollbackFields,
   LAST_RELEASE_ANNOTATION,
   type LastRelease,
   parseLastReleaseAnnotation,
   RELEASE_RECORD_ANNOTATION,
-} from '../../../base/kube/objects/last-release.ts';
-import {
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/last-release.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -31,8 +25,8 @@ const READ_TIMEOUT_MS: Ms = 10_000;
  * report.
  */
 export const readLastRelease = async (cluster: Cluster, stable: ObjectRef): Promise<LastRelease> => {
-  const read = await readObjectsIntoCache(cluster, [stable], AbortSignal.timeout(READ_TIMEOUT_MS));
-  return parseLastReleaseAnnotation(read.kind === 'read' ? getCachedObject(read.cache, stable) : null);
+  const read = await readObjects(cluster, [stable], AbortSignal.timeout(READ_TIMEOUT_MS));
+  return parseLastReleaseAnnotation(read.kind === 'read' ? read.cache.get(stable) : null);
 };
 
 export const isRollbackRelease = ({ template, manifestHash }: Target): boolean =>
@@ -73,8 +67,8 @@ const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): re
   const text = JSON.stringify(record);
   if (text === (stable.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '{}')) return [];
   return stable.metadata.annotations === undefined
-    ? [buildAddOperation('/metadata/annotations', { [LAST_RELEASE_ANNOTATION]: text })]
-    : [buildAddOperation(`/metadata/annotations/${LAST_RELEASE_ANNOTATION.replaceAll('/', '~1')}`, text)];
+    ? [JsonPatch.add('/metadata/annotations', { [LAST_RELEASE_ANNOTATION]: text })]
+    : [JsonPatch.add(`/metadata/annotations/${LAST_RELEASE_ANNOTATION.replaceAll('/', '~1')}`, text)];
 };
 
 /**
@@ -89,7 +83,7 @@ export const withLastReleaseAnnotation = (
 ): WriteRequest => {
   const { namespace, deployment } = rollout.plan.target;
   const ref = context.workload.getStableRef(namespace, deployment);
-  const stable = getCachedObject(cache, ref);
+  const stable = cache.get(ref);
   if (rollout.phase !== 'promoting' || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
   const record = buildLastReleaseRecord(context, rollout, cache, stable);
   if (record === null || !Array.isArray(request.body)) return request;

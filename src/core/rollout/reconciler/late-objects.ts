@@ -1,22 +1,12 @@
 // Adopts the objects whose create request, sent by an earlier run, arrived only after this run had taken over the
 // rollout.
 
-import {
-  buildFencingTokenPath,
-  type FencingGuard,
-  readFencingToken,
-} from '../../../base/kube/objects/fencing-tokens.ts';
-import { buildRemoveOperation } from '../../../base/kube/objects/json-patch.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedObject,
-  type ObjectCache,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { listPreviewObjectRefs } from '../../../base/kube/objects/preview-objects.ts';
+import { buildFencingTokenPath, type FencingGuard, readFencingToken } from '../../../base/kube/fencing-tokens.ts';
+import { JsonPatch } from '../../../base/kube/json-patch.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import { DEPLOYMENT, type ObjectCache, type WriteRequest } from '../../../base/kube/objects.ts';
+import { listPreviewObjectRefs } from '../../../base/kube/preview-objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { ReconcileContext } from './context.ts';
@@ -32,7 +22,7 @@ const wasCreatedByPreviousLockHolder = (
   ref: ObjectRef,
   { holder, rollbackPatch }: FencingGuard,
 ): boolean => {
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
   const token = readFencingToken(object, holder);
   return (
@@ -63,10 +53,7 @@ const buildObjectAdoptionPatch = (
 ): WriteRequest | null => {
   const claim = buildTakeOwnershipPatch(cache, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
-  return {
-    ...claim,
-    body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.rollbackPatch))],
-  };
+  return { ...claim, body: [...claim.body, JsonPatch.remove(buildFencingTokenPath(ref.kind, guard.rollbackPatch))] };
 };
 
 const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];

@@ -1,7 +1,7 @@
 // Generates the requests of the `load` input at a fixed rate, whether or not earlier ones have got a response.
 
-import { isReadyConditionTrue } from '../../../base/kube/objects/conditions.ts';
-import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { isReadyConditionTrue } from '../../../base/kube/conditions.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
 import {
   type GeneratedRequest,
   LOAD_ROUND_MS,

@@ -1,16 +1,13 @@
+import { DEPLOYMENT, NODE, ObjectCache } from '../../../base/kube/objects.ts';
 import {
   createListRef,
   createObjectRef,
-  DEPLOYMENT,
-  getCachedObject,
   isListRef,
-  mergeCaches,
-  NODE,
-  type ObjectCache,
   type ObjectRef,
   type ReadRef,
   toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/refs.ts';
+import type { Observation, VersionStatus } from '../../../base/model/observation.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import {
   findStartFailureReason,
@@ -18,7 +15,7 @@ import {
   type PodHealth,
   readPodHealth,
 } from '../../../base/model/pod-health.ts';
-import type { Effect, Observation, Rollout, VersionStatus } from '../../../base/model/rollout.ts';
+import type { Effect, Rollout } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
@@ -74,7 +71,7 @@ export const buildClusterPollResult = (
   const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.desired);
   const readVersionHealth = (version: VersionRole): readonly PodHealth[] =>
     readPodHealth(workload.listPods(cache, target, version));
-  const deployment = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  const deployment = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'));
   return {
     at,
@@ -153,7 +150,7 @@ export const readNodesIfDigestsDiffer = async (
   const nodes = createListRef(NODE, '');
   const response = await cluster.list(nodes, signal);
   if (response.kind !== 'ok') return null;
-  return mergeCaches(cache, { objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) });
+  return cache.merge(new ObjectCache({ objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) }));
 };
 
 /** Returns the first route that is missing from the cache because its API version is not served any more, or null. */

@@ -1,5 +1,6 @@
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
-import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects/objects.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
+import { type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
 import type { PodNote } from '../../../base/model/outcome.ts';
 import {
   computeMeanPodUsage,
@@ -33,7 +34,7 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
   const signal = AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS);
   try {
     const [read, jobPods] = await Promise.all([
-      readObjectsIntoCache(cluster, workload.listReads(target, true), signal),
+      readObjects(cluster, workload.listReads(target, true), signal),
       listFailedJobCheckPods(context, rollout, signal),
     ]);
     if (read.kind === 'failed') return { pods: [] };

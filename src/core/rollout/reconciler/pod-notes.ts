@@ -1,8 +1,9 @@
 // Reads the container states and last log lines of failed pods, for the report.
 
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { createObjectRef, type KubeObject, POD } from '../../../base/kube/objects/objects.ts';
-import { listContainerStatuses } from '../../../base/kube/objects/pods.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { listContainerStatuses } from '../../../base/kube/pods.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
 import type { PodNote } from '../../../base/ports/reporter.ts';
 import { asString } from '../../../base/util/shape.ts';
 import type { JobDependencies } from './context.ts';

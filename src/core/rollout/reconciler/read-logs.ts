@@ -1,9 +1,10 @@
 // Reads the pods' logs for `preset: logs`. Only counts leave this file, so no log text reaches the saved state.
 
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { findStatusCondition, isReadyConditionTrue } from '../../../base/kube/objects/conditions.ts';
-import { createObjectRef, type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects/objects.ts';
-import { listContainerStatuses } from '../../../base/kube/objects/pods.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { findStatusCondition, isReadyConditionTrue } from '../../../base/kube/conditions.ts';
+import { type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects.ts';
+import { listContainerStatuses } from '../../../base/kube/pods.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
 import type { LogCursors, LogsReading, PodLogCounts, VersionLogCounts } from '../../../base/model/logs.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';

@@ -1,25 +1,15 @@
 // Handles the objects that a router creates for the canary.
 
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
-import {
-  type FencingGuard,
-  getFencingTokenField,
-  readFencingToken,
-} from '../../../base/kube/objects/fencing-tokens.ts';
+import { type FencingGuard, getFencingTokenField, readFencingToken } from '../../../base/kube/fencing-tokens.ts';
 import {
   isCreatedByRollout,
   isOwnedByThisRun,
   MANAGED_BY_LABEL,
   MANAGED_BY_VALUE,
-} from '../../../base/kube/objects/managed.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/managed.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../base/ports/traffic-router.ts';
 import { asRecord, isRecord } from '../../../base/util/shape.ts';
@@ -40,7 +30,7 @@ export const listOwnedRouterObjects = (
   guard: FencingGuard,
 ): readonly ObjectRef[] =>
   listRouterCreatedRefs(target).filter((ref) => {
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     return object !== null && isCreatedByRollout(object, guard);
   });
 
@@ -54,7 +44,7 @@ export const findObjectBlockingCanaryRouteName = (
   guard: FencingGuard,
 ): ObjectRef | null =>
   listRouterCreatedRefs(target).find((ref) => {
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     return object !== null && !isOwnedByThisRun(object, guard);
   }) ?? null;
 
@@ -65,7 +55,7 @@ export const findObjectBlockingCanaryRouteName = (
 export const checkRouterObjectNamesFree = (cache: ObjectCache, target: RouterObjectsTarget): readonly Finding[] => {
   const findings: Finding[] = [];
   for (const ref of listRouterCreatedRefs(target)) {
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     if (object !== null) findings.push(buildNameTakenFinding(ref, object));
   }
   return findings;
@@ -108,7 +98,7 @@ export const selectDryRunnableRequests = (
   cache: ObjectCache,
   target: RouterObjectsTarget,
 ): readonly WriteRequest[] => {
-  const absentRefs = listRouterCreatedRefs(target).filter((ref) => getCachedObject(cache, ref) === null);
+  const absentRefs = listRouterCreatedRefs(target).filter((ref) => cache.get(ref) === null);
   const targetsAbsentObject = ({ ref }: WriteRequest): boolean =>
     absentRefs.some(({ kind, name, plural }) => kind === ref.kind && plural === ref.plural && name === ref.name);
   return requests.filter((request) => request.verb === 'create' || !targetsAbsentObject(request));
@@ -125,7 +115,7 @@ export const mayTakeOwnershipOfRoute = (
   { namespace, service }: Target,
   { router, guard }: { readonly router: TrafficRouter; readonly guard: FencingGuard },
 ): boolean => {
-  const route = getCachedObject(cache, ref);
+  const route = cache.get(ref);
   if (ref.namespace === namespace || route === null || readFencingToken(route, guard.holder) !== null) return true;
   return service !== null && router.routesToService(route, { namespace, name: service }) === true;
 };

@@ -1,7 +1,7 @@
 // Performs the effects that the state machine opens, and turns their results into events.
 
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
-import { mergeCaches, type ObjectCache } from '../../../base/kube/objects/objects.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
+import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { isJobCheck } from '../../../base/model/checks.ts';
 import type { Effect, Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
@@ -146,14 +146,14 @@ const executePollEffect = async (
   const at = clock.now();
   const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
   const refs = listObjectsToPoll(context, plan, effect.depth);
-  const read = await readObjectsIntoCache(cluster, refs, signal, plan.target.routes);
+  const read = await readObjects(cluster, refs, signal, plan.target.routes);
   if (read.kind === 'failed') {
     const code = read.problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable';
     const reason = `${read.what}: ${read.problem.message}`;
     return { kind: 'observe-failed', effect: effect.id, now: clock.now(), code, reason };
   }
 
-  loopState.cache = mergeCaches(loopState.cache, read.cache);
+  loopState.cache = loopState.cache.merge(read.cache);
   let observation = buildClusterPollResult(context, rollout, effect, loopState.cache, at);
   const cacheWithNodes = await readNodesIfDigestsDiffer(cluster, rollout, observation, effect, loopState.cache, signal);
   if (cacheWithNodes !== null) observation = buildClusterPollResult(context, rollout, effect, cacheWithNodes, at);
@@ -182,8 +182,8 @@ const executeQueryEffect = async (
  * drain. Returns null to fetch the value.
  */
 const selectRawQueryMode = (rollout: Rollout, { readsScrapeTimes }: SampleRequest): RawQueryMode => {
-  if (readsScrapeTimes === true) return 'points';
-  return shouldReadDrainCounters(rollout) ? 'counters' : null;
+  if (readsScrapeTimes === true) return { readsScrapeTimes };
+  return shouldReadDrainCounters(rollout) ? { isCounter: true } : null;
 };
 
 const queryMetricSamples = async (

@@ -1,4 +1,4 @@
-import type { ObjectCache } from '../../../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { bindEndpointPlaceholders, bindEndpointQueryPlaceholders } from '../../../base/model/endpoint-placeholders.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { getStaticPlaceholderValues } from '../../../base/model/placeholder-names.ts';
@@ -31,7 +31,7 @@ const buildPlaceholderValues = (
 });
 
 /** The raw data to fetch for a `query` metric instead of its value, or null to fetch the value. */
-export type RawQueryMode = 'counters' | 'points' | null;
+export type RawQueryMode = Pick<Extract<BoundQuery, { kind: 'measured' }>, 'isCounter' | 'readsScrapeTimes'> | null;
 
 type CommonQueryFields = Pick<BoundQuery, 'metric' | 'version' | 'replicaLabels' | 'pods'>;
 
@@ -53,7 +53,7 @@ const buildMetricQueryForVersion = (
       return { ...common, kind: 'latency', histogram: fillPlaceholders(histogram), bound, ...(form && { form }) };
     }
     case 'measured':
-      return { ...common, kind: 'measured', query: fillPlaceholders(spec.query), ...(raw !== null && { [raw]: true }) };
+      return { ...common, kind: 'measured', query: fillPlaceholders(spec.query), ...raw };
   }
 };
 

@@ -1,6 +1,7 @@
-import { isReadyConditionTrue } from '../../../base/kube/objects/conditions.ts';
-import type { KubeObject, ObjectCache, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { listPodPorts } from '../../../base/kube/objects/pod-ports.ts';
+import { isReadyConditionTrue } from '../../../base/kube/conditions.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { listPodPorts } from '../../../base/kube/pod-ports.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { SmokeOutcome } from '../../../base/model/checks.ts';
 import type { Plan, PlannedCheck } from '../../../base/model/plan.ts';
 import { toCanaryPodPort } from '../../../base/model/service-ports.ts';

@@ -1,11 +1,12 @@
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
 import { retryUntilOk } from '../../../base/calls/retry.ts';
-import { EMPTY_CACHE } from '../../../base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../../base/kube/objects/state-name.ts';
+import { ObjectCache } from '../../../base/kube/objects.ts';
+import { buildStateObjectName } from '../../../base/kube/state-name.ts';
 import type { RolloutCommand } from '../../../base/model/command.ts';
 import { getStateOwner, listMembers } from '../../../base/model/group.ts';
+import type { Observation } from '../../../base/model/observation.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import { isTerminalPhase, type Observation, type Rollout } from '../../../base/model/rollout.ts';
+import { isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import type { Until } from '../../../base/model/spec.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -221,7 +222,7 @@ const takeOwnershipOfRolloutObjects = async (
     const renewal = isRetry ? await context.store.renew(signal) : null;
     if (renewal?.kind === 'lost') return ok(problem(renewal.how));
     const options = { signal, updateCache: () => undefined, shouldContinue: () => isLockStillValid(context) };
-    const outcome = await executeWriteIntent(context, rollout, { kind: intent }, EMPTY_CACHE, options);
+    const outcome = await executeWriteIntent(context, rollout, { kind: intent }, ObjectCache.EMPTY, options);
     if (outcome.kind === 'done') return ok(ok(null));
     return outcome.kind === 'refused' && outcome.final ? ok(problem(outcome.reason)) : problem(outcome.reason);
   });
@@ -242,10 +243,6 @@ export const readVersionStatuses = async (
   { cluster, workload }: Pick<ReconcileContext, 'cluster' | 'workload'>,
   { plan: { target } }: Rollout,
 ): Promise<VersionStatuses | null> => {
-  const read = await readObjectsIntoCache(
-    cluster,
-    workload.listReads(target, true),
-    AbortSignal.timeout(READ_TIMEOUT_MS),
-  );
+  const read = await readObjects(cluster, workload.listReads(target, true), AbortSignal.timeout(READ_TIMEOUT_MS));
   return read.kind === 'read' ? workload.observe(read.cache, target) : null;
 };

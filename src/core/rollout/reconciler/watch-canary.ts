@@ -1,5 +1,7 @@
 // Notices at once when the canary loses ready pods, without waiting for the next poll.
-import { createListRef, type KubeObject, type ObjectCache, toCacheKey } from '../../../base/kube/objects/objects.ts';
+
+import { type KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { ReconcileContext } from './context.ts';
@@ -24,7 +26,7 @@ export const watchCanaryReadyPods = async (
   const ref = workload.getCanaryRef(target);
   const watchRef = { ...createListRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
   const countReadyPods = (object: KubeObject | null): number => {
-    const cache: ObjectCache = { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() };
+    const cache: ObjectCache = new ObjectCache({ objects: new Map([[toCacheKey(ref), object]]), lists: new Map() });
     return workload.observe(cache, target).canary?.ready ?? 0;
   };
   let previousReady = 0;

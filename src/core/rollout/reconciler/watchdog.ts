@@ -1,16 +1,11 @@
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
-import { buildJobPodsRef } from '../../../base/kube/objects/check-job.ts';
-import {
-  createObjectRef,
-  formatObjectRef,
-  getCachedObject,
-  type ObjectCache,
-  POD,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { routesUsersByHeaderOrCookie } from '../../../base/model/matched-users.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
+import { buildJobPodsRef } from '../../../base/kube/check-job.ts';
+import { type ObjectCache, POD, type WriteRequest } from '../../../base/kube/objects.ts';
+import { createObjectRef, formatObjectRef } from '../../../base/kube/refs.ts';
+import { hasMatchStep } from '../../../base/model/matched-users.ts';
+import type { StageProgress } from '../../../base/model/observation.ts';
 import type { Plan } from '../../../base/model/plan.ts';
-import type { Rollout, StageProgress } from '../../../base/model/rollout.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../../base/ports/watchdog.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ReconcileContext } from './context.ts';
@@ -41,7 +36,7 @@ export const buildWatchdogStartRequests = (
   // The watchdog's patches are fixed when it starts, so they cannot target the route rule for `match`, which is added
   // and removed later. To return those requests to stable, the watchdog points the canary Service, which always exists,
   // at stable's pods.
-  if (routesUsersByHeaderOrCookie(plan.target) && lastResort !== null) rollbackPatches.push(lastResort);
+  if (hasMatchStep(plan.target) && lastResort !== null) rollbackPatches.push(lastResort);
   return watchdog?.start(cache, { plan, guard, rollbackPatches, lastResort }) ?? [];
 };
 
@@ -49,7 +44,7 @@ export const buildWatchdogStartRequests = (
  * Builds the request that would create the watchdog Job, for dry runs and previews. No state ConfigMap exists yet to
  * own the Job.
  */
-export const buildWatchdogDryRunRequests = (
+export const buildWatchdogDryRun = (
   { watchdog, router, guard }: Pick<ReconcileContext, 'watchdog' | 'router' | 'guard'>,
   plan: Plan,
   cache: ObjectCache,
@@ -73,7 +68,7 @@ const readWatchdogPods = async (
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<WatchdogPods> => {
-  const uid = watchdog === null ? undefined : getCachedObject(cache, watchdog.getJobRef(target))?.metadata.uid;
+  const uid = watchdog === null ? undefined : cache.get(watchdog.getJobRef(target))?.metadata.uid;
   if (watchdog === null || uid === undefined) return { pods: [], log: '' };
   const listResult = await cluster.list(buildJobPodsRef(watchdog.getJobRef(target)), signal);
   const labelledPods = listResult.kind === 'ok' ? listResult.value : [];
@@ -99,12 +94,11 @@ export const readWatchdogStartupProgress = async (
 ): Promise<StageProgress> => {
   const { watchdog, cluster } = context;
   if (watchdog === null) return { kind: 'done' };
-  const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), signal);
+  const read = await readObjects(cluster, listWatchdogRefs(context, plan), signal);
   if (read.kind === 'failed') return { kind: 'pending', waitingFor: `${read.what}: ${read.problem.message}` };
   const health = watchdog.readHealth(read.cache, plan.target);
   // A job without the watchdog's inputs cannot start one. `superviseWatchdog` warns about that.
-  const cannotStartWatchdog =
-    health.kind !== 'unready' && buildWatchdogDryRunRequests(context, plan, pollCache).length === 0;
+  const cannotStartWatchdog = health.kind !== 'unready' && buildWatchdogDryRun(context, plan, pollCache).length === 0;
   if (health.kind === 'alive' || cannotStartWatchdog) return { kind: 'done' };
   return watchdog.readStartupProgress(plan, health, await readWatchdogPods(context, plan, read.cache, signal));
 };
@@ -160,7 +154,7 @@ const pollAndRestartWatchdog = async (
 ): Promise<WatchdogHealth | null> => {
   const { watchdog, cluster } = context;
   const callSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
-  const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), callSignal).catch(() => null);
+  const read = await readObjects(cluster, listWatchdogRefs(context, plan), callSignal).catch(() => null);
   if (watchdog === null || read?.kind !== 'read') return null;
   const health = watchdog.readHealth(read.cache, plan.target);
   if (health.kind === 'alive' || health.kind === 'unready') return health;
@@ -177,7 +171,7 @@ const restartWatchdog = async (
   signal: AbortSignal,
 ): Promise<Result<null, string>> => {
   const refs = [...listObjectsToPoll(context, plan, 'full'), ...listWatchdogRefs(context, plan)];
-  const read = await readObjectsIntoCache(context.cluster, refs, signal).catch(() => null);
+  const read = await readObjects(context.cluster, refs, signal).catch(() => null);
   if (read === null) return problem('the API server did not respond');
   if (read.kind === 'failed') return problem(`${read.what}: ${read.problem.message}`);
   const requests = buildWatchdogStartRequests(context, plan, read.cache);
@@ -198,7 +192,7 @@ const restartWatchdog = async (
 export const removeWatchdog = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<void> => {
   const { watchdog, cluster } = context;
   if (watchdog === null || plan.watchdog === null) return;
-  const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), signal).catch(() => null);
+  const read = await readObjects(cluster, listWatchdogRefs(context, plan), signal).catch(() => null);
   if (read?.kind !== 'read') return;
   for (const request of watchdog.remove(read.cache, plan.target))
     await cluster.send(request, { dryRun: false, signal }).catch(() => undefined);

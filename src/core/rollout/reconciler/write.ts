@@ -1,18 +1,15 @@
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
-import { buildTemporaryObjectDeleteRequest } from '../../../base/kube/objects/managed.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
+import { buildManagedDelete } from '../../../base/kube/managed.ts';
+import { DEPLOYMENT, type ObjectCache, type WriteRequest } from '../../../base/kube/objects.ts';
+import { listPreviewObjectRefs } from '../../../base/kube/preview-objects.ts';
 import {
   createObjectRef,
-  DEPLOYMENT,
   formatObjectRef,
   isListRef,
-  mergeCaches,
-  type ObjectCache,
   type ObjectRef,
   type ReadRef,
   toCacheKey,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { listPreviewObjectRefs } from '../../../base/kube/objects/preview-objects.ts';
+} from '../../../base/kube/refs.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import type { Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
@@ -115,7 +112,7 @@ export const buildRequestsForIntent = (
     case 'unclaim':
       return planForFencedObjects((ref) => {
         const request = isRouterCreatedRef(target, ref)
-          ? buildTemporaryObjectDeleteRequest(cache, ref, guard)
+          ? buildManagedDelete(cache, ref, guard)
           : buildReleaseOwnershipPatch(cache, ref, guard);
         return request && withLastReleaseAnnotation(context, rollout, cache, request);
       });
@@ -231,12 +228,12 @@ export const executeWriteIntent = async (
     const canUseCache = isRollback && attempt === 0 && areRoutesCached(context, rollout, latestCache);
     if (!canUseCache) {
       const refs = listObjectsToReadBeforeWrite(context, rollout, intent);
-      const readResult = await readObjectsIntoCache(context.cluster, refs, signal, routes);
+      const readResult = await readObjects(context.cluster, refs, signal, routes);
       if (readResult.kind === 'failed') return toFailedWriteOutcome(readResult.problem, readResult.what, intent);
       const unreadRoute = intent.kind === 'last-resort' ? null : findUnreadRoute(readResult.cache, routes);
       if (unreadRoute !== null)
         return buildRejectedWriteOutcome('refused-by-cluster', describeUnservedRoute(unreadRoute), false);
-      latestCache = mergeCaches(latestCache, readResult.cache);
+      latestCache = latestCache.merge(readResult.cache);
       options.updateCache(latestCache);
     }
 

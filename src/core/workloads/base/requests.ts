@@ -1,23 +1,12 @@
 // Helpers for building API requests and progress results, shared by all workload stages.
 
-import type { ContainerEntry, Deployment } from '../../../base/kube/objects/deployment.ts';
-import { buildFencingTokenPath, type FencingGuard } from '../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../base/kube/objects/json-patch.ts';
-import { buildDeleteRequest, isOwnedByThisRun } from '../../../base/kube/objects/managed.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import type { StageProgress } from '../../../base/model/rollout.ts';
+import type { ContainerEntry, Deployment } from '../../../base/kube/deployment.ts';
+import { buildFencingTokenPath, type FencingGuard } from '../../../base/kube/fencing-tokens.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import { buildDeleteRequest, isOwnedByThisRun } from '../../../base/kube/managed.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import type { StageProgress } from '../../../base/model/observation.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 
 export type PlannedRequests = Result<readonly WriteRequest[], string>;
@@ -35,7 +24,7 @@ export const planObjectDeletion = (
   guard: FencingGuard,
   propagationPolicy: 'Foreground' | 'Background',
 ): PlannedRequests => {
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   return isOwnedByThisRun(object, guard)
     ? ok([buildDeleteRequest(ref, object, propagationPolicy)])
@@ -64,9 +53,9 @@ export const buildJsonPatchWithLockTest = (
   guard: FencingGuard,
   operations: readonly PatchOperation[],
 ): WriteRequest =>
-  buildJsonPatchRequest(ref, [
-    buildTestOperation('/metadata/uid', object.metadata.uid ?? ''),
-    buildTestOperation(buildFencingTokenPath(ref.kind, guard.holder), guard.holder.value),
+  JsonPatch.request(ref, [
+    JsonPatch.test('/metadata/uid', object.metadata.uid ?? ''),
+    JsonPatch.test(buildFencingTokenPath(ref.kind, guard.holder), guard.holder.value),
     ...operations,
   ]);
 
@@ -77,16 +66,16 @@ export const buildSetImageOperations = (
   if (image === newImage) return [];
   const path = `/spec/template/spec/${list}/${index}`;
   return [
-    buildTestOperation(`${path}/name`, name),
-    buildTestOperation(`${path}/image`, image),
-    buildAddOperation(`${path}/image`, newImage),
+    JsonPatch.test(`${path}/name`, name),
+    JsonPatch.test(`${path}/image`, image),
+    JsonPatch.add(`${path}/image`, newImage),
   ];
 };
 
 export const buildSetReplicasOperations = ({ replicas }: Deployment, newReplicas: number): readonly PatchOperation[] =>
   replicas === newReplicas
     ? []
-    : [buildTestOperation('/spec/replicas', replicas), buildAddOperation('/spec/replicas', newReplicas)];
+    : [JsonPatch.test('/spec/replicas', replicas), JsonPatch.add('/spec/replicas', newReplicas)];
 
 export const PROGRESS_DONE: StageProgress = { kind: 'done' };
-export const createPendingStageProgress = (waitingFor: string): StageProgress => ({ kind: 'pending', waitingFor });
+export const createPending = (waitingFor: string): StageProgress => ({ kind: 'pending', waitingFor });

@@ -1,6 +1,6 @@
-import type { PodSpec } from '../../../base/kube/objects/built-in.ts';
-import { type Deployment, resolveMaxUnavailableAndSurge } from '../../../base/kube/objects/deployment.ts';
-import { getCachedObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
+import type { PodSpec } from '../../../base/kube/built-in.ts';
+import { type Deployment, resolveUpdateLimits } from '../../../base/kube/deployment.ts';
+import type { ObjectCache } from '../../../base/kube/objects.ts';
 import {
   addResourceAmounts,
   computePodResources,
@@ -8,12 +8,12 @@ import {
   multiplyResourceAmounts,
   type PodResources,
   type ResourceAmounts,
-} from '../../../base/kube/objects/pod-resources.ts';
-import { getPodSpec } from '../../../base/kube/objects/pods.ts';
+} from '../../../base/kube/pod-resources.ts';
+import { getPodSpec } from '../../../base/kube/pods.ts';
 import type { PeakResources } from '../../../base/model/outcome.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Target } from '../../../base/model/target.ts';
-import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
+import { buildDryRunPod } from './canary/copy.ts';
 import { findVersionDeployment, listVersionPods } from './canary/version-objects.ts';
 
 /** The peak number of pods and resources that a rollout needs, including stable's. */
@@ -31,8 +31,8 @@ export interface PeakDemand {
  * injected containers.
  */
 export const getCanaryPodSpec = (cache: ObjectCache, target: Target, stable: Deployment): Partial<PodSpec> => {
-  const sample = buildDryRunCanaryPodRequest(stable, target);
-  return getPodSpec(getCachedObject(cache, sample.ref) ?? sample.body);
+  const sample = buildDryRunPod(stable, target);
+  return getPodSpec(cache.get(sample.ref) ?? sample.body);
 };
 
 /**
@@ -52,10 +52,10 @@ const clampNegativeResourceAmounts = (amounts: ResourceAmounts): ResourceAmounts
  * Computes the rollout's peak pod count and resource requests. Adds up stable at its initial size, the largest canary,
  * any preview pod and stable's `maxSurge`. Returns null if stable does not exist.
  */
-export const computePeakPodsAndResources = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
+export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
   const stable = findVersionDeployment(cache, plan.target, 'stable');
   if (stable === null) return null;
-  const { surge } = resolveMaxUnavailableAndSurge({ ...stable, replicas: plan.stableReplicas });
+  const { surge } = resolveUpdateLimits({ ...stable, replicas: plan.stableReplicas });
   const stablePod = computePodResources(
     getPodSpec({ spec: listVersionPods(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
   );
@@ -85,7 +85,7 @@ export const computePeakPodsAndResources = (cache: ObjectCache, plan: Plan): Pea
 
 /** Reports the rollout's peak demand as a pod count, CPU cores and bytes of memory. */
 export const summarizePeakDemand = (cache: ObjectCache, plan: Plan): PeakResources => {
-  const demand = computePeakPodsAndResources(cache, plan);
+  const demand = computePeakDemand(cache, plan);
   return {
     pods: demand?.pods ?? 0,
     cpu: demand?.requests.get('cpu') ?? null,

@@ -1,10 +1,10 @@
 // Chooses the labels that separate the canary's pods from stable's, and reports selectors that still overlap.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { Deployment } from '../../../base/kube/objects/deployment.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { listDeploymentPods } from '../../../base/kube/owned.ts';
 import {
   getServiceSelector,
   type LabelSelector,
@@ -12,9 +12,9 @@ import {
   listSelectorKeys,
   matchesLabelSelector,
   toLabelSelectorQuery,
-} from '../../../base/kube/objects/selecting.ts';
-import { isMetadataKeyExcludedFromCanary, withoutTrackingMetadata } from '../../../base/kube/objects/tracking.ts';
-import { buildCanaryDeploymentSelector, buildCanaryServiceSelector } from './canary/copy.ts';
+} from '../../../base/kube/selecting.ts';
+import { isMetadataKeyExcludedFromCanary, withoutTrackingMetadata } from '../../../base/kube/tracking.ts';
+import { buildCanarySelector, buildCanaryServiceSelector } from './canary/copy.ts';
 import { type Discovery, isPodBeingDeleted } from './read/discovery.ts';
 import type { LabelConstraints, RelabelResult, SelectorOwner } from './read/labels.ts';
 import { buildCanaryServiceName, CANARY_LABEL, findMinimalLabelChanges } from './read/labels.ts';
@@ -111,7 +111,7 @@ export const buildSelectorFieldForBothVersions = (
   relabel: Labels,
 ): { readonly allPodsSelector?: string } => {
   if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
-  const selector = buildCanaryDeploymentSelector(releasedStable, {});
+  const selector = buildCanarySelector(releasedStable, {});
   return { allPodsSelector: listSelectorKeys(selector).length === 0 ? '' : toLabelSelectorQuery(selector) };
 };
 
@@ -148,7 +148,7 @@ export const checkCanarySelectorOverlap = (
   relabel: Labels,
   report: ReportFinding,
 ): void => {
-  const selectors = [buildCanaryDeploymentSelector(stable, relabel)];
+  const selectors = [buildCanarySelector(stable, relabel)];
   const hasCanaryService = service !== null && discovery.request.splitUnit === 'requests';
   if (hasCanaryService)
     selectors.push({ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] });

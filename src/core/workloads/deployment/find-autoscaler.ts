@@ -2,19 +2,19 @@
 // temporarily overrides to keep stable's size.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import type { Deployment } from '../../../base/kube/objects/deployment.ts';
-import { buildAnnotationPointer } from '../../../base/kube/objects/json-patch.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
+import { buildAnnotationPointer } from '../../../base/kube/json-patch.ts';
 import {
-  createObjectRef,
   findControllerOwnerRef,
   getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
   SCALED_OBJECT,
-} from '../../../base/kube/objects/objects.ts';
-import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+} from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
+import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../../base/model/target.ts';
 import { MAX_REPLICAS_PATH, MIN_REPLICAS_PATH } from '../../../base/model/target.ts';
 import { asRecord, asString, omitKeys, toJson } from '../../../base/util/shape.ts';

@@ -1,11 +1,11 @@
 // Finds stable's Service, or explains why none fits.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import type { Deployment } from '../../../base/kube/objects/deployment.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getServiceSelector, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { getServiceSelector, serviceSelectsLabels } from '../../../base/kube/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
 import { formatNameSuggestion } from '../../../base/util/name-suggestions.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';

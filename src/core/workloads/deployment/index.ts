@@ -1,12 +1,9 @@
-import { parseDeployment } from '../../../base/kube/objects/deployment.ts';
-import { createObjectRef, DEPLOYMENT, type Permission } from '../../../base/kube/objects/objects.ts';
-import {
-  hasReleasedVersion,
-  readReplicaSetTemplate,
-  withPodTemplate,
-} from '../../../base/kube/objects/pod-template.ts';
+import { parseDeployment } from '../../../base/kube/deployment.ts';
+import { DEPLOYMENT, type Permission } from '../../../base/kube/objects.ts';
+import { hasReleasedVersion, readReplicaSetTemplate, withPodTemplate } from '../../../base/kube/pod-template.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
-import { buildDryRunCanaryPodRequest } from './canary/copy.ts';
+import { buildDryRunPod } from './canary/copy.ts';
 import { buildMetricsServiceCopies } from './canary/metrics-services.ts';
 import {
   findVersionDeployment,
@@ -105,7 +102,7 @@ export const deploymentWorkload: Workload = {
   listReads: listWorkloadReads,
   planStage: planDeploymentStage,
   samplePod: (cache, target) =>
-    buildDryRunCanaryPodRequest(
+    buildDryRunPod(
       findVersionDeployment(cache, target, target.existingCanary === null ? 'stable' : 'canary') ??
         createEmptyDeployment(target.namespace, target.deployment),
       target,

@@ -1,34 +1,19 @@
 // Reads the status of stable and of the canary, including the image digests that their pods are running.
-import { asBuiltInKind, type ContainerStatus } from '../../../base/kube/objects/built-in.ts';
-import { findStatusCondition } from '../../../base/kube/objects/conditions.ts';
-import {
-  type Deployment,
-  findDeploymentConditionMessage,
-  isDeploymentRolledOut,
-} from '../../../base/kube/objects/deployment.ts';
-import { getPinnedImageId, isSameImageId } from '../../../base/kube/objects/image-id.ts';
-import {
-  createListRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  NODE,
-  type ObjectCache,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../base/kube/objects/owned.ts';
-import { describeWorstPodProblem } from '../../../base/kube/objects/pod-problem.ts';
-import {
-  hashPodTemplate,
-  hashTemplateIgnoringRestarts,
-  hasReleasedVersion,
-} from '../../../base/kube/objects/pod-template.ts';
-import { getPodSpec, listContainerStatuses, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { buildRestartFingerprintsByPod } from '../../../base/kube/objects/restart-fingerprints.ts';
-import { getServiceSelector } from '../../../base/kube/objects/selecting.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind, type ContainerStatus } from '../../../base/kube/built-in.ts';
+import { findStatusCondition } from '../../../base/kube/conditions.ts';
+import { type Deployment, findConditionMessage, isDeploymentRolledOut } from '../../../base/kube/deployment.ts';
+import { getPinnedImageId, isSameImageId } from '../../../base/kube/image-id.ts';
+import { type KubeObject, NODE, type ObjectCache } from '../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../base/kube/owned.ts';
+import { describeWorstPodProblem } from '../../../base/kube/pod-problem.ts';
+import { hashPodTemplate, hashWithoutRestarts, hasReleasedVersion } from '../../../base/kube/pod-template.ts';
+import { getPodSpec, listContainerStatuses, listObjectItems } from '../../../base/kube/pods.ts';
+import { createListRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { buildRestartFingerprintsByPod } from '../../../base/kube/restart-fingerprints.ts';
+import { getServiceSelector } from '../../../base/kube/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
+import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
-import type { VersionStatus } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asRecordArray, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
@@ -52,7 +37,7 @@ interface RunningImage {
 
 const ARCH_LABEL = 'kubernetes.io/arch';
 
-const listCachedNodes = (cache: ObjectCache): readonly KubeObject[] => getCachedList(cache, createListRef(NODE, ''));
+const listCachedNodes = (cache: ObjectCache): readonly KubeObject[] => cache.list(createListRef(NODE, ''));
 
 /** Takes the architecture from the pod's `nodeSelector`, or else from its node's label if nodes were read. */
 const findPodArchitecture = (cache: ObjectCache, pod: KubeObject): string | null => {
@@ -162,7 +147,7 @@ const listReadyEndpoints = (slices: readonly KubeObject[]): readonly Endpoint[] 
     });
 
 const isServiceSwitchedToCanary = (cache: ObjectCache, target: Target): boolean => {
-  const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
+  const service = target.service === null ? null : cache.get(getServiceRef(target, target.service));
   const selector = service && getServiceSelector(service);
   return (
     target.selectors !== undefined &&
@@ -220,10 +205,10 @@ const describeDeploymentProblem = (deployment: Deployment, pods: readonly KubeOb
   const { status } = deployment;
   // A quota, an admission webhook or a missing ServiceAccount prevents pod creation, so only the Deployment's condition
   // shows the cause.
-  const failure = findDeploymentConditionMessage(status, 'ReplicaFailure', 'True');
+  const failure = findConditionMessage(status, 'ReplicaFailure', 'True');
   if (failure !== null) return toSanitizedLine(`pods cannot be created: ${failure}`);
   if (isDeploymentRolledOut(deployment)) return null;
-  const deadlineMessage = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
+  const deadlineMessage = findConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
   const podProblems = [describeEvictedPod(deployment, pods), describeWorstPodProblem(pods)]
     .filter((text) => text !== null)
     .join('; ');
@@ -250,10 +235,7 @@ const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: Ve
 export const readVersionStatus = (cache: ObjectCache, target: Target, role: VersionRole): VersionStatus | null => {
   const deployment = findVersionDeployment(cache, target, role);
   if (deployment === null) return null;
-  const [template, restartFreeHash] = [
-    hashPodTemplate(deployment.template),
-    hashTemplateIgnoringRestarts(deployment.template),
-  ];
+  const [template, restartFreeHash] = [hashPodTemplate(deployment.template), hashWithoutRestarts(deployment.template)];
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,

@@ -1,25 +1,20 @@
 // Plans the API requests for each stage of a Deployment's rollout.
 
-import type { Deployment } from '../../../base/kube/objects/deployment.ts';
-import { hasHashedEnvValues, withEnvValuesRestored } from '../../../base/kube/objects/env-digests.ts';
-import { type FencingGuard, readFencingToken } from '../../../base/kube/objects/fencing-tokens.ts';
-import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import { buildAddOperation, buildTestOperation, type PatchOperation } from '../../../base/kube/objects/json-patch.ts';
-import { isOwnedByThisRun, listCopiedResources } from '../../../base/kube/objects/managed.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-} from '../../../base/kube/objects/objects.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
+import { hasHashedEnvValues, withEnvValuesRestored } from '../../../base/kube/env-digests.ts';
+import { type FencingGuard, readFencingToken } from '../../../base/kube/fencing-tokens.ts';
+import { isSameImage } from '../../../base/kube/image-name.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
+import { isOwnedByThisRun, listCopiedResources } from '../../../base/kube/managed.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
 import {
   hashPodTemplate,
-  hashTemplateIgnoringRestarts,
+  hashWithoutRestarts,
   hasReleasedVersion,
   readReplicaSetTemplate,
-} from '../../../base/kube/objects/pod-template.ts';
-import { getServiceSelector } from '../../../base/kube/objects/selecting.ts';
+} from '../../../base/kube/pod-template.ts';
+import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { getServiceSelector } from '../../../base/kube/selecting.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -75,8 +70,8 @@ const findCanaryServiceSelector = (
 const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = getServiceRef(target, target.canaryService);
-  const canaryService = getCachedObject(cache, ref);
-  const stableService = getCachedObject(cache, getServiceRef(target, target.service));
+  const canaryService = cache.get(ref);
+  const stableService = cache.get(getServiceRef(target, target.service));
   if (canaryService === null || stableService === null) return ok([]);
   const pointsToStable =
     toCanonicalJson(getServiceSelector(canaryService)) === toCanonicalJson(getServiceSelector(stableService));
@@ -86,20 +81,20 @@ const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: Fe
     return problem(
       `${formatObjectRef(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`,
     );
-  return ok([buildJsonPatchWithLockTest(canaryService, ref, guard, [buildAddOperation('/spec/selector', selector)])]);
+  return ok([buildJsonPatchWithLockTest(canaryService, ref, guard, [JsonPatch.add('/spec/selector', selector)])]);
 };
 
 const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = getServiceRef(target, target.canaryService);
-  const existing = getCachedObject(cache, ref);
+  const existing = cache.get(ref);
   if (existing !== null) {
     if (existing.metadata.deletionTimestamp !== undefined)
       return problem(`${formatObjectRef(ref)} is still being deleted.`);
     return isOwnedByThisRun(existing, guard) ? ok([]) : buildNotLockedError(ref);
   }
   const stableRef = getServiceRef(target, target.service);
-  const stableService = getCachedObject(cache, stableRef);
+  const stableService = cache.get(stableRef);
   if (stableService === null) return buildObjectMissingError(stableRef);
   if (getServiceSelector(stableService) === null)
     return problem(`${formatObjectRef(stableRef)} no longer selects any pods.`);
@@ -164,8 +159,8 @@ const planStableUpdate = (cache: ObjectCache, target: Target, guard: FencingGuar
   if (target.template === null) return planStableImageUpdate(stable, ref, target, guard);
   if (hasReleasedVersion(stable, target)) return ok([]);
   const operations = [
-    buildTestOperation('/spec/template', toJson(stable.template)),
-    buildAddOperation('/spec/template', target.template),
+    JsonPatch.test('/spec/template', toJson(stable.template)),
+    JsonPatch.add('/spec/template', target.template),
   ];
   return ok([buildJsonPatchWithLockTest(stable.object, ref, guard, operations)]);
 };
@@ -173,7 +168,7 @@ const planStableUpdate = (cache: ObjectCache, target: Target, guard: FencingGuar
 type RevertStableStage = Extract<WorkloadStage, { kind: 'revert-stable' }>;
 
 const hasTemplateHash = (replicaSet: KubeObject, hash: string): boolean =>
-  [hashPodTemplate, hashTemplateIgnoringRestarts].some(
+  [hashPodTemplate, hashWithoutRestarts].some(
     (hashTemplate) => hashTemplate(readReplicaSetTemplate(replicaSet)) === hash,
   );
 

@@ -1,25 +1,20 @@
 // Builds regular expressions and label selectors for the pods of stable and of the canary.
 
-import type { Deployment } from '../../../base/kube/objects/deployment.ts';
-import {
-  createListRef,
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-  POD,
-} from '../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../base/kube/objects/owned.ts';
-import { hasReleasedVersion, withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
+import { type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../base/kube/owned.ts';
+import { hasReleasedVersion, withReleasedTemplate } from '../../../base/kube/pod-template.ts';
+import { createListRef, type ListRef } from '../../../base/kube/refs.ts';
 import {
   type LabelSelector,
   listSelectorKeys,
   MATCH_NO_PODS_SELECTOR,
   matchesLabelSelector,
   toLabelSelectorQuery,
-} from '../../../base/kube/objects/selecting.ts';
+} from '../../../base/kube/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
-import { buildCanaryDeploymentSelector } from './canary/copy.ts';
+import { buildCanarySelector } from './canary/copy.ts';
 import { getPodLabelsByVersion } from './canary/coverage.ts';
 import {
   findVersionDeployment,
@@ -184,9 +179,7 @@ const findVersionPodSelector = (cache: ObjectCache, target: Target, version: Ver
     return isUserOwned ? buildNewVersionPodSelector(cache, target, deployment.selector) : deployment.selector;
   }
   const stable = findVersionDeployment(cache, target, 'stable');
-  return stable === null
-    ? null
-    : buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.labelOverrides);
+  return stable === null ? null : buildCanarySelector(withReleasedTemplate(stable, target), target.labelOverrides);
 };
 
 /**

@@ -1,12 +1,14 @@
-import { type Deployment, findDeploymentConditionMessage } from '../../../base/kube/objects/deployment.ts';
-import { formatObjectRef, type ObjectCache, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
-import { hasReleasedVersion } from '../../../base/kube/objects/pod-template.ts';
-import { toSanitizedPodError } from '../../../base/kube/objects/untrusted-text.ts';
-import type { StageProgress, VersionStatus, WorkloadStage } from '../../../base/model/rollout.ts';
+import { type Deployment, findConditionMessage } from '../../../base/kube/deployment.ts';
+import type { ObjectCache } from '../../../base/kube/objects.ts';
+import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
+import { hasReleasedVersion } from '../../../base/kube/pod-template.ts';
+import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { toSanitizedPodError } from '../../../base/kube/untrusted-text.ts';
+import type { StageProgress, VersionStatus } from '../../../base/model/observation.ts';
+import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { assertNever, type VersionRole } from '../../../base/util/units.ts';
-import { createPendingStageProgress, PROGRESS_DONE } from '../base/requests.ts';
+import { createPending, PROGRESS_DONE } from '../base/requests.ts';
 import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
 import {
   findVersionDeployment,
@@ -29,7 +31,7 @@ const isObjectPresent = (cache: ObjectCache, ref: ObjectRef): boolean | null => 
 const getDeletionProgress = (cache: ObjectCache, ref: ObjectRef, detail: string): StageProgress =>
   isObjectPresent(cache, ref) === false
     ? PROGRESS_DONE
-    : createPendingStageProgress(`${formatObjectRef(ref)} to be deleted${detail}`);
+    : createPending(`${formatObjectRef(ref)} to be deleted${detail}`);
 
 const formatPodProblemSuffix = (versionStatus: VersionStatus): string =>
   versionStatus.problem === null ? '' : `: ${versionStatus.problem}`;
@@ -37,7 +39,7 @@ const formatPodProblemSuffix = (versionStatus: VersionStatus): string =>
 const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: VersionStatus): string | null => {
   const { status } = deployment;
   if (!status.isObserved) return null;
-  const message = findDeploymentConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
+  const message = findConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
   return message === null ? null : toSanitizedPodError(versionStatus.problem ?? message);
 };
 
@@ -81,7 +83,7 @@ const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: 
   const deployment = findVersionDeployment(cache, target, 'canary');
   const versionStatus = readVersionStatus(cache, target, 'canary');
   if (deployment === null || versionStatus === null)
-    return createPendingStageProgress(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
+    return createPending(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
   const pendingUpdate =
     target.existingCanary === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
@@ -98,7 +100,7 @@ const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: 
     const reason = `The canary has ${versionStatus.ready} of ${replicas} pods ready after progressDeadlineSeconds: ${deadlineFailure}`;
     return { kind: 'failed', code: 'canary-not-ready', reason };
   }
-  return createPendingStageProgress(
+  return createPending(
     waitingFor ?? `${formatObjectRef(getDeploymentRef(target, 'canary'))} to be scaled to ${replicas}`,
   );
 };
@@ -122,12 +124,12 @@ const getStableUpdateProgress = (
     return { kind: 'failed', code: 'promote-failed', reason: `${formatObjectRef(ref)} no longer exists.` };
   }
   if (hasReleasedVersion(deployment, target) !== (desiredVersion === 'released')) {
-    return createPendingStageProgress(
+    return createPending(
       `the ${desiredVersion === 'released' ? 'new' : 'old'} ${target.template === null ? 'image' : 'pod template'} in ${formatObjectRef(ref)}`,
     );
   }
   const { status, replicas } = deployment;
-  if (!status.isObserved) return createPendingStageProgress(`the Deployment controller to observe ${deployment.name}`);
+  if (!status.isObserved) return createPending(`the Deployment controller to observe ${deployment.name}`);
   const pendingUpdate =
     status.updated < replicas
       ? `${status.updated} of ${replicas} pods updated${formatPodProblemSuffix(versionStatus)}`
@@ -139,9 +141,7 @@ const getStableUpdateProgress = (
     const reason = `Stable has ${status.updated} of ${replicas} pods updated and ${status.ready} ready after progressDeadlineSeconds: ${deadlineFailure}`;
     return { kind: 'failed', code: 'promote-failed', reason };
   }
-  return createPendingStageProgress(
-    deployment.paused ? `${formatObjectRef(ref)} to be resumed: it is paused` : waitingFor,
-  );
+  return createPending(deployment.paused ? `${formatObjectRef(ref)} to be resumed: it is paused` : waitingFor);
 };
 
 /**
@@ -155,7 +155,7 @@ export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, s
       const ref = getServiceRef(target, target.canaryService);
       return isObjectPresent(cache, ref) === true
         ? PROGRESS_DONE
-        : createPendingStageProgress(`${formatObjectRef(ref)} to be created`);
+        : createPending(`${formatObjectRef(ref)} to be created`);
     }
     case 'canary':
       return getCanaryScalingProgress(cache, target, stage.replicas);

@@ -1,13 +1,13 @@
 // Determines the Deployment, Services, labels and autoscaler that a rollout acts on, from its inputs and the objects in
 // the namespace.
 import { collectFindings, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/objects/deployment.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { containersRunImages } from '../../../base/kube/objects/pair.ts';
-import { arePodTemplatesEqual } from '../../../base/kube/objects/pod-template.ts';
-import { type Labels, matchesLabelSelector } from '../../../base/kube/objects/selecting.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
+import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/deployment.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { containersRunImages } from '../../../base/kube/pair.ts';
+import { arePodTemplatesEqual } from '../../../base/kube/pod-template.ts';
+import { type Labels, matchesLabelSelector } from '../../../base/kube/selecting.ts';
 import type { UnroutedTarget } from '../../../base/model/target.ts';
 import type { Workload, WorkloadRequest } from '../../../base/ports/workload.ts';
 import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';

@@ -1,37 +1,22 @@
 // Plans the patches that keep stable's autoscaler from shrinking stable during a rollout, and that restore the
 // autoscaler afterwards. Also raises the minimum of the canary's autoscaler.
 
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { type FencingGuard, readFencingToken } from '../../../base/kube/objects/fencing-tokens.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type FencingGuard, readFencingToken } from '../../../base/kube/fencing-tokens.ts';
+import { getValueAtPointer, JsonPatch, type PatchOperation, splitJsonPointer } from '../../../base/kube/json-patch.ts';
 import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestOperation,
-  getValueAtPointer,
-  type PatchOperation,
-  splitJsonPointer,
-} from '../../../base/kube/objects/json-patch.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
   type ObjectCache,
-  type ReadRef,
   type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import type { StageProgress } from '../../../base/model/rollout.ts';
+} from '../../../base/kube/objects.ts';
+import { formatObjectRef, type ReadRef } from '../../../base/kube/refs.ts';
+import type { StageProgress } from '../../../base/model/observation.ts';
 import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
 import { MAX_REPLICAS_PATH, MIN_REPLICAS_PATH } from '../../../base/model/target.ts';
 import { toCanonicalJson, toJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
-import {
-  buildJsonPatchWithLockTest,
-  createPendingStageProgress,
-  type PlannedRequests,
-  PROGRESS_DONE,
-} from '../base/requests.ts';
+import { buildJsonPatchWithLockTest, createPending, type PlannedRequests, PROGRESS_DONE } from '../base/requests.ts';
 
 type PinnedField = PinnedAutoscaler['fields'][number];
 type PinnedFieldState = PinnedField & { readonly current: Json };
@@ -75,8 +60,8 @@ const buildJsonPatchTestForUnchangedField = (
   { path, current }: PinnedFieldState,
 ): PatchOperation =>
   current === null
-    ? buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '')
-    : buildTestOperation(path, current);
+    ? JsonPatch.test('/metadata/resourceVersion', object.metadata.resourceVersion ?? '')
+    : JsonPatch.test(path, current);
 
 /**
  * A JSON Patch can add an annotation only if the `annotations` map exists. The map may be missing until the rollout has
@@ -87,7 +72,7 @@ const addAnnotationsMapIfMissing = (
   fields: readonly PinnedFieldState[],
 ): readonly PatchOperation[] =>
   object.metadata.annotations === undefined && fields.some(({ path }) => path.startsWith('/metadata/annotations/'))
-    ? [buildAddOperation('/metadata/annotations', {})]
+    ? [JsonPatch.add('/metadata/annotations', {})]
     : [];
 
 /**
@@ -100,7 +85,7 @@ export const planAutoscalerOverridePatch = (
   guard: FencingGuard,
 ): PlannedRequests => {
   if (autoscaler === null) return ok([]);
-  const object = getCachedObject(cache, autoscaler.ref);
+  const object = cache.get(autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const unpinnedFields = readOverriddenAutoscalerFields(object, autoscaler).filter(
     (field) => !isAutoscalerFieldOverridden(field),
@@ -115,7 +100,7 @@ export const planAutoscalerOverridePatch = (
   if (unpinnedFields.length === 0) return ok([]);
   const operations = unpinnedFields.flatMap((field) => [
     buildJsonPatchTestForUnchangedField(object, field),
-    buildAddOperation(field.path, field.pinnedValue),
+    JsonPatch.add(field.path, field.pinnedValue),
   ]);
   return ok([
     buildJsonPatchWithLockTest(object, autoscaler.ref, guard, [
@@ -134,7 +119,7 @@ export const planAutoscalerMinimumRaise = (
   { autoscaler }: Target,
   guard: FencingGuard,
 ): PlannedRequests => {
-  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
+  const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const [field] = readOverriddenAutoscalerFields(object, autoscaler).filter(
     (candidate) => !isAutoscalerFieldOverridden(candidate),
@@ -144,17 +129,17 @@ export const planAutoscalerMinimumRaise = (
     return problem(`it was changed to ${formatFieldValue(field.current)} outside this rollout`);
   const raiseOperations = [
     buildJsonPatchTestForUnchangedField(object, field),
-    buildAddOperation(field.path, field.pinnedValue),
+    JsonPatch.add(field.path, field.pinnedValue),
   ];
   if (readFencingToken(object, guard.holder) !== null)
     return ok([buildJsonPatchWithLockTest(object, autoscaler.ref, guard, raiseOperations)]);
   const annotations = { ...object.metadata.annotations, [guard.holder.key]: guard.holder.value };
-  const unchangedTest = buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
+  const unchangedTest = JsonPatch.test('/metadata/resourceVersion', object.metadata.resourceVersion ?? '');
   return ok([
-    buildJsonPatchRequest(autoscaler.ref, [
+    JsonPatch.request(autoscaler.ref, [
       unchangedTest,
       ...raiseOperations,
-      buildAddOperation('/metadata/annotations', annotations),
+      JsonPatch.add('/metadata/annotations', annotations),
     ]),
   ]);
 };
@@ -170,24 +155,22 @@ export const planAutoscalerRestore = (
 ): PlannedRequests => {
   if (autoscaler === null) return ok([]);
   const { ref } = autoscaler;
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const fieldsToRestore = readOverriddenAutoscalerFields(object, autoscaler).filter(isValueSetByRollout);
   if (fieldsToRestore.length === 0) return ok([]);
   if (readFencingToken(object, guard.holder) !== guard.holder.value)
     return problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed`);
   const operations = fieldsToRestore.flatMap((field) => [
-    buildTestOperation(field.path, field.current),
-    field.originalValue === null
-      ? buildRemoveOperation(field.path)
-      : buildAddOperation(field.path, field.originalValue),
+    JsonPatch.test(field.path, field.current),
+    field.originalValue === null ? JsonPatch.remove(field.path) : JsonPatch.add(field.path, field.originalValue),
   ]);
   return ok([buildJsonPatchWithLockTest(object, ref, guard, operations)]);
 };
 
 /** Describes the autoscaler fields that were not restored because someone else changed them. */
 export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
-  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
+  const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null) return [];
   return readOverriddenAutoscalerFields(object, autoscaler)
     .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.originalValue))
@@ -202,15 +185,13 @@ export const getAutoscalerOverrideProgress = (
   { autoscaler }: Target,
   stage: 'hold-autoscaler' | 'release-autoscaler',
 ): StageProgress => {
-  const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
+  const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null) return PROGRESS_DONE;
   const fields = readOverriddenAutoscalerFields(object, autoscaler);
   const isDone =
     stage === 'hold-autoscaler' ? fields.every(isAutoscalerFieldOverridden) : !fields.some(isValueSetByRollout);
   const desiredState = stage === 'hold-autoscaler' ? 'held' : 'released';
-  return isDone
-    ? PROGRESS_DONE
-    : createPendingStageProgress(`${formatObjectRef(autoscaler.ref)} to be ${desiredState}`);
+  return isDone ? PROGRESS_DONE : createPending(`${formatObjectRef(autoscaler.ref)} to be ${desiredState}`);
 };
 
 /**
@@ -224,7 +205,7 @@ export const planCanaryMinReplicasRaise = (
   guard: FencingGuard,
 ): readonly WriteRequest[] => {
   const ref = copiedResources.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
-  const object = ref === undefined ? null : getCachedObject(cache, ref);
+  const object = ref === undefined ? null : cache.get(ref);
   if (ref === undefined || object === null || object.metadata.deletionTimestamp !== undefined) return [];
   const { spec } = asBuiltInKind('HorizontalPodAutoscaler', object);
   const minimum = spec?.minReplicas ?? null;
@@ -237,8 +218,8 @@ export const planCanaryMinReplicasRaise = (
       pinnedValue: null,
       current: minimum,
     }),
-    buildAddOperation(MIN_REPLICAS_PATH, replicas),
+    JsonPatch.add(MIN_REPLICAS_PATH, replicas),
   ];
-  if (maximum < replicas) operations.push(buildAddOperation(MAX_REPLICAS_PATH, replicas));
+  if (maximum < replicas) operations.push(JsonPatch.add(MAX_REPLICAS_PATH, replicas));
   return [buildJsonPatchWithLockTest(object, ref, guard, operations)];
 };

@@ -1,19 +1,19 @@
 // Detects other workloads behind stable's Service, and decides whether Istio subsets keep them apart.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import type { Deployment } from '../../../base/kube/objects/deployment.ts';
-import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { createListRef, findControllerOwnerRef, getCachedList } from '../../../base/kube/objects/objects.ts';
-import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
-import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { asStringMap, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
-import { canPodReceiveServiceTraffic } from '../../../base/kube/objects/service-ports.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
+import { getImageRepository } from '../../../base/kube/image-name.ts';
+import { findControllerOwnerRef, type KubeObject, type ObjectCache } from '../../../base/kube/objects.ts';
+import { listDeploymentPods } from '../../../base/kube/owned.ts';
+import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/pods.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
+import { asStringMap, serviceSelectsLabels } from '../../../base/kube/selecting.ts';
+import { canPodReceiveServiceTraffic } from '../../../base/kube/service-ports.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { ServiceSubsets } from '../../../base/model/target.ts';
 import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
-import { canDestinationRuleHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
+import { canHostMatchService, includesAllLabels } from './canary/destination-rules.ts';
 import { type Discovery, isCreatedByThisRollout } from './read/discovery.ts';
 
 const isJobPod = (pod: KubeObject): boolean => findControllerOwnerRef(pod)?.kind === 'Job';
@@ -147,8 +147,9 @@ const classifyIstioSubsets = (
     ...others.map(({ labels }) => labels),
     ...strays.map(({ metadata }) => metadata.labels ?? {}),
   ];
-  const allSubsets = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace))
-    .filter((rule) => canDestinationRuleHostMatchService(rule, service.metadata.name, namespace))
+  const allSubsets = cache
+    .list(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace))
+    .filter((rule) => canHostMatchService(rule, service.metadata.name, namespace))
     .flatMap((rule) => asRecordArray(asRecord(rule['spec'])['subsets']))
     .map(({ name, labels }) => ({ name: asString(name) ?? '', labels: asStringMap(labels) }));
   // Several DestinationRules may define the same subset name for different callers, so every definition must qualify.

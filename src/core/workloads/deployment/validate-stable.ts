@@ -1,24 +1,15 @@
 // Reports a stable Deployment that is missing, unhealthy or owned by a controller.
 
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/objects/deployment.ts';
-import {
-  createObjectRef,
-  findControllerOwnerRef,
-  getCachedObject,
-  type ObjectCache,
-  type ObjectRef,
-} from '../../../base/kube/objects/objects.ts';
-import {
-  formatNotDeploymentMessage,
-  KNATIVE_SERVICE,
-  OTHER_WORKLOADS,
-} from '../../../base/kube/objects/other-workloads.ts';
-import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
-import { arePodsOnlyStarting, describeWorstPodProblem } from '../../../base/kube/objects/pod-problem.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/deployment.ts';
+import { findControllerOwnerRef, type ObjectCache } from '../../../base/kube/objects.ts';
+import { formatNotDeploymentMessage, KNATIVE_SERVICE, OTHER_WORKLOADS } from '../../../base/kube/other-workloads.ts';
+import { listDeploymentPods } from '../../../base/kube/owned.ts';
+import { arePodsOnlyStarting, describeWorstPodProblem } from '../../../base/kube/pod-problem.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../base/kube/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { WorkloadRequest } from '../../../base/ports/workload.ts';
 import { formatNameSuggestion } from '../../../base/util/name-suggestions.ts';
 import { listDeploymentAutoscalers } from './find-autoscaler.ts';
@@ -176,7 +167,7 @@ const findOwningKnativeService = ({ object }: Deployment): string | null =>
 const findUnsupportedWorkloadKind = (cache: ObjectCache, { request, deployments }: Discovery): Finding | null => {
   const { namespace, deployment } = request;
   const workloadKind =
-    OTHER_WORKLOADS.find((kind) => getCachedObject(cache, createObjectRef(kind, namespace, deployment)) !== null) ??
+    OTHER_WORKLOADS.find((kind) => cache.get(createObjectRef(kind, namespace, deployment)) !== null) ??
     (deployments.some((candidate) => findOwningKnativeService(candidate) === deployment) ? KNATIVE_SERVICE : null);
   if (workloadKind === null) return null;
   const message = `${formatNotDeploymentMessage(deployment, workloadKind)}.`;

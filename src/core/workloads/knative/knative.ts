@@ -1,7 +1,8 @@
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { buildKnativeServiceRef } from '../../../base/kube/objects/knative.ts';
-import { createObjectRef, type Permission, POD, type WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { buildKnativeServiceRef } from '../../../base/kube/knative.ts';
+import { type Permission, POD, type WriteRequest } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Workload } from '../../../base/ports/workload.ts';
 import { asRecord, omitKeys, toJson } from '../../../base/util/shape.ts';

@@ -1,9 +1,7 @@
 // Plans the API requests for each stage of a Knative Service's rollout.
 
-import type { FencingGuard } from '../../../base/kube/objects/fencing-tokens.ts';
-import { buildFencingTokenPath, readFencingToken } from '../../../base/kube/objects/fencing-tokens.ts';
-import type { PatchOperation } from '../../../base/kube/objects/json-patch.ts';
-import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../../../base/kube/objects/json-patch.ts';
+import { buildFencingTokenPath, type FencingGuard, readFencingToken } from '../../../base/kube/fencing-tokens.ts';
+import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import {
   buildKnativeServiceRef,
   findTrafficEntryIndexes,
@@ -11,9 +9,9 @@ import {
   isSameKnativeTemplate,
   pinTrafficEntryToRevision,
   readKnativeTraffic,
-} from '../../../base/kube/objects/knative.ts';
-import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { formatObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/knative.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { toJson } from '../../../base/util/shape.ts';
@@ -29,10 +27,10 @@ const buildKnativeServicePatchWithLockTest = (
 ): PlannedRequests => {
   const ref = buildKnativeServiceRef(target);
   return ok([
-    buildJsonPatchRequest(ref, [
-      buildTestOperation('/metadata/uid', service.metadata.uid ?? ''),
-      buildTestOperation('/metadata/generation', service.metadata.generation ?? 0),
-      buildTestOperation(buildFencingTokenPath(ref.kind, guard.holder), guard.holder.value),
+    JsonPatch.request(ref, [
+      JsonPatch.test('/metadata/uid', service.metadata.uid ?? ''),
+      JsonPatch.test('/metadata/generation', service.metadata.generation ?? 0),
+      JsonPatch.test(buildFencingTokenPath(ref.kind, guard.holder), guard.holder.value),
       ...operations,
     ]),
   ]);
@@ -55,7 +53,7 @@ const planPinTrafficToStable = (service: KubeObject, target: Target, guard: Fenc
         ? pinTrafficEntryToRevision(entry, target.revisions?.stable ?? '', entry.percent)
         : toJson(entry.fields),
   );
-  return buildKnativeServicePatchWithLockTest(service, target, guard, [buildAddOperation('/spec/traffic', traffic)]);
+  return buildKnativeServicePatchWithLockTest(service, target, guard, [JsonPatch.add('/spec/traffic', traffic)]);
 };
 
 const planKnativeTemplateReplacement = (
@@ -65,8 +63,8 @@ const planKnativeTemplateReplacement = (
   template: Json,
 ): PlannedRequests =>
   buildKnativeServicePatchWithLockTest(service, target, guard, [
-    buildTestOperation('/spec/template', toJson(getKnativeTemplate(service))),
-    buildAddOperation('/spec/template', template),
+    JsonPatch.test('/spec/template', toJson(getKnativeTemplate(service))),
+    JsonPatch.add('/spec/template', template),
   ]);
 
 const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests => {
@@ -105,7 +103,7 @@ export const planKnativeStage = (
   stage: WorkloadStage,
   guard: FencingGuard,
 ): PlannedRequests => {
-  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  const service = cache.get(buildKnativeServiceRef(target));
   if (service === null) return problem(`${formatObjectRef(buildKnativeServiceRef(target))} does not exist.`);
   switch (stage.kind) {
     case 'pin':

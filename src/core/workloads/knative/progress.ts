@@ -1,7 +1,7 @@
 // Reads the status of both Knative revisions, and the progress of each stage.
 
-import { isConditionTrue } from '../../../base/kube/objects/conditions.ts';
-import { listPodSpecContainers } from '../../../base/kube/objects/deployment.ts';
+import { isConditionTrue } from '../../../base/kube/conditions.ts';
+import { listPodSpecContainers } from '../../../base/kube/deployment.ts';
 import {
   buildKnativeServiceRef,
   findConditionOfCurrentGeneration,
@@ -9,19 +9,19 @@ import {
   getLatestCreatedRevision,
   getLatestReadyRevision,
   isSameKnativeTemplate,
-} from '../../../base/kube/objects/knative.ts';
-import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { formatObjectRef, getCachedObject, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { describeWorstPodProblem } from '../../../base/kube/objects/pod-problem.ts';
-import { hashPodTemplate } from '../../../base/kube/objects/pod-template.ts';
-import { buildRestartFingerprintsByPod } from '../../../base/kube/objects/restart-fingerprints.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+} from '../../../base/kube/knative.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { describeWorstPodProblem } from '../../../base/kube/pod-problem.ts';
+import { hashPodTemplate } from '../../../base/kube/pod-template.ts';
+import { formatObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { buildRestartFingerprintsByPod } from '../../../base/kube/restart-fingerprints.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { StageProgress, VersionStatus } from '../../../base/model/observation.ts';
 import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
-import { createPendingStageProgress, PROGRESS_DONE } from '../base/requests.ts';
+import { createPending, PROGRESS_DONE } from '../base/requests.ts';
 import {
   buildRevisionPodListRef,
   describeFailedCondition,
@@ -37,7 +37,7 @@ import {
  * the Service was not read.
  */
 const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
-  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  const service = cache.get(buildKnativeServiceRef(target));
   const currentTemplate = service === null ? null : getKnativeTemplate(service);
   const isReleasedOrUnknown =
     currentTemplate === null || isSameKnativeTemplate(currentTemplate, target.revisions?.released);
@@ -45,7 +45,7 @@ const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
 };
 
 const hasReleasedTemplate = (cache: ObjectCache, target: Target): boolean => {
-  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  const service = cache.get(buildKnativeServiceRef(target));
   return service !== null && isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released);
 };
 
@@ -60,7 +60,7 @@ const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject
  * may be zero.
  */
 const readRevisionStatus = (cache: ObjectCache, target: Target, version: VersionRole): VersionStatus | null => {
-  const revision = getCachedObject(cache, getRevisionRef(target, version));
+  const revision = cache.get(getRevisionRef(target, version));
   if (revision === null || cache.objects.get(toCacheKey(buildKnativeServiceRef(target))) === null) return null;
   const isReady = isConditionTrue(findConditionOfCurrentGeneration(revision, 'Ready'));
   const pods = listRevisionPods(cache, target, version);
@@ -97,9 +97,7 @@ const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgre
     isTrafficPinnedInSpec(service, target) &&
     isConditionTrue(findConditionOfCurrentGeneration(service, 'RoutesReady')) &&
     isTrafficPinnedInStatus(service);
-  return isPinned
-    ? PROGRESS_DONE
-    : createPendingStageProgress(`Knative to pin traffic to revision ${target.revisions?.stable}`);
+  return isPinned ? PROGRESS_DONE : createPending(`Knative to pin traffic to revision ${target.revisions?.stable}`);
 };
 
 /**
@@ -121,12 +119,11 @@ const findCreatedRevisionName = (service: KubeObject, target: Target): string | 
 };
 
 const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, target: Target): StageProgress => {
-  const revision = getCachedObject(cache, getRevisionRef(target, 'canary'));
+  const revision = cache.get(getRevisionRef(target, 'canary'));
   const name = target.canaryDeployment;
   if (revision === null) {
     const createdName = findCreatedRevisionName(service, target);
-    if (createdName === null || createdName === name)
-      return createPendingStageProgress(`Knative to create revision ${name}`);
+    if (createdName === null || createdName === name) return createPending(`Knative to create revision ${name}`);
     return {
       kind: 'failed',
       code: 'canary-not-ready',
@@ -139,7 +136,7 @@ const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, targ
   const isFatal =
     readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(asString(readyCondition['reason']) ?? '');
   if (isFatal) return { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${reason}` };
-  return createPendingStageProgress(`revision ${name} to be ready: ${reason}`);
+  return createPending(`revision ${name} to be ready: ${reason}`);
 };
 
 /**
@@ -148,22 +145,21 @@ const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, targ
  */
 const getTemplateRestoreProgress = (service: KubeObject, target: Target): StageProgress => {
   if (isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released))
-    return createPendingStageProgress('the old template to be restored');
+    return createPending('the old template to be restored');
   const [latestCreatedName, latestReadyName] = [getLatestCreatedRevision(service), getLatestReadyRevision(service)];
   const isReady =
     isConditionTrue(findConditionOfCurrentGeneration(service, 'ConfigurationsReady')) &&
     latestCreatedName === latestReadyName;
   if (isReady && latestReadyName !== target.canaryDeployment) return PROGRESS_DONE;
   const reason = describeFailedCondition(service, 'ConfigurationsReady');
-  return createPendingStageProgress(
+  return createPending(
     `a revision of the old version to be ready${reason === null ? '' : `: ${toSanitizedLine(reason)}`}`,
   );
 };
 
 export const getKnativeStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
-  const service = getCachedObject(cache, buildKnativeServiceRef(target));
-  if (service === null)
-    return createPendingStageProgress(`${formatObjectRef(buildKnativeServiceRef(target))} to exist`);
+  const service = cache.get(buildKnativeServiceRef(target));
+  if (service === null) return createPending(`${formatObjectRef(buildKnativeServiceRef(target))} to exist`);
   switch (stage.kind) {
     case 'pin':
       return getTrafficPinProgress(service, target);

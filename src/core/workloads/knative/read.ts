@@ -1,4 +1,4 @@
-import { formatReasonAndMessage, isConditionTrue } from '../../../base/kube/objects/conditions.ts';
+import { formatReasonAndMessage, isConditionTrue } from '../../../base/kube/conditions.ts';
 import {
   buildKnativeServiceRef,
   findConditionOfCurrentGeneration,
@@ -6,19 +6,9 @@ import {
   getLatestReadyRevision,
   KNATIVE_REVISION_KIND,
   readKnativeTraffic,
-} from '../../../base/kube/objects/knative.ts';
-import {
-  createListRef,
-  createObjectRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-  type ObjectRef,
-  POD,
-  type ReadRef,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/knative.ts';
+import { type KubeObject, type ObjectCache, POD } from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef, type ListRef, type ObjectRef, type ReadRef } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asRecord, asRecordArray } from '../../../base/util/shape.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
@@ -50,7 +40,7 @@ export const listKnativeReads = (target: Target, includePods: boolean): readonly
 };
 
 export const listRevisionPods = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] =>
-  [...getCachedList(cache, buildRevisionPodListRef(target, version))].sort((a, b) =>
+  [...cache.list(buildRevisionPodListRef(target, version))].sort((a, b) =>
     (a.metadata.creationTimestamp ?? '') > (b.metadata.creationTimestamp ?? '') ? -1 : 1,
   );
 
@@ -78,7 +68,7 @@ export const buildRevisionPodsRegexes = (
  * (pkg/apis/serving/v1/revision_lifecycle.go).
  */
 export const isRevisionScaledToZero = (cache: ObjectCache, target: Target, version: VersionRole): boolean => {
-  const revision = getCachedObject(cache, getRevisionRef(target, version));
+  const revision = cache.get(getRevisionRef(target, version));
   if (revision === null || !isConditionTrue(findConditionOfCurrentGeneration(revision, 'Ready'))) return false;
   return findConditionOfCurrentGeneration(revision, 'Active')?.['status'] === 'False';
 };

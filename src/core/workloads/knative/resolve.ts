@@ -1,6 +1,6 @@
 import { type Finding, type FindingDetails, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
-import { isConditionTrue } from '../../../base/kube/objects/conditions.ts';
-import { listPodSpecContainers } from '../../../base/kube/objects/deployment.ts';
+import { isConditionTrue } from '../../../base/kube/conditions.ts';
+import { listPodSpecContainers } from '../../../base/kube/deployment.ts';
 import {
   findConditionOfCurrentGeneration,
   getKnativeTemplate,
@@ -8,12 +8,12 @@ import {
   getLatestReadyRevision,
   KNATIVE_REVISION_KIND,
   KNATIVE_SERVICE_KIND,
-} from '../../../base/kube/objects/knative.ts';
-import type { KubeObject, ObjectCache, ReadRef } from '../../../base/kube/objects/objects.ts';
-import { createListRef, createObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
-import { containersRunImages } from '../../../base/kube/objects/pair.ts';
-import { withContainerImages } from '../../../base/kube/objects/pod-template.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+} from '../../../base/kube/knative.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { containersRunImages } from '../../../base/kube/pair.ts';
+import { withContainerImages } from '../../../base/kube/pod-template.ts';
+import { createListRef, createObjectRef, type ReadRef } from '../../../base/kube/refs.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { UnroutedTarget } from '../../../base/model/target.ts';
 import type { Workload, WorkloadRequest } from '../../../base/ports/workload.ts';
@@ -29,7 +29,7 @@ export const listKnativePreflightReads = ({ namespace, deployment }: WorkloadReq
 ];
 
 const findKnativeService = (cache: ObjectCache, { namespace, deployment }: WorkloadRequest): KubeObject | null =>
-  getCachedObject(cache, createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment));
+  cache.get(createObjectRef(KNATIVE_SERVICE_KIND, namespace, deployment));
 
 const aboutService = ({ namespace, deployment }: WorkloadRequest, text: string): FindingDetails => {
   const where = `${KNATIVE_SERVICE_TITLE} ${namespace}/${deployment}`;

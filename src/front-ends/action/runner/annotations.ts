@@ -12,7 +12,7 @@ import type { ReasonCode } from '../../../base/model/reason.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { toSafeSingleLine } from '../../../report/escape.ts';
 import { buildReportHeadline } from '../../../report/headline.ts';
-import { inlineTextToPlain } from '../../../report/inline.ts';
+import { toPlainText } from '../../../report/inline.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../../report/result.ts';
 import { formatWorkflowCommand, type LinePrinter } from './workflow-commands.ts';
 
@@ -115,7 +115,7 @@ const printFailureAnnotation = (
     getOutcomeStatus(outcome) === 'halted'
       ? 'See the job summary for recovery steps'
       : (getNextStepAfterRollback(getOutcomeReason(outcome)) ?? '');
-  const line = inlineTextToPlain(buildReportHeadline(outcome, now, cluster ?? null));
+  const line = toPlainText(buildReportHeadline(outcome, now, cluster ?? null));
   print(formatWorkflowCommand(failsStep ? 'error' : 'warning', appendAdviceToMessage(line, nextStepText)));
 };
 

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
-import { detectTextEncoding } from '../../../base/kube/kubeconfig/text.ts';
+import { detectTextEncoding } from '../../../base/kubeconfig/text.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 
 const DEFAULT_MAX_FILE_KIB = 256;

@@ -1,7 +1,7 @@
 // Collects one cluster's snapshot for the status page.
 
 import { formatReportTargetName } from '../../../adapters/github/report-target.ts';
-import { type Deployment, isDeploymentRolledOut, parseDeployment } from '../../../base/kube/objects/deployment.ts';
+import { type Deployment, isDeploymentRolledOut, parseDeployment } from '../../../base/kube/deployment.ts';
 import type { RolloutEntry, RunOutcome } from '../../../base/model/outcome.ts';
 import { REASONS } from '../../../base/model/reason.ts';
 import type { ControlSpec } from '../../../base/model/spec.ts';
@@ -9,7 +9,7 @@ import type { Cluster } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { getClusterReleaseStatus, toReportSubject } from '../../../report/clusters.ts';
-import { inlineTextToPlain } from '../../../report/inline.ts';
+import { toPlainText } from '../../../report/inline.ts';
 import {
   describeRolloutPhase,
   formatStepCell,
@@ -18,7 +18,7 @@ import {
 } from '../../../report/overview.ts';
 import type { OpenRolloutSummary, StatusPageHistory, StatusPageSnapshot } from '../../../report/page/snapshot.ts';
 import { getOutcomeReason } from '../../../report/result.ts';
-import { formatShortImageVersion, getNewVersionTrafficShare } from '../../../report/subject.ts';
+import { formatShortImageVersion, getNewVersionShare } from '../../../report/subject.ts';
 import { createStableWorkloadFinder } from '../records/find-stable.ts';
 
 export interface SnapshotSource {
@@ -34,16 +34,16 @@ type DeploymentRef = Pick<OpenRolloutSummary, 'namespace' | 'deployment'>;
 const toOpenRolloutRow = (entry: RolloutEntry, now: Ms): OpenRolloutSummary => {
   const { namespace, deployment, rollout, runUrl } = entry;
   const isOrphaned = rollout !== null && isRolloutOrphaned(entry);
-  const share = rollout === null ? null : getNewVersionTrafficShare(rollout);
+  const share = rollout === null ? null : getNewVersionShare(rollout);
   return {
     namespace,
     deployment,
     standing: (rollout === null || isOrphaned ? null : getClusterReleaseStatus(toReportSubject(rollout))) ?? 'halted',
-    text: `${isOrphaned ? 'orphaned; last status: ' : ''}${inlineTextToPlain(describeRolloutPhase(entry, now))}`,
+    text: `${isOrphaned ? 'orphaned; last status: ' : ''}${toPlainText(describeRolloutPhase(entry, now))}`,
     runUrl,
-    versions: inlineTextToPlain(formatVersionChangeCell(rollout)),
+    versions: toPlainText(formatVersionChangeCell(rollout)),
     percent: share === null ? null : share / 100,
-    step: inlineTextToPlain(formatStepCell(rollout)),
+    step: toPlainText(formatStepCell(rollout)),
     savedAt: rollout?.effects.savedAt ?? null,
   };
 };

@@ -5,9 +5,9 @@ import { dirname, isAbsolute, join, relative, sep } from 'node:path';
 import type { GitHubClient } from '../../../adapters/github/client.ts';
 import type { RunContext } from '../../../adapters/github/context.ts';
 import { buildWholeInputPosition, createConfigFinding } from '../../../base/findings/position.ts';
-import { computeShortHash } from '../../../base/kube/objects/fencing-tokens.ts';
+import { computeShortHash } from '../../../base/kube/fencing-tokens.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
-import { buildInvalidConfigRejection } from '../../../base/model/rejection.ts';
+import { rejectInvalidConfig } from '../../../base/model/rejection.ts';
 import { getErrorMessage } from '../../../base/util/format.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { PageSettings } from '../../../config/fleet/settings.ts';
@@ -108,7 +108,7 @@ const catchPageWriteErrors = <Value>(folder: string, operation: () => Value): Re
     const reason = getErrorMessage(error);
     const message = `Cannot write the status page to ${quoteUserValue(folder)}: ${reason}. Choose another folder`;
     return problem(
-      buildInvalidConfigRejection([createConfigFinding('invalid-input', buildWholeInputPosition('page'), message)]),
+      rejectInvalidConfig([createConfigFinding('invalid-input', buildWholeInputPosition('page'), message)]),
     );
   }
 };

@@ -1,6 +1,6 @@
 import { describeGitHubProblem, type GitHubClient, type GitHubProblem } from '../../../adapters/github/client.ts';
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { getImageRepository, isSameImage } from '../../../base/kube/objects/image-name.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { getImageRepository, isSameImage } from '../../../base/kube/image-name.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
 import type { RunInfo } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';

@@ -1,5 +1,6 @@
 import { systemClock } from '../../../adapters/system/clock.ts';
-import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
 import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { EXTERNAL_CONTROLLERS } from '../../../releases/controllers/adapters/index.ts';
 import {

@@ -1,23 +1,17 @@
 // Reads the images and digests that stable's pods run.
 
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { type ContainerEntry, listPodSpecContainers, parseDeployment } from '../../../base/kube/objects/deployment.ts';
-import { getPinnedImageId } from '../../../base/kube/objects/image-id.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type ContainerEntry, listPodSpecContainers, parseDeployment } from '../../../base/kube/deployment.ts';
+import { getPinnedImageId } from '../../../base/kube/image-id.ts';
 import {
   buildKnativeServiceRef,
   KNATIVE_REVISION_KIND,
   parseKnativeTrafficEntries,
-} from '../../../base/kube/objects/knative.ts';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  POD,
-  REPLICA_SET,
-} from '../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../base/kube/objects/owned.ts';
-import { toLabelSelectorQuery } from '../../../base/kube/objects/selecting.ts';
+} from '../../../base/kube/knative.ts';
+import { DEPLOYMENT, type KubeObject, POD, REPLICA_SET } from '../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../base/kube/owned.ts';
+import { createListRef, createObjectRef } from '../../../base/kube/refs.ts';
+import { toLabelSelectorQuery } from '../../../base/kube/selecting.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';

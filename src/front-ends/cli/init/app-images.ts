@@ -1,9 +1,9 @@
 // Tells the app's own Deployments and images from those that its chart or manifests only bring along.
 import { posix } from 'node:path';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { getImageRepository, withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getAppImage, listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { getImageRepository, withoutImageDigest } from '../../../base/kube/image-name.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { getAppImage, listWorkloadImages } from '../../../base/kube/workloads.ts';
 
 const DATA_STORE_IMAGE =
   /\/(?:redis|redis-stack(?:-server)?|valkey|keydb|dragonfly|memcached|postgres(?:ql)?|postgis|mysql|mariadb|mongo(?:db)?|rabbitmq|nats|kafka|zookeeper|etcd|minio|elasticsearch|opensearch)$/;

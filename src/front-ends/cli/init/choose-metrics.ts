@@ -1,8 +1,8 @@
 // Chooses the metrics provider and the preset for one Deployment, or a substitute if it has no request metrics.
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
 import { PRESETS } from '../../../adapters/providers/presets/index.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { LOGS_PRESET } from '../../../base/model/logs.ts';
 import { ok, type Result } from '../../../base/util/units.ts';
 import type { CliContext } from '../subcommand.ts';

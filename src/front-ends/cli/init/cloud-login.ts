@@ -1,6 +1,6 @@
 // Logs the workflow in to EKS, GKE or AKS with GitHub's OIDC token, so that no credential is stored.
 
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
 import { asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatWorkflowExpression } from '../../../config/inputs/input-definition.ts';

@@ -1,16 +1,13 @@
 // Fills in the inputs that the flags of `init` leave out, by reading the cluster. Nothing is written to the cluster.
 
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { findRegistryDigest } from '../../../base/kube/objects/image-id.ts';
-import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
-import { createListRef, DEPLOYMENT, type KubeObject, POD, SERVICE } from '../../../base/kube/objects/objects.ts';
-import { isMetricsOnlyService } from '../../../base/kube/objects/service-ports.ts';
-import {
-  formatPodLabelSelector,
-  listWorkloadImages,
-  serviceSelectsWorkload,
-} from '../../../base/kube/objects/workloads.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { findRegistryDigest } from '../../../base/kube/image-id.ts';
+import { getImageRepository } from '../../../base/kube/image-name.ts';
+import { DEPLOYMENT, type KubeObject, POD, SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
+import { isMetricsOnlyService } from '../../../base/kube/service-ports.ts';
+import { formatPodLabelSelector, listWorkloadImages, serviceSelectsWorkload } from '../../../base/kube/workloads.ts';
 import { computeCanaryShareOfPods, explainTooFewPodsForFirstWeight } from '../../../base/model/pod-share.ts';
 import { MAX_GROUP_SIZE } from '../../../base/model/whole-release.ts';
 import { ALL_TRAFFIC, ok, problem, type Result } from '../../../base/util/units.ts';

@@ -1,7 +1,7 @@
 // Rebuilds the `helm upgrade` of an installed release. Helm only reads and renders here.
 import { parseDocument } from 'yaml';
-import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { getImageRepository } from '../../../base/kube/image-name.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
@@ -16,7 +16,7 @@ import {
   runHelm,
   toYamlSafeJson,
 } from '../../../releases/whole-release/helm.ts';
-import { parseManifestAndRegisterSecrets } from '../../../releases/whole-release/manifests.ts';
+import { parseManifestFile } from '../../../releases/whole-release/manifests.ts';
 import type { CliContext } from '../subcommand.ts';
 import { findSameObject, listDistinctImages } from './app-images.ts';
 import { type ChartIdentity, findChartArguments, readHelmJson } from './find-chart.ts';
@@ -54,7 +54,7 @@ const createHelmContext = (app: RunningApp, line: string): Result<HelmContext, s
 const parseReleaseObjects = async (helm: HelmContext, release: HelmRelease): Promise<readonly KubeObject[] | null> => {
   const hooks = release.hooks.filter(({ events }) => String(events).includes('-upgrade'));
   const text = [release.manifest, ...hooks.map(({ manifest }) => manifest)].join('\n---\n');
-  const objects = await parseManifestAndRegisterSecrets(helm, 'helm', 'the release', text, { mayRoundIntegers: true });
+  const objects = await parseManifestFile(helm, 'helm', 'the release', text, { mayRoundIntegers: true });
   return objects.ok ? objects.value : null;
 };
 

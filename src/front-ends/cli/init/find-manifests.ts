@@ -1,16 +1,12 @@
 // Finds the kustomization that defines the Deployment, and builds the steps that set the image in manifests.
 import { posix, relative, resolve, sep } from 'node:path';
-import { getImageRepository, stripImageTagAndDigest } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { listWorkloadImages, withWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { getImageRepository, stripImageTagAndDigest } from '../../../base/kube/image-name.ts';
+import { type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { listWorkloadImages, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { asArray, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
-import {
-  listManifestObjects,
-  loadManifests,
-  readLastAppliedConfig,
-} from '../../../releases/whole-release/manifests.ts';
+import { listManifestObjects, loadManifests } from '../../../releases/whole-release/manifests.ts';
 import type { CliContext } from '../subcommand.ts';
 import { readYamlMap } from '../workflow-steps.ts';
 import { findSameObject, isBuiltTogether } from './app-images.ts';

@@ -1,10 +1,11 @@
 // Finds a Prometheus that has stable's request metrics, and the preset that matches them.
 
 import { PRESET_NAMES } from '../../../adapters/providers/presets/index.ts';
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
 import { hasErrors } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { createListRef, type KubeObject, mergeCaches, SERVICE } from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { PreflightContext } from '../../../preflight/context.ts';
 import { discoverWorkloadAndRoute } from '../../../preflight/needed-permissions.ts';
@@ -82,13 +83,13 @@ export const probeStableMetrics = async (input: PreflightContext): Promise<Metri
   const { target, routeSelection, cache: seen } = await discoverWorkloadAndRoute(input, buildWorkloadRequest(input));
   if (target === null || routeSelection === null)
     return { hasData: false, why: 'The Deployment cannot be released as it is.' };
-  const readResult = await readObjectsIntoCache(
+  const readResult = await readObjects(
     cluster,
     [...routeSelection.router.listReads(target), ...workload.listReads(target, true)],
     signal,
   );
   if (readResult.kind === 'failed') return { hasData: false, why: `Cannot read ${readResult.what}.` };
-  const cache = mergeCaches(seen, readResult.cache);
+  const cache = seen.merge(readResult.cache);
   const checkInput = { spec, provider, presets, dataPlanes: routeSelection.router.dataPlanes, workload, now, signal };
   const { metrics, findings } = await validateMetrics(checkInput, target, cache);
   if (hasErrors(findings))

@@ -1,6 +1,6 @@
 // Collects the permissions for the RBAC file, and warns if they are guessed or cannot be granted by a Role.
 
-import { NAMESPACE, type Permission } from '../../../base/kube/objects/objects.ts';
+import { NAMESPACE, type Permission } from '../../../base/kube/objects.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { ok } from '../../../base/util/units.ts';

@@ -2,12 +2,12 @@
 
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
 import { createLocalTools } from '../../../adapters/system/tools.ts';
-import { stripImageTagAndDigest } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { describeManagingTool, findManagingTool } from '../../../base/kube/objects/owner.ts';
+import { stripImageTagAndDigest } from '../../../base/kube/image-name.ts';
+import { type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { describeManagingTool, findManagingTool } from '../../../base/kube/owner.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { formatWorkflowExpression } from '../../../config/inputs/input-definition.ts';
-import { readLastAppliedConfig, type SourceReader } from '../../../releases/whole-release/manifests.ts';
+import type { SourceReader } from '../../../releases/whole-release/manifests.ts';
 import type { CliContext } from '../subcommand.ts';
 import { hasCommitSha, replaceWorkflowExpressions } from '../workflow-steps.ts';
 import { getImageTag } from './app-images.ts';

@@ -1,8 +1,9 @@
 // Finds the Service and the route with the pre-flight discovery, and prompts the user if there are several.
 
-import { readObjectsIntoCache } from '../../../base/calls/read-objects.ts';
-import { createListRef, type ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { buildRejectionFromFindings } from '../../../base/model/rejection.ts';
+import { readObjects } from '../../../base/calls/read-objects.ts';
+import type { ObjectCache } from '../../../base/kube/objects.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
+import { rejectWithFindings } from '../../../base/model/rejection.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { chooseRouteForWorkload, withInferredService } from '../../../preflight/choose-route.ts';
 import type { PreflightContext } from '../../../preflight/context.ts';
@@ -67,11 +68,9 @@ export const discoverServiceAndRoute = async (
   input: PreflightContext,
 ): Promise<Result<DiscoveredRoute, StopReason>> => {
   const { cluster, workload, spec, signal } = input;
-  const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(buildWorkloadRequest(input)), signal);
+  const readResult = await readObjects(cluster, workload.discoveryReads(buildWorkloadRequest(input)), signal);
   if (readResult.kind === 'failed')
-    return problem(
-      buildRejectionFromFindings([toApiErrorFinding(readResult.problem, readResult.what, cluster.server)], null),
-    );
+    return problem(rejectWithFindings([toApiErrorFinding(readResult.problem, readResult.what, cluster.server)], null));
   const service = await selectStableService(cli, input, readResult.cache);
   if (!service.ok) return service;
   const request = { ...buildWorkloadRequest(input), service: service.value };
@@ -101,7 +100,7 @@ export const discoverServiceAndRoute = async (
     return ok({ ...serviceInfo, routes: [route] });
   }
   const [first, ...others] = rule === 'route-ambiguous' ? await listRouteChoices(input, service.value ?? '') : [];
-  if (first === undefined) return problem(buildRejectionFromFindings([routeResult.problem], null));
+  if (first === undefined) return problem(rejectWithFindings([routeResult.problem], null));
   const routes = await promptForChoice(cli, 'route', [first, ...others]);
   return routes.ok ? ok({ ...serviceInfo, routes: routes.value }) : routes;
 };

@@ -1,9 +1,5 @@
 // Finds the parts of a flag's value that are, or look like, credentials.
-import {
-  findCredentialsAfterEqualsSign,
-  findCredentialsInText,
-  isCredentialName,
-} from '../../../config/text/credentials.ts';
+import { findAssignedSecrets, findCredentialsInText, isCredentialName } from '../../../config/text/credentials.ts';
 
 /** The position of a secret in a text, from `start` up to but not including `end`. */
 export interface SecretSpan {
@@ -154,8 +150,5 @@ export const findSecretSpans = (text: string, syntax: SecretSyntax): readonly Se
   ];
   if (syntax === 'labels') return addSpansForMaskedSecrets(text, spans, findCredentialsInText(text));
   spans.push(...matchSecretSpans(ASSIGNMENT, text, isSecretName));
-  return addSpansForMaskedSecrets(text, spans, [
-    ...findCredentialsInText(text),
-    ...findCredentialsAfterEqualsSign(text),
-  ]);
+  return addSpansForMaskedSecrets(text, spans, [...findCredentialsInText(text), ...findAssignedSecrets(text)]);
 };

@@ -1,7 +1,7 @@
 // Gives each value of a Helm release a place: a file of the repository, a new file, or the release itself for secrets.
 import { posix } from 'node:path';
 import { stringify } from 'yaml';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';

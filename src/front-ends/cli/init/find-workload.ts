@@ -1,11 +1,12 @@
 // Finds the Deployment to release, and the image repository of its container.
 
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { stripImageTagAndDigest } from '../../../base/kube/objects/image-name.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import { createListRef, DEPLOYMENT, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { findManagingTool } from '../../../base/kube/objects/owner.ts';
-import { buildRejectionFromFindings } from '../../../base/model/rejection.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { stripImageTagAndDigest } from '../../../base/kube/image-name.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
+import { findManagingTool } from '../../../base/kube/owner.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
+import { rejectWithFindings } from '../../../base/model/rejection.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
@@ -60,10 +61,7 @@ export const selectDeploymentToRelease = async (
   const namespaceList = await cluster.list(createListRef(DEPLOYMENT, namespace), cancelled);
   if (namespaceList.kind !== 'ok')
     return problem(
-      buildRejectionFromFindings(
-        [toApiErrorFinding(namespaceList, `deployments in ${namespace}`, cluster.server)],
-        null,
-      ),
+      rejectWithFindings([toApiErrorFinding(namespaceList, `deployments in ${namespace}`, cluster.server)], null),
     );
   let candidates = filterCandidates(namespaceList.value);
   if (requestedNamespace === undefined && candidates.length === 0) {

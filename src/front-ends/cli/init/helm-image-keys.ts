@@ -1,7 +1,7 @@
 // Finds the values with which a chart sets the app's image tag, by rendering it with each likely one.
-import { stripImageTagAndDigest } from '../../../base/kube/objects/image-name.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { stripImageTagAndDigest } from '../../../base/kube/image-name.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { listWorkloadImages } from '../../../base/kube/workloads.ts';
 import { findSameObject, getImageTag, isBuiltTogether } from './app-images.ts';
 import type { HelmValue } from './helm-values.ts';
 

@@ -1,6 +1,6 @@
 // Works out which files gave a Helm release its values. Helm stores only the merged result.
 
-import { withValueAtPath } from '../../../base/kube/objects/workloads.ts';
+import { withValueAtPath } from '../../../base/kube/workloads.ts';
 import { isRecord, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { findRandomLookingStrings } from '../../../config/text/credentials.ts';
 import { findSecretSpans, isNonSecretValue, isSecretName } from './find-secrets.ts';

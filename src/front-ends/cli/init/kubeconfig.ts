@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
-import { loadKubeconfig } from '../../../base/kube/kubeconfig/load.ts';
+import { loadKubeconfig } from '../../../base/kubeconfig/load.ts';
 import { buildKubeconfigRejection } from '../../../base/model/rejection.ts';
 import { getErrorMessage } from '../../../base/util/format.ts';
 import { EXIT_CODES } from '../exit-codes.ts';

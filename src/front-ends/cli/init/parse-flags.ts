@@ -1,7 +1,7 @@
 // Validates the inputs that `init` has so far, as a release would.
 
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
-import { buildInvalidConfigRejection } from '../../../base/model/rejection.ts';
+import { rejectInvalidConfig } from '../../../base/model/rejection.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { listConfigErrors, parseConfigToSpec } from '../../../config/read.ts';
 import type { ConfigResult } from '../../../config/result.ts';
@@ -40,7 +40,7 @@ export const buildPreflightInputForInit = async (
   cluster: ConnectedCluster,
 ): Promise<Result<PreflightContext & PermissionsInput, StopReason>> => {
   const config = parseConfigFromFlags(cli, values);
-  if (config.kind !== 'release') return problem(buildInvalidConfigRejection(listConfigErrors(config)));
+  if (config.kind !== 'release') return problem(rejectInvalidConfig(listConfigErrors(config)));
   const input = await buildCliPreflightInput(cli, config, cluster);
   return ok({ ...input, ...(await buildPreflightContext(input)) });
 };

@@ -3,13 +3,13 @@
 import { parseAllDocuments } from 'yaml';
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
 import { routers } from '../../../adapters/routers/index.ts';
-import { getApiGroup } from '../../../base/kube/objects/objects.ts';
-import { buildInvalidConfigRejection } from '../../../base/model/rejection.ts';
+import { getApiGroup } from '../../../base/kube/objects.ts';
+import { rejectInvalidConfig } from '../../../base/model/rejection.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import { asString } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import { listConfigErrors } from '../../../config/read.ts';
-import { findRouterNamedByRouteInput } from '../../../preflight/choose-route.ts';
+import { findNamedRouter } from '../../../preflight/choose-route.ts';
 import { loadConfiguration } from '../../bootstrap/configure.ts';
 import { readWorkspaceFile } from '../../bootstrap/files/workspace-file.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -40,9 +40,7 @@ const readConfigForRbac = (cli: CliContext): Result<SpecWithSettings & Pick<CliC
     run = withInputValues(run, { image: PLACEHOLDER_IMAGE });
     config = loadConfiguration(run);
   }
-  return config.kind === 'release'
-    ? ok({ ...config, run })
-    : problem(buildInvalidConfigRejection(listConfigErrors(config)));
+  return config.kind === 'release' ? ok({ ...config, run }) : problem(rejectInvalidConfig(listConfigErrors(config)));
 };
 
 const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io', 'metrics.k8s.io'];
@@ -66,7 +64,7 @@ const createOfflineCluster = ({ route, namespace, wholeRelease }: Spec): Result<
     (wholeRelease.helm !== null || wholeRelease.apply.length + wholeRelease.migrations.length > 0)
   )
     return problem('`helm`, `apply` and `migrations` need the cluster to look up their kinds. Remove --offline');
-  const projects = (findRouterNamedByRouteInput(routers, route)?.kinds ?? []).map((kind) =>
+  const projects = (findNamedRouter(routers, route)?.kinds ?? []).map((kind) =>
     getApiGroupBaseDomain(getApiGroup(kind)),
   );
   const isGroupServed = (group: string): boolean =>

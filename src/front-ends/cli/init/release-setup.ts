@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import type { ConfigFile } from '../../../config/file.ts';
 import type { SourceReader } from '../../../releases/whole-release/manifests.ts';

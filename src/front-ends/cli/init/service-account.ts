@@ -1,11 +1,11 @@
 // Builds the RBAC file, which has Roles and RoleBindings for a ServiceAccount with a token, or for a cloud's user.
 
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
 import {
   formatRoleAndBindingYaml,
   formatServiceAccountYaml,
   groupPermissionsByNamespace,
-} from '../../../base/kube/objects/rbac.ts';
+} from '../../../base/kube/rbac.ts';
 import type { NeededPermissions } from '../../../preflight/needed-permissions.ts';
 
 export const CI_SERVICE_ACCOUNT = 'canary-rollout';

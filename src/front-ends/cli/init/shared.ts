@@ -4,11 +4,11 @@
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
 import { toSavedWorkflowRunInfo } from '../../../adapters/github/context.ts';
 import { listMetricsProviderPermissions } from '../../../adapters/providers/index.ts';
-import { listWebAndExternalMetricPermissions } from '../../../adapters/providers/web/index.ts';
+import { listEndpointPermissions } from '../../../adapters/providers/web/index.ts';
 import { systemClock } from '../../../adapters/system/clock.ts';
-import { DEPLOYMENT } from '../../../base/kube/objects/objects.ts';
+import { DEPLOYMENT } from '../../../base/kube/objects.ts';
 import type { RunOutcome } from '../../../base/model/outcome.ts';
-import { buildKubeconfigRejection, buildRejectionFromFindings } from '../../../base/model/rejection.ts';
+import { buildKubeconfigRejection, rejectWithFindings } from '../../../base/model/rejection.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 import type { Settings } from '../../../config/settings.ts';
@@ -47,7 +47,7 @@ export const connectAndProbeCluster = async (
   const response = await cluster.value.discover([DEPLOYMENT], run.cancelled);
   return response.kind === 'ok'
     ? ok(cluster.value)
-    : problem(buildRejectionFromFindings([toApiErrorFinding(response, 'API discovery', cluster.value.server)], null));
+    : problem(rejectWithFindings([toApiErrorFinding(response, 'API discovery', cluster.value.server)], null));
 };
 
 export interface SpecWithSettings {
@@ -70,7 +70,7 @@ export const buildCliPreflightInput = async (
     run: toSavedWorkflowRunInfo(run.context),
     providerPermissions: [
       ...listMetricsProviderPermissions(spec.providers),
-      ...listWebAndExternalMetricPermissions(spec, namespace),
+      ...listEndpointPermissions(spec, namespace),
     ],
     providerNotes: [],
     now: systemClock.now(),

@@ -14,12 +14,7 @@ const NO_SERIES_RISK = { rollbackRisk: { cause: 'no-series', isCertain: false } 
  * epoch ms, or null if they refresh or have no known expiry. The time that pods may take to become ready is added as a
  * margin.
  */
-export const checkClusterCredentialsExpiry = (
-  expiresAt: Ms | null,
-  now: Ms,
-  plan: Plan,
-  report: ReportFinding,
-): void => {
+export const checkCredentialExpiry = (expiresAt: Ms | null, now: Ms, plan: Plan, report: ReportFinding): void => {
   if (expiresAt === null) return;
   const remainingMs = Math.max(0, expiresAt - now);
   const requiredMs = estimateMinRolloutDuration(plan) + plan.timings.readyTimeoutMs;

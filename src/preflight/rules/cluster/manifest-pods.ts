@@ -1,8 +1,8 @@
 // Detects mistakes in a pod template that the API server accepts: memory units, probe ports and image names.
 
 import { collectFindings, type ReportFinding } from '../../../base/findings/finding.ts';
-import { getManifestPodTemplate } from '../../../base/kube/objects/manifest.ts';
-import { describeLikelyImageMistake } from '../../../base/kube/objects/unlikely-image.ts';
+import { getManifestPodTemplate } from '../../../base/kube/manifest.ts';
+import { describeLikelyImageMistake } from '../../../base/kube/unlikely-image.ts';
 import type { Manifest, Spec } from '../../../base/model/spec.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 

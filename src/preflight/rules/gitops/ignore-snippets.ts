@@ -1,8 +1,9 @@
 // Builds the YAML snippets that make a GitOps tool ignore the fields that a rollout changes.
 
-import { escapePointerSegment } from '../../../base/kube/objects/json-patch.ts';
-import { getApiGroup, type ObjectRef } from '../../../base/kube/objects/objects.ts';
-import type { ManagingTool } from '../../../base/kube/objects/owner.ts';
+import { escapePointerSegment } from '../../../base/kube/json-patch.ts';
+import { getApiGroup } from '../../../base/kube/objects.ts';
+import type { ManagingTool } from '../../../base/kube/owner.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 
 /**
  * One segment of a field path that the rollout writes, such as `spec` or `[checkout]`. The GitOps ignore snippets are

@@ -1,8 +1,8 @@
 // Detects tools that change stable's image on their own: Keel and OpenShift's image triggers.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { formatObjectRef, getCachedObject } from '../../../base/kube/objects/objects.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, asString } from '../../../base/util/shape.ts';
 import { getDeploymentRef } from '../../../core/workloads/pods.ts';
@@ -24,7 +24,7 @@ const KEEL_UPDATE_POLICY = /^(all|major|minor|patch|force)$|^(glob|regexp):/;
  */
 export const checkKeelPolicy = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const ref = getDeploymentRef(target, 'stable');
-  const metadata = getCachedObject(cache, ref)?.metadata;
+  const metadata = cache.get(ref)?.metadata;
   const policy = metadata?.annotations?.[KEEL_POLICY_KEY] ?? metadata?.labels?.[KEEL_POLICY_KEY];
   if (policy === undefined || !KEEL_UPDATE_POLICY.test(policy)) return;
   report('keel-policy', {
@@ -73,7 +73,7 @@ const isTriggerForReleasedContainer = ({ field }: ImageTrigger, { images, templa
  */
 export const checkOpenShiftImageTriggers = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const ref = getDeploymentRef(target, 'stable');
-  const annotation = getCachedObject(cache, ref)?.metadata.annotations?.[IMAGE_TRIGGERS_ANNOTATION];
+  const annotation = cache.get(ref)?.metadata.annotations?.[IMAGE_TRIGGERS_ANNOTATION];
   if (annotation === undefined) return;
   const trigger = parseActiveImageTriggers(annotation).find((candidate) =>
     isTriggerForReleasedContainer(candidate, target),

@@ -1,24 +1,17 @@
 // Detects GitOps tools and operators that may revert the rollout's changes.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { FieldPath } from '../../../base/kube/objects/field-managers.ts';
-import { splitJsonPointer } from '../../../base/kube/objects/json-patch.ts';
-import {
-  formatObjectRef,
-  getApiGroup,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
+import type { FieldPath } from '../../../base/kube/field-managers.ts';
+import { splitJsonPointer } from '../../../base/kube/json-patch.ts';
+import { getApiGroup, type KubeObject, type ObjectCache } from '../../../base/kube/objects.ts';
 import {
   describeManagingTool,
   findManagingTool,
   listGitOpsOwnersOfRoutes,
   type ManagingTool,
-} from '../../../base/kube/objects/owner.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+} from '../../../base/kube/owner.ts';
+import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
@@ -53,7 +46,7 @@ const findToolManagingFields = (
   ref: ObjectRef,
   paths: readonly FieldPath[],
 ): ManagingTool | null => {
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   return object === null ? null : findManagingTool(object, paths);
 };
 
@@ -81,7 +74,7 @@ const FLUX_V1_ANNOTATIONS = ['fluxcd.io/sync-checksum', 'flux.weave.works/antece
  * pkg/cluster/kubernetes/sync.go). This is only a warning, because the annotation remains after Flux 1 is uninstalled.
  */
 const checkFluxV1Ownership = ({ cache }: CheckContext, report: ReportFinding, ref: ObjectRef): void => {
-  const annotations = getCachedObject(cache, ref)?.metadata.annotations ?? {};
+  const annotations = cache.get(ref)?.metadata.annotations ?? {};
   const annotation = FLUX_V1_ANNOTATIONS.find((key) => annotations[key] !== undefined);
   if (annotation === undefined || annotations['fluxcd.io/ignore'] === 'true') return;
   const where = formatObjectRef(ref);
@@ -111,7 +104,7 @@ const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: Rep
   // warnings.
   const checkOwnersOf = (ref: ObjectRef, effect: string, rejectionAdvice: string | null): void => {
     const where = formatObjectRef(ref);
-    for (const owner of getCachedObject(cache, ref)?.metadata.ownerReferences ?? []) {
+    for (const owner of cache.get(ref)?.metadata.ownerReferences ?? []) {
       if (owner.controller === true) continue;
       const name = toSanitizedLine(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
       const message = `${where} is owned by ${name}. If an operator reconciles it, ${effect}.`;

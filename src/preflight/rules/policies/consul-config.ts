@@ -2,7 +2,8 @@
 // apply by service name. Cited file paths refer to github.com/hashicorp/consul 1.22.0.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type CheckContext, getListedObjects, type ListedKind } from '../define-rule.ts';
 import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';

@@ -2,12 +2,12 @@
 
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { CopiedKind } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import {
-  buildCanaryPeerNetworkPolicyRef,
+  buildPeerPolicyRef,
   buildPolicyCopyRef,
   type CoverageTargets,
   getNetworkPolicyDirections,
@@ -18,9 +18,9 @@ import {
 } from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import {
-  describeSingleVersionPolicy,
+  describeMismatch,
   formatCopyPermissionAdvice,
-  getLabelsAndHostsByVersion,
+  getPolicyTargets,
   isObjectCreatedForCanary,
   type PolicyMismatch,
   reportPolicyMismatch,
@@ -79,7 +79,7 @@ const checkNetworkPolicyPeers = (
   coverage: CoverageTargets,
 ): void => {
   for (const { policy, missing } of listPoliciesMissingCanaryPeer(policies, coverage)) {
-    if (isObjectCreatedForCanary(target, buildCanaryPeerNetworkPolicyRef(policy, target.namespace))) continue;
+    if (isObjectCreatedForCanary(target, buildPeerPolicyRef(policy, target.namespace))) continue;
     const consequences = missing.map(({ direction }) =>
       direction === 'ingress'
         ? `the canary could not reach the pods that the policy protects, while ${target.deployment} can`
@@ -109,7 +109,7 @@ const describePolicyNotCopiedForCanary = (
   consequence: string,
 ): PolicyMismatch => {
   const verb = SERVICE_SELECTION_PHRASES[kind];
-  if (verb === undefined) return describeSingleVersionPolicy(target, kind, name, 'stable', consequence);
+  if (verb === undefined) return describeMismatch(target, kind, name, 'stable', consequence);
   const difference = `${verb} ${target.service ?? ''} but not the canary's`;
   return { kind, name, difference, consequence, advice: formatCopyPermissionAdvice(kind) };
 };
@@ -125,7 +125,7 @@ export const checkPoliciesCoverBothVersions = (
   kind: CopiedKind,
 ): void => {
   const { cache, target } = context;
-  const coverage = getLabelsAndHostsByVersion(cache, target);
+  const coverage = getPolicyTargets(cache, target);
   if (coverage === null) return;
   const policies = getListedObjects(context, COPIED_RESOURCE_KINDS[kind]);
   for (const policy of listPoliciesToCopy(kind, policies, coverage)) {
@@ -140,7 +140,7 @@ export const checkPoliciesCoverBothVersions = (
   }
   if (kind !== 'NetworkPolicy') return;
   for (const { metadata } of listCanaryOnlyNetworkPolicies(policies, coverage))
-    reportPolicyMismatch(report, rule, target, describeSingleVersionPolicy(target, kind, metadata.name, 'canary', ''));
+    reportPolicyMismatch(report, rule, target, describeMismatch(target, kind, metadata.name, 'canary', ''));
   checkNetworkPolicyPeers(context, report, policies, coverage);
 };
 

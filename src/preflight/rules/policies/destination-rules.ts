@@ -1,15 +1,16 @@
 // Detects Istio DestinationRules and subsets that treat the canary differently from stable.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
-import { parseServiceHost } from '../../../base/kube/objects/service-host.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { withReleasedTemplate } from '../../../base/kube/pod-template.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
+import { parseServiceHost } from '../../../base/kube/service-host.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { formatNameList } from '../../../base/util/name-suggestions.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { findVersionDeployment } from '../../../core/workloads/pods.ts';
-import { canDestinationRuleHostMatchService, listSubsetsLosingPods } from '../../../core/workloads/policies.ts';
+import { canHostMatchService, listSubsetsLosingPods } from '../../../core/workloads/policies.ts';
 import { type CheckContext, findListedObjects, getListedObjects } from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
 import { reportPolicyMismatch } from './mismatch.ts';
@@ -37,10 +38,10 @@ const checkUndefinedSubsets = (context: CheckContext, report: ReportFinding): vo
     return serviceHost?.name === service && serviceHost.namespace === namespace;
   };
   const definedSubsets = rules
-    .filter((rule) => canDestinationRuleHostMatchService(rule, service, namespace))
+    .filter((rule) => canHostMatchService(rule, service, namespace))
     .flatMap(({ spec }) => asArray(asRecord(spec)['subsets']).map((subset) => asRecord(subset)['name']));
   for (const ref of routes) {
-    const missingSubsets = listActiveDestinations(getCachedObject(context.cache, ref)?.['spec'])
+    const missingSubsets = listActiveDestinations(context.cache.get(ref)?.['spec'])
       .filter(({ host, subset }) => subset && isStableHost(host) && !definedSubsets.includes(subset))
       .map(({ subset }) => toSanitizedLine(String(subset)));
     if (missingSubsets.length === 0) continue;
@@ -100,7 +101,7 @@ const checkIstioConsistentHash = (context: CheckContext, report: ReportFinding):
   const { service, canaryService, namespace, router } = context.target;
   if (router !== 'istio' || service === null || canaryService === null) return;
   for (const rule of getListedObjects(context, COPIED_RESOURCE_KINDS.DestinationRule)) {
-    if (!canDestinationRuleHostMatchService(rule, service, namespace) || !pinsClientsByHash(rule)) continue;
+    if (!canHostMatchService(rule, service, namespace) || !pinsClientsByHash(rule)) continue;
     const where = `DestinationRule ${namespace}/${rule.metadata.name}`;
     report('mesh-consistent-hash', {
       where,

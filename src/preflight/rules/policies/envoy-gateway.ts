@@ -1,8 +1,9 @@
 // Detects Envoy Gateway load balancing that ignores a route's weights.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { getApiGroup, getCachedObject, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/objects/selecting.ts';
+import { getApiGroup, type KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, asRecordArray, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type CheckContext, getListedObjects } from '../define-rule.ts';
@@ -131,7 +132,7 @@ export const checkEnvoyGatewayConsistentHash = (context: CheckContext, report: R
   const policies = getListedObjects(context, BACKEND_TRAFFIC_POLICY);
   for (const ref of target.routes) {
     if (getApiGroup(ref) !== GATEWAY_API_GROUP || ref.namespace !== namespace) continue;
-    const route = getCachedObject(cache, ref);
+    const route = cache.get(ref);
     const spec = asRecord(route?.['spec']);
     const labels = route?.metadata.labels ?? {};
     const parents = asArray(spec['parentRefs'])

@@ -1,14 +1,8 @@
 // Detects manual settings of stable's Gloo Upstream, which the canary's Upstream would lack.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import {
-  createListRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-} from '../../../base/kube/objects/objects.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { createListRef, type ListRef } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { asRecord, asString, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
@@ -57,7 +51,7 @@ const listStableUpstreamRefs = (
   { router, routes, namespace, service }: Target,
 ): readonly ListRef[] => {
   if (router !== 'gloo') return [];
-  const upstreamRefs = routes.flatMap((ref) => collectUpstreamRefs(getCachedObject(cache, ref)?.['spec']));
+  const upstreamRefs = routes.flatMap((ref) => collectUpstreamRefs(cache.get(ref)?.['spec']));
   const listRefs: ListRef[] = [];
   for (const upstream of upstreamRefs) {
     const name = asString(upstream['name']) ?? '';
@@ -99,9 +93,9 @@ const isUpstreamFieldSet = (value: unknown): boolean => value != null && !(Array
 /** Reports settings of stable's Gloo Upstream that the canary's Upstream would lack. */
 export const checkGlooUpstreamSettings = (context: CheckContext, report: ReportFinding): void => {
   const { cache, target } = context;
-  const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
+  const service = target.service === null ? null : cache.get(getServiceRef(target, target.service));
   for (const upstreamList of listGlooUpstreamReads(context)) {
-    for (const { metadata, spec } of getCachedList(cache, upstreamList)) {
+    for (const { metadata, spec } of cache.list(upstreamList)) {
       const fields = MANUAL_UPSTREAM_FIELDS.filter(
         (field) => isUpstreamFieldSet(asRecord(spec)[field]) && !isSettingDerivedFromService(service, field),
       );

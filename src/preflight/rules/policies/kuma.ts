@@ -1,12 +1,13 @@
 // Detects Kuma policies that apply to stable but not to the canary.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';
-import { findVersionsMatchingLabelPredicate } from '../../../core/workloads/policies.ts';
+import { findLabelCoverage } from '../../../core/workloads/policies.ts';
 import { type CheckContext, getListedObjects, type ListedKind } from '../define-rule.ts';
-import { getLabelsAndHostsByVersion, type PolicyKind, reportPolicyMismatch } from './mismatch.ts';
+import { getPolicyTargets, type PolicyKind, reportPolicyMismatch } from './mismatch.ts';
 
 const defineKumaKind = (kind: string, plural: string): ResourceKind => ({
   apiVersion: 'kuma.io/v1alpha1',
@@ -112,14 +113,14 @@ const checkKumaPodPolicies = (
 ): void => {
   const { cache, target } = context;
   const { service, namespace } = target;
-  const coverageTargets = getLabelsAndHostsByVersion(cache, target);
+  const coverageTargets = getPolicyTargets(cache, target);
   if (coverageTargets === null || service === null) return;
   for (const { metadata, spec } of getListedObjects(context, type)) {
     const ref = asRecord(asRecord(spec)['targetRef']);
     const requiredLabels = Object.entries(asStringMap(ref['labels'] ?? ref['tags'])).filter(
       ([key]) => !isKumaBuiltInLabel(key),
     );
-    const coverage = findVersionsMatchingLabelPredicate(
+    const coverage = findLabelCoverage(
       (labels) => requiredLabels.every(([key, value]) => labels[key] === value),
       coverageTargets.pods,
     );

@@ -1,29 +1,17 @@
 // Detects Istio and Linkerd policies that cover only one version, and runs the checks for each service mesh.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import type { KubeObject, ResourceKind } from '../../../base/kube/objects/objects.ts';
-import {
-  type LabelSelector,
-  matchesLabelSelector,
-  parseKubeLabelSelector,
-} from '../../../base/kube/objects/selecting.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
+import { type LabelSelector, matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/selecting.ts';
 import { asRecord, isRecord } from '../../../base/util/shape.ts';
-import {
-  type Coverage,
-  findVersionsMatchingLabelPredicate,
-  getPolicySelectorLabels,
-} from '../../../core/workloads/policies.ts';
+import { type Coverage, findLabelCoverage, getPolicySelectorLabels } from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { CONSUL_LISTS, checkConsulConfigEntries } from './consul-config.ts';
 import { checkDestinationRules } from './destination-rules.ts';
 import { checkKumaPolicies, KUMA_LISTS } from './kuma.ts';
-import {
-  checkSingleVersionPolicies,
-  defineResourceKind,
-  getLabelsAndHostsByVersion,
-  type PolicyKind,
-} from './mismatch.ts';
+import { checkPolicyMismatch, defineResourceKind, getPolicyTargets, type PolicyKind } from './mismatch.ts';
 import { checkStableOnlyServicePolicies } from './services.ts';
 import {
   checkLinkerdOverrideMiddlewares,
@@ -96,18 +84,15 @@ const checkMeshPolicyCoverage = (
   { type, readSelector, consequence }: MeshPolicyKind,
 ): void => {
   const { cache, target } = context;
-  const coverageTargets = getLabelsAndHostsByVersion(cache, target);
+  const coverageTargets = getPolicyTargets(cache, target);
   if (coverageTargets === null) return;
   const getCoverage = (policy: KubeObject): Coverage => {
     const podSelector = readSelector(policy);
     if (podSelector === null) return 'neither';
-    return findVersionsMatchingLabelPredicate(
-      (podLabels) => matchesLabelSelector(podSelector, podLabels),
-      coverageTargets.pods,
-    );
+    return findLabelCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
   };
   const policies = getListedObjects(context, type).map((object) => ({ object, coverage: getCoverage(object) }));
-  checkSingleVersionPolicies(report, 'mesh-policy-mismatch', target, type.kind, policies, consequence);
+  checkPolicyMismatch(report, 'mesh-policy-mismatch', target, type.kind, policies, consequence);
   checkStableOnlyServicePolicies(context, report, { type, consequence });
 };
 

@@ -2,16 +2,10 @@
 
 import { RULE_CATALOG, type RuleId } from '../../../base/findings/catalog/index.ts';
 import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
-import { findCopyableKind } from '../../../base/kube/objects/copied-kinds.ts';
-import {
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type ResourceKind,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
-import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+import { findCopyableKind } from '../../../base/kube/copied-kinds.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { type ObjectRef, type ResourceKind, toCacheKey } from '../../../base/kube/refs.ts';
+import { buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import { COPIED_KINDS } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
@@ -28,15 +22,15 @@ import {
  * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable
  * does not exist.
  */
-export const getLabelsAndHostsByVersion = (cache: ObjectCache, target: Target): CoverageTargets | null => {
+export const getPolicyTargets = (cache: ObjectCache, target: Target): CoverageTargets | null => {
   const pods = getPodLabelsByVersion(cache, target);
   const { service, canaryService, namespace } = target;
   const hosts = service === null || canaryService === null ? null : { stable: service, canary: canaryService };
-  const stableService = service === null ? null : getCachedObject(cache, getServiceRef(target, service));
+  const stableService = service === null ? null : cache.get(getServiceRef(target, service));
   if (pods === null) return null;
   if (stableService === null || canaryService === null) return { namespace, pods, services: null, hosts };
   const existingCanaryService =
-    getWorkloadKind(target).canary !== 'borrowed' ? null : getCachedObject(cache, getServiceRef(target, canaryService));
+    getWorkloadKind(target).canary !== 'borrowed' ? null : cache.get(getServiceRef(target, canaryService));
   const canaryLabels = existingCanaryService?.metadata.labels ?? buildLabelsForCanaryObject(stableService);
   return { namespace, pods, services: { stable: stableService.metadata.labels ?? {}, canary: canaryLabels }, hosts };
 };
@@ -101,7 +95,7 @@ export const formatCopyPermissionAdvice = (kind: string): string =>
  * Describes a policy that selects the pods of only one version. The `consequence` text is used only if the policy
  * selects stable and misses the canary.
  */
-export const describeSingleVersionPolicy = (
+export const describeMismatch = (
   target: Target,
   kind: string,
   name: string,
@@ -128,7 +122,7 @@ export const describeSingleVersionPolicy = (
 };
 
 /** Reports policies that cover only one version, unless the other version has an equivalent policy or gets a copy. */
-export const checkSingleVersionPolicies = (
+export const checkPolicyMismatch = (
   report: ReportFinding,
   rule: RuleId,
   target: Target,
@@ -143,7 +137,7 @@ export const checkSingleVersionPolicies = (
       (other) => other.coverage === otherVersion && areSamePolicyExceptSelector(object, other.object),
     );
     if (hasCounterpart || hasCanaryCopy(target, object)) continue;
-    const mismatch = describeSingleVersionPolicy(target, kind, object.metadata.name, coverage, consequence);
+    const mismatch = describeMismatch(target, kind, object.metadata.name, coverage, consequence);
     reportPolicyMismatch(report, rule, target, mismatch);
   }
 };

@@ -3,15 +3,9 @@
 
 import type { ReportFinding, RollbackRisk } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
-import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getCachedList,
-  type KubeObject,
-  type ObjectCache,
-  SERVICE,
-} from '../../../base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../base/kube/copied-kinds.ts';
+import { type KubeObject, type ObjectCache, SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef, formatObjectRef } from '../../../base/kube/refs.ts';
 import type { ConfiguredMetric } from '../../../base/model/metric-spec.ts';
 import type { CopiedKind } from '../../../base/model/spec.ts';
 import type { Target } from '../../../base/model/target.ts';
@@ -20,8 +14,8 @@ import { asArray, asRecord, asRecordArray, asString } from '../../../base/util/s
 import { findVersionDeployment } from '../../../core/workloads/pods.ts';
 import {
   buildMetricsServiceCopyRef,
+  findPolicyCoverage,
   findStableOnlyMetricsServices,
-  findVersionsCoveredByPolicy,
   isObjectNameTaken,
   listMonitorsToCopy,
   type MetricsService,
@@ -29,7 +23,7 @@ import {
 } from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
-import { getLabelsAndHostsByVersion, isObjectCreatedForCanary } from './mismatch.ts';
+import { getPolicyTargets, isObjectCreatedForCanary } from './mismatch.ts';
 
 const NO_SERIES_RISK: RollbackRisk = { cause: 'no-series', isCertain: false };
 
@@ -142,11 +136,11 @@ interface MonitoredService {
 }
 
 const listMonitoredRouteServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] => {
-  const coverage = getLabelsAndHostsByVersion(cache, target);
+  const coverage = getPolicyTargets(cache, target);
   if (coverage?.services == null || coverage.hosts === null) return [];
-  const monitors = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, target.namespace)).filter(
-    (monitor) => findVersionsCoveredByPolicy('ServiceMonitor', monitor, coverage) !== 'neither',
-  );
+  const monitors = cache
+    .list(createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, target.namespace))
+    .filter((monitor) => findPolicyCoverage('ServiceMonitor', monitor, coverage) !== 'neither');
   return [{ name: coverage.hosts.stable, copy: coverage.hosts.canary, labels: coverage.services.stable, monitors }];
 };
 

@@ -1,19 +1,13 @@
 // Detects Cilium and Calico network policies that cover only one version.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import type { ResourceKind } from '../../../base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
-import type { CoverageTargets } from '../../../core/workloads/policies.ts';
-import { findVersionsMatchingLabelPredicate, getCiliumPolicyCoverage } from '../../../core/workloads/policies.ts';
+import { type CoverageTargets, findLabelCoverage, getCiliumPolicyCoverage } from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { parseCalicoSelector } from './calico-selector.ts';
-import {
-  checkSingleVersionPolicies,
-  describeSingleVersionPolicy,
-  getLabelsAndHostsByVersion,
-  reportPolicyMismatch,
-} from './mismatch.ts';
+import { checkPolicyMismatch, describeMismatch, getPolicyTargets, reportPolicyMismatch } from './mismatch.ts';
 
 const NETWORK_ACCESS_CONSEQUENCE = 'the canary would have different network access than stable';
 
@@ -32,7 +26,7 @@ const checkCiliumPolicies = (context: CheckContext, report: ReportFinding, { pod
     object,
     coverage: getCiliumPolicyCoverage(object, pods),
   }));
-  checkSingleVersionPolicies(
+  checkPolicyMismatch(
     report,
     'network-policy-mismatch',
     context.target,
@@ -57,18 +51,9 @@ const checkCalicoPolicies = (context: CheckContext, report: ReportFinding, { pod
       });
       continue;
     }
-    const coverage = findVersionsMatchingLabelPredicate(
-      (labels) => selectsLabels({ ...labels, ...implicitLabels }),
-      pods,
-    );
+    const coverage = findLabelCoverage((labels) => selectsLabels({ ...labels, ...implicitLabels }), pods);
     if (coverage === 'both' || coverage === 'neither') continue;
-    const mismatch = describeSingleVersionPolicy(
-      target,
-      CALICO_POLICY_NAME,
-      name,
-      coverage,
-      NETWORK_ACCESS_CONSEQUENCE,
-    );
+    const mismatch = describeMismatch(target, CALICO_POLICY_NAME, name, coverage, NETWORK_ACCESS_CONSEQUENCE);
     reportPolicyMismatch(report, 'network-policy-mismatch', target, mismatch);
   }
 };
@@ -82,7 +67,7 @@ export const networkPluginsCheck = defineRule({
     why: 'detect Cilium and Calico policies that do not cover the canary',
   })),
   check: (context, report) => {
-    const coverageTargets = getLabelsAndHostsByVersion(context.cache, context.target);
+    const coverageTargets = getPolicyTargets(context.cache, context.target);
     if (coverageTargets === null) return;
     checkCiliumPolicies(context, report, coverageTargets);
     checkCalicoPolicies(context, report, coverageTargets);

@@ -2,21 +2,14 @@
 // the preview header can reach the new version, and would bypass a policy that does not cover it.
 
 import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
-import {
-  createListRef,
-  getApiGroup,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-  type ObjectRef,
-  type ResourceKind,
-} from '../../../base/kube/objects/objects.ts';
-import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/objects/selecting.ts';
-import { buildLabelsForCanaryObject } from '../../../base/kube/objects/tracking.ts';
+import { getApiGroup, type KubeObject } from '../../../base/kube/objects.ts';
+import { createListRef, type ListRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/selecting.ts';
+import { buildLabelsForCanaryObject } from '../../../base/kube/tracking.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
-import { withPreviewPodNamesInPlaceOfCanary } from '../../../core/workloads/pods.ts';
+import { asPreviewTarget } from '../../../core/workloads/pods.ts';
 import { toPreviewPodPolicyRef } from '../../../core/workloads/policies.ts';
 import { buildOptionalListPermission, type CheckContext, defineRule, findListedObjects } from '../define-rule.ts';
 import { networkPoliciesCheck } from './copied.ts';
@@ -81,7 +74,7 @@ const checkPolicyCoversPreviewRoute = (
 ): void => {
   const spec = asRecord(policy['spec']);
   for (const [route, previewRoute] of pairRoutesWithPreviewRoutes(target)) {
-    const object = getCachedObject(cache, route);
+    const object = cache.get(route);
     if (object === null) continue;
     const previewSections = listTargetedRouteSections(spec, previewRoute, buildLabelsForCanaryObject(object));
     const routeSections = listTargetedRouteSections(spec, route, object.metadata.labels ?? {});
@@ -130,7 +123,7 @@ const checkPoliciesCoverPreviewPod = (context: CheckContext, report: ReportFindi
   const copiedResources = target.copiedResources.filter(
     ({ ref }) => ref.kind === 'NetworkPolicy' || isObjectCreatedForCanary(target, toPreviewPodPolicyRef(ref)),
   );
-  const previewTarget = { ...withPreviewPodNamesInPlaceOfCanary(target, previewBackend), copiedResources };
+  const previewTarget = { ...asPreviewTarget(target, previewBackend), copiedResources };
   const reportedLocations = findPolicyMismatchErrors(context).map(({ where }) => where);
   const labels = Object.entries(previewBackend.labelOverrides).map(([key, value]) => `${key}=${value}`);
   for (const { rule: _, ...mismatch } of findPolicyMismatchErrors({ ...context, target: previewTarget })) {

@@ -1,8 +1,8 @@
 // Detects gateway policies and backend settings that apply only to stable's Service.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS, findCopyableKind } from '../../../base/kube/objects/copied-kinds.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS, findCopyableKind } from '../../../base/kube/copied-kinds.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { listPolicyTargetServices } from '../../../core/workloads/policies.ts';
 import { type CheckContext, defineRule, getListedObjects } from '../define-rule.ts';
 import { BACKEND_TRAFFIC_POLICY, checkEnvoyGatewayConsistentHash } from './envoy-gateway.ts';

@@ -1,12 +1,13 @@
 // Detects Traefik routes that would share one load balancer once the canary is added.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { getCachedObject, type KubeObject, type ResourceKind } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
 import {
   BALANCER_CONFLICT_ADVICE,
   isSameTraefikPort,
   listDifferingBalancerSettings,
-} from '../../../base/kube/objects/traefik-balancers.ts';
+} from '../../../base/kube/traefik-balancers.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { type CheckContext, getListedObjects } from '../define-rule.ts';
@@ -72,7 +73,7 @@ export const checkTraefikSharedBalancers = (context: CheckContext, report: Repor
   const { cache, target } = context;
   const rolloutRoutes = target.routes
     .filter(({ kind, apiVersion }) => kind === INGRESS_ROUTE.kind && apiVersion === INGRESS_ROUTE.apiVersion)
-    .flatMap((ref) => getCachedObject(cache, ref) ?? []);
+    .flatMap((ref) => cache.get(ref) ?? []);
   const isRolloutRoute = ({ kind, metadata }: KubeObject): boolean =>
     kind === INGRESS_ROUTE.kind && rolloutRoutes.some((route) => route.metadata.name === metadata.name);
   const traefikObjects = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) => getListedObjects(context, type));

@@ -1,11 +1,11 @@
 // Detects Linkerd and Istio settings under which the mesh does not split traffic as the route's weights say.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { getCachedObject, type KubeObject, SERVICE } from '../../../base/kube/objects/objects.ts';
-import { getServiceSelector, serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
-import { parseServiceHost } from '../../../base/kube/objects/service-host.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
+import { getServiceSelector, serviceSelectsLabels } from '../../../base/kube/selecting.ts';
+import { parseServiceHost } from '../../../base/kube/service-host.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord, asRecordArray, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { findVersionDeployment } from '../../../core/workloads/pods.ts';
@@ -33,7 +33,7 @@ const isLinkerdRoute = (route: KubeObject): boolean =>
 const listServiceProfilePrefixes = ({ cache, target }: CheckContext): readonly string[] => {
   const prefixes: string[] = [];
   for (const ref of target.routes) {
-    const route = getCachedObject(cache, ref);
+    const route = cache.get(ref);
     if (route === null || !isLinkerdRoute(route)) continue;
     for (const { name, namespace } of listServiceParentRefs(route)) {
       if (typeof name === 'string') prefixes.push(`${name}.${asString(namespace) ?? ref.namespace}.svc.`);
@@ -102,7 +102,7 @@ export const LINKERD_LISTS: readonly ListedKind[] = [
 export const checkLinkerdOverrideMiddlewares = (context: CheckContext, report: ReportFinding): void => {
   const { cache, target } = context;
   const middlewareNames = listIngressRoutes(target)
-    .flatMap((ref) => getCachedObject(cache, ref) ?? [])
+    .flatMap((ref) => cache.get(ref) ?? [])
     .flatMap(listMiddlewareNames);
   for (const middleware of getListedObjects(context, TRAEFIK_MIDDLEWARE)) {
     const { name } = middleware.metadata;
@@ -221,7 +221,7 @@ export const checkMeshHonoursRouteWeights = (context: CheckContext, report: Repo
   const services = getListedObjects(context, SERVICE);
   const service = services.find(({ metadata }) => metadata.name === target.service);
   if (service === undefined) return;
-  const routes = target.routes.flatMap((ref) => getCachedObject(cache, ref) ?? []);
+  const routes = target.routes.flatMap((ref) => cache.get(ref) ?? []);
   checkLinkerdOpaquePorts(context, report, service, routes);
   checkWaypointDoubleSplit(context, report, service, routes);
   checkVirtualServiceHosts(context, report, services, routes);

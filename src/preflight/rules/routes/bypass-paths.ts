@@ -1,19 +1,12 @@
 import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import { isNginxCanaryIngress } from '../../../base/kube/objects/nginx-ingress.ts';
-import {
-  createListRef,
-  getApiGroup,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ResourceKind,
-  SERVICE,
-} from '../../../base/kube/objects/objects.ts';
-import { serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
-import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../../base/kube/objects/service-ports.ts';
-import { AUTONEG_KEY_PREFIXES } from '../../../base/kube/objects/tracking.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import { isNginxCanaryIngress } from '../../../base/kube/nginx-ingress.ts';
+import { getApiGroup, type KubeObject, SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef, type ResourceKind } from '../../../base/kube/refs.ts';
+import { serviceSelectsLabels } from '../../../base/kube/selecting.ts';
+import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../../base/kube/service-ports.ts';
+import { AUTONEG_KEY_PREFIXES } from '../../../base/kube/tracking.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { findVersionDeployment } from '../../../core/workloads/pods.ts';
@@ -60,12 +53,14 @@ const UNSPLIT_TRAFFIC_NOTE = 'That traffic is not split, and gets the old versio
 const listServicesSelectingStable = ({ cache, target }: CheckContext): readonly KubeObject[] => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return [];
-  return getCachedList(cache, createListRef(SERVICE, target.namespace)).filter(
-    (service) =>
-      service.metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE &&
-      serviceSelectsLabels(service, stable.labels) &&
-      canPodReceiveServiceTraffic(service, stable.template['spec']),
-  );
+  return cache
+    .list(createListRef(SERVICE, target.namespace))
+    .filter(
+      (service) =>
+        service.metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE &&
+        serviceSelectsLabels(service, stable.labels) &&
+        canPodReceiveServiceTraffic(service, stable.template['spec']),
+    );
 };
 
 const isReleasedService = ({ target }: RuleContext, { metadata }: KubeObject): boolean =>
@@ -122,7 +117,7 @@ const isImplicitlySplitRoute = ({ cache, routeKinds, target }: CheckContext, obj
   const sharesSplit = routeKinds.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
   if (name === null || sharesSplit === undefined) return false;
   return target.routes.some((ref) => {
-    const route = getCachedObject(cache, ref);
+    const route = cache.get(ref);
     return route !== null && sharesSplit(route, object, { namespace, name });
   });
 };

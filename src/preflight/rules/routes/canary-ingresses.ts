@@ -1,17 +1,11 @@
 // Detects ingress-nginx canary Ingresses in other namespaces that claim the same host and path as the route.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { isNginxCanaryIngress, readIngressClass } from '../../../base/kube/objects/nginx-ingress.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-} from '../../../base/kube/objects/objects.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { isNginxCanaryIngress, readIngressClass } from '../../../base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { createListRef, formatObjectRef, type ListRef } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { CheckContext } from '../define-rule.ts';
 
@@ -39,10 +33,10 @@ const listIngressHostPaths = (
  */
 export const checkCanaryIngressesInOtherNamespaces = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const canaryIngresses = listClusterWideIngressReads(target)
-    .flatMap((ref) => getCachedList(cache, ref))
+    .flatMap((ref) => cache.list(ref))
     .filter((ingress) => isNginxCanaryIngress(ingress) && ingress.metadata.namespace !== target.namespace);
   for (const ref of target.routes) {
-    const route = getCachedObject(cache, ref);
+    const route = cache.get(ref);
     if (route === null) continue;
     const stableHostPaths = listIngressHostPaths(route)
       .filter(({ service }) => service === target.service)

@@ -1,8 +1,9 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { formatObjectRef, type KubeObject, type ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { withReleasedTemplate } from '../../../base/kube/pod-template.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { asRecord, asString, type UnknownRecord } from '../../../base/util/shape.ts';

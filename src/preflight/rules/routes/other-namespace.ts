@@ -1,14 +1,9 @@
 // Checks routes that are in a different namespace from their Service.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { GATEWAY_API } from '../../../base/kube/objects/cross-namespace.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getApiGroup,
-  type KubeObject,
-  type ObjectRef,
-} from '../../../base/kube/objects/objects.ts';
+import { GATEWAY_API } from '../../../base/kube/cross-namespace.ts';
+import { getApiGroup, type KubeObject } from '../../../base/kube/objects.ts';
+import { createListRef, formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import { type CheckContext, defineRule, findListedObjects } from '../define-rule.ts';

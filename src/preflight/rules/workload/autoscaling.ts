@@ -1,5 +1,5 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { formatObjectRef } from '../../../base/kube/objects/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import { MAX_REPLICAS_PATH } from '../../../base/model/target.ts';
 import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';

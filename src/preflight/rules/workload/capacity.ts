@@ -1,20 +1,15 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import {
-  getCachedList,
-  type KubeObject,
-  type ListRef,
-  RESOURCE_QUOTA,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
-import type { ResourceAmounts } from '../../../base/kube/objects/pod-resources.ts';
-import { parseResourceQuantity } from '../../../base/kube/objects/quantity.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { type KubeObject, RESOURCE_QUOTA } from '../../../base/kube/objects.ts';
+import type { ResourceAmounts } from '../../../base/kube/pod-resources.ts';
+import { parseResourceQuantity } from '../../../base/kube/quantity.ts';
+import { type ListRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { RuleContext } from '../../../base/ports/rule.ts';
 import { formatResourceAmount } from '../../../base/util/format.ts';
 import {
-  computePeakPodsAndResources,
+  computePeakDemand,
   findVersionDeployment,
   getCanaryPodSpec,
   type PeakDemand,
@@ -125,11 +120,11 @@ const checkNodeCapacity = (context: CheckContext, report: ReportFinding, plan: P
   }
   // Stable must run somewhere, so an empty node list means that the cluster hides its nodes. Their capacity is then
   // unknown.
-  if (getCachedList(cache, ALL_NODES).length === 0) return;
+  if (cache.list(ALL_NODES).length === 0) return;
   const { pods } = demand.added;
   const { requests } = demand.pod;
-  const nodes = selectEligibleNodes(getCachedList(cache, ALL_NODES), getCanaryPodSpec(cache, plan.target, stable));
-  const schedulablePods = countSchedulablePods(requests, pods, nodes, getCachedList(cache, ALL_PODS));
+  const nodes = selectEligibleNodes(cache.list(ALL_NODES), getCanaryPodSpec(cache, plan.target, stable));
+  const schedulablePods = countSchedulablePods(requests, pods, nodes, cache.list(ALL_PODS));
   if (schedulablePods >= pods) return;
   const requestsText = [...requests].map(([name, amount]) => formatResourceAmount(name, amount)).join(', ');
   report('node-capacity', {
@@ -148,7 +143,7 @@ export const capacityCheck = defineRule({
   check: (context, report, quotas) => {
     const { cache, plan } = context;
     if (plan === null) return;
-    const demand = computePeakPodsAndResources(cache, plan);
+    const demand = computePeakDemand(cache, plan);
     if (demand === null) return;
     for (const quota of quotas ?? []) checkResourceQuota(context, report, quota, demand);
     checkNodeCapacity(context, report, plan, demand);

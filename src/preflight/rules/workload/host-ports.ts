@@ -1,13 +1,14 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { PodSpec } from '../../../base/kube/objects/built-in.ts';
-import { resolveMaxUnavailableAndSurge } from '../../../base/kube/objects/deployment.ts';
-import { formatObjectRef, getCachedList, type ObjectCache, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { listContainersAndSidecars, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/objects/selecting.ts';
+import type { PodSpec } from '../../../base/kube/built-in.ts';
+import { resolveUpdateLimits } from '../../../base/kube/deployment.ts';
+import type { ObjectCache } from '../../../base/kube/objects.ts';
+import { listContainersAndSidecars, listObjectItems } from '../../../base/kube/pods.ts';
+import { formatObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../base/kube/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
 import {
   buildCanaryPodLabels,
-  computePeakPodsAndResources,
+  computePeakDemand,
   findVersionDeployment,
   getCanaryPodSpec,
   getDeploymentRef,
@@ -35,11 +36,11 @@ const listCanaryHostPorts = (cache: ObjectCache, target: Target): readonly numbe
 const checkHostPortConflicts = ({ cache, target, plan }: CheckContext, report: ReportFinding): void => {
   const stable = findVersionDeployment(cache, target, 'stable');
   const ports = listCanaryHostPorts(cache, target);
-  const demand = plan === null ? null : computePeakPodsAndResources(cache, plan);
+  const demand = plan === null ? null : computePeakDemand(cache, plan);
   if (stable === null || demand === null || ports.length === 0) return;
   const pod = getCanaryPodSpec(cache, target, stable);
   // If `maxUnavailable` lets pods be missing, stable's update needs no extra nodes for surge pods.
-  const { unavailable, surge } = resolveMaxUnavailableAndSurge(stable);
+  const { unavailable, surge } = resolveUpdateLimits(stable);
   const requiredNodes = demand.pods - (unavailable > 0 ? surge : 0);
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const problemText = `${where} binds host ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so its pods cannot share a node. The rollout needs ${requiredNodes} nodes`;
@@ -52,7 +53,7 @@ const checkHostPortConflicts = ({ cache, target, plan }: CheckContext, report: R
     });
     return;
   }
-  const eligibleNodes = selectEligibleNodes(getCachedList(cache, ALL_NODES), pod).length;
+  const eligibleNodes = selectEligibleNodes(cache.list(ALL_NODES), pod).length;
   if (eligibleNodes >= requiredNodes) return;
   report('host-port', {
     where,
@@ -95,15 +96,15 @@ const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'f
 const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, report: ReportFinding): void => {
   if (plan === null || !cache.lists.has(toCacheKey(ALL_NODES))) return;
   const stable = findVersionDeployment(cache, target, 'stable');
-  const demand = computePeakPodsAndResources(cache, plan);
+  const demand = computePeakDemand(cache, plan);
   const antiAffinityScope = detectAntiAffinityScope(cache, target);
   if (stable === null || demand === null || antiAffinityScope === null) return;
-  const { unavailable, surge } = resolveMaxUnavailableAndSurge(stable);
+  const { unavailable, surge } = resolveUpdateLimits(stable);
   const surgePods = unavailable > 0 ? 0 : surge;
   const requiredNodes =
     antiAffinityScope === 'all' ? demand.pods - surge + surgePods : plan.stableReplicas + surgePods + 1;
   const pod = getCanaryPodSpec(cache, target, stable);
-  const eligibleNodes = selectEligibleNodes(getCachedList(cache, ALL_NODES), pod).length;
+  const eligibleNodes = selectEligibleNodes(cache.list(ALL_NODES), pod).length;
   if (eligibleNodes >= requiredNodes) return;
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   report('pod-anti-affinity', {

@@ -1,15 +1,16 @@
-import { asBuiltInKind, type PodSpec } from '../../../base/kube/objects/built-in.ts';
-import { isReadyConditionTrue } from '../../../base/kube/objects/conditions.ts';
-import { createListRef, type KubeObject, type ListRef, NODE, POD } from '../../../base/kube/objects/objects.ts';
+import { asBuiltInKind, type PodSpec } from '../../../base/kube/built-in.ts';
+import { isReadyConditionTrue } from '../../../base/kube/conditions.ts';
+import { type KubeObject, NODE, POD } from '../../../base/kube/objects.ts';
 import {
   addResourceAmounts,
   computePodResources,
   multiplyResourceAmounts,
   type ResourceAmounts,
-} from '../../../base/kube/objects/pod-resources.ts';
-import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { parseResourceQuantity } from '../../../base/kube/objects/quantity.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+} from '../../../base/kube/pod-resources.ts';
+import { getPodSpec, hasPodFinished, listObjectItems } from '../../../base/kube/pods.ts';
+import { parseResourceQuantity } from '../../../base/kube/quantity.ts';
+import { createListRef, type ListRef } from '../../../base/kube/refs.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
 
 export const ALL_NODES: ListRef = createListRef(NODE, '');
 export const ALL_PODS: ListRef = createListRef(POD, '');

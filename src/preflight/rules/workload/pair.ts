@@ -1,21 +1,12 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { parseDeployment } from '../../../base/kube/objects/deployment.ts';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  getCachedList,
-  getCachedObject,
-  type ObjectCache,
-  SERVICE,
-} from '../../../base/kube/objects/objects.ts';
-import { serviceSelectsLabels } from '../../../base/kube/objects/selecting.ts';
+import { parseDeployment } from '../../../base/kube/deployment.ts';
+import { DEPLOYMENT, type ObjectCache, SERVICE } from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef, formatObjectRef } from '../../../base/kube/refs.ts';
+import { serviceSelectsLabels } from '../../../base/kube/selecting.ts';
 import type { Target } from '../../../base/model/target.ts';
+import { formatPodCount } from '../../../base/util/format.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
-
-const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 
 /**
  * Reports the capacity that is lost with `route: replicas` if the user's canary Deployment already runs pods. Those
@@ -42,10 +33,11 @@ const checkExistingCanaryCapacity = ({ target, plan }: CheckContext, report: Rep
 
 /** Lists the user's Services that select the existing canary Deployment's pods but not stable's. */
 const listCanaryOnlyServices = (target: Target, cache: ObjectCache): readonly string[] => {
-  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
-  const canary = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
+  const stable = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.deployment));
+  const canary = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   if (stable === null || canary === null) return [];
-  return getCachedList(cache, createListRef(SERVICE, target.namespace))
+  return cache
+    .list(createListRef(SERVICE, target.namespace))
     .filter(
       (service) =>
         serviceSelectsLabels(service, parseDeployment(canary).labels) &&
@@ -70,7 +62,7 @@ const listActiveBackendServices = (value: unknown): readonly string[] =>
 const checkRoutesAlreadyReachCanary = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const canaryOnlyServices = listCanaryOnlyServices(target, cache);
   for (const ref of target.routes) {
-    const route = getCachedObject(cache, ref);
+    const route = cache.get(ref);
     if (route === null) continue;
     const where = `${route.kind} ${target.namespace}/${route.metadata.name}`;
     for (const name of new Set(listActiveBackendServices(route['spec']))) {

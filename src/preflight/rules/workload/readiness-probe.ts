@@ -1,10 +1,11 @@
-import { asBuiltInKind, type Container } from '../../../base/kube/objects/built-in.ts';
-import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getPodSpec, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind, type Container } from '../../../base/kube/built-in.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { getPodSpec, listObjectItems } from '../../../base/kube/pods.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { isRecord } from '../../../base/util/shape.ts';
 import {
-  buildDryRunCanaryPodRequest,
+  buildDryRunPod,
   findVersionDeployment,
   getDeploymentRef,
   getServiceRef,
@@ -45,9 +46,9 @@ export const readinessProbeCheck = defineRule({
   name: 'readiness-probe',
   check: ({ cache, target }, report) => {
     const stable = findVersionDeployment(cache, target, 'stable');
-    const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
+    const service = target.service === null ? null : cache.get(getServiceRef(target, target.service));
     if (stable === null || service === null) return;
-    const { containers } = getPodSpec(buildDryRunCanaryPodRequest(stable, target).body);
+    const { containers } = getPodSpec(buildDryRunPod(stable, target).body);
     const servingContainers = selectServingContainers(listObjectItems(containers), service);
     const [firstContainer] = servingContainers;
     if (firstContainer === undefined || servingContainers.some(hasReadinessOrStartupProbe)) return;

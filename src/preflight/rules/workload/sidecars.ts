@@ -1,12 +1,13 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { listChangedPaths } from '../../../base/kube/objects/changed-paths.ts';
-import { type Deployment, listPodSpecContainers } from '../../../base/kube/objects/deployment.ts';
-import { formatObjectRef, getCachedObject, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../base/kube/objects/owned.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { listChangedPaths } from '../../../base/kube/changed-paths.ts';
+import { type Deployment, listPodSpecContainers } from '../../../base/kube/deployment.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../base/kube/owned.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 import {
-  buildDryRunCanaryPodRequest,
+  buildDryRunPod,
   findCurrentReplicaSet,
   findVersionDeployment,
   listVersionPods,
@@ -96,8 +97,8 @@ interface PodComparison {
 const collectPodsForAdmissionComparison = ({ cache, target }: CheckContext): PodComparison | null => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return null;
-  const sample = buildDryRunCanaryPodRequest(stable, target);
-  const admitted = getCachedObject(cache, sample.ref);
+  const sample = buildDryRunPod(stable, target);
+  const admitted = cache.get(sample.ref);
   if (admitted === null) return null;
   const replicaSetUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'stable'))?.metadata.uid ?? null;
   const pod =

@@ -1,10 +1,11 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { asBuiltInKind, type PodSpec } from '../../../base/kube/objects/built-in.ts';
-import type { Deployment } from '../../../base/kube/objects/deployment.ts';
-import { createListRef, formatObjectRef, getCachedList, POD, REPLICA_SET } from '../../../base/kube/objects/objects.ts';
-import { listDeploymentPods } from '../../../base/kube/objects/owned.ts';
-import { getPodSpec, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind, type PodSpec } from '../../../base/kube/built-in.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
+import { POD, REPLICA_SET } from '../../../base/kube/objects.ts';
+import { listDeploymentPods } from '../../../base/kube/owned.ts';
+import { getPodSpec, listObjectItems } from '../../../base/kube/pods.ts';
+import { createListRef, formatObjectRef } from '../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asString } from '../../../base/util/shape.ts';
@@ -37,8 +38,8 @@ export const checkTargetGroupReadinessGates = (
   const { namespace } = target;
   const pods = listDeploymentPods(
     stable,
-    getCachedList(cache, createListRef(REPLICA_SET, namespace)),
-    getCachedList(cache, createListRef(POD, namespace)),
+    cache.list(createListRef(REPLICA_SET, namespace)),
+    cache.list(createListRef(POD, namespace)),
   );
   const stableGates = new Set(pods.flatMap((pod) => listReadinessGates(getPodSpec(pod))));
   const gate = listReadinessGates(getCanaryPodSpec(cache, target, stable)).find(

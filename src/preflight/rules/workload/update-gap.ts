@@ -6,15 +6,16 @@ import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
 import {
   type Deployment,
   parseDeployment,
-  resolveMaxUnavailableAndSurge,
+  resolveUpdateLimits,
   usesRecreateStrategy,
-} from '../../../base/kube/objects/deployment.ts';
-import { formatObjectRef, type KubeObject } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/deployment.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { formatObjectRef } from '../../../base/kube/refs.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import {
-  describeRouterNeedForReadyStablePod,
+  describeStableRequirement,
   doesHelmRunLast,
-  findRouterNeedForReadyStablePod,
+  findStableRequirement,
   findWhyStableServesDuringUpdate,
   type StableTrafficCause,
 } from '../../../base/model/serving.ts';
@@ -56,7 +57,7 @@ const findUpdateStrategyDowntimeRisk = (update: UpdateSettings): AvailabilityGap
       problem: 'uses the Recreate strategy, so promotion would stop every stable pod before a new one starts',
       fix: 'Use RollingUpdate',
     };
-  if (update.replicas === 0 || resolveMaxUnavailableAndSurge(update).unavailable < update.replicas) return null;
+  if (update.replicas === 0 || resolveUpdateLimits(update).unavailable < update.replicas) return null;
   return {
     rule: 'strategy-max-unavailable',
     allow: 'maxUnavailable',
@@ -103,8 +104,8 @@ const explainWhyStableUpdateDropsRequests = (plan: Plan): string | null => {
   if (cause !== null) return TRAFFIC_CAUSES[cause];
   if (doesHelmRunLast(plan))
     return 'The chart has the route or the autoscaler, so Helm runs while stable has all traffic, and may replace its pods';
-  const requirement = findRouterNeedForReadyStablePod(plan);
-  return requirement === null ? null : describeRouterNeedForReadyStablePod(requirement);
+  const requirement = findStableRequirement(plan);
+  return requirement === null ? null : describeStableRequirement(requirement);
 };
 
 /**
@@ -140,7 +141,7 @@ const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow:
   const requirement = plan.capabilities.needsReadyStable;
   if (requirement != null)
     return {
-      text: `${describeRouterNeedForReadyStablePod(requirement)}. Pre-flight cannot read that setting.`,
+      text: `${describeStableRequirement(requirement)}. Pre-flight cannot read that setting.`,
       ...((allowedEntry !== undefined || acceptsDowntime) && { allow: entry }),
     };
   return {
@@ -157,7 +158,7 @@ const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow:
 const canCanaryServeDuringStableUpdate = ({ capabilities, steps }: Plan, update: UpdateSettings): boolean =>
   capabilities.splitUnit === 'pods' &&
   (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2 &&
-  resolveMaxUnavailableAndSurge(update).surge > 0;
+  resolveUpdateLimits(update).surge > 0;
 
 export const checkUpdateAvailability = (context: CheckContext, report: ReportFinding, stable: Deployment): void => {
   const { plan, spec, target } = context;

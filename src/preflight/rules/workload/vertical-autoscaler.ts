@@ -1,4 +1,4 @@
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { defineRule } from '../define-rule.ts';
 

@@ -1,8 +1,8 @@
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import type { KubeObject, ObjectCache } from '../../../base/kube/objects/objects.ts';
-import { withReleasedTemplate } from '../../../base/kube/objects/pod-template.ts';
-import { getPodSpec, listObjectItems } from '../../../base/kube/objects/pods.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { withReleasedTemplate } from '../../../base/kube/pod-template.ts';
+import { getPodSpec, listObjectItems } from '../../../base/kube/pods.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asString } from '../../../base/util/shape.ts';
 import { findVersionDeployment } from '../../../core/workloads/pods.ts';

@@ -1,9 +1,9 @@
-import { parseDeployment } from '../../../base/kube/objects/deployment.ts';
-import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import { buildAddOperation, buildJsonPatchRequest, getValueAtPointer } from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
-import { toSanitizedLine } from '../../../base/kube/objects/untrusted-text.ts';
+import { parseDeployment } from '../../../base/kube/deployment.ts';
+import { isSameImage } from '../../../base/kube/image-name.ts';
+import { getValueAtPointer, JsonPatch } from '../../../base/kube/json-patch.ts';
+import type { KubeObject, WriteRequest } from '../../../base/kube/objects.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
+import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
 import { type ControllerStatus, UNNOTICED_STATUS } from '../../../base/model/controller.ts';
 import { type ControllerRevision, REVISION_ANNOTATION } from '../../../base/model/controller-note.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
@@ -101,4 +101,4 @@ export const buildBooleanSpecFieldPatch = (
 ): readonly WriteRequest[] =>
   isTrueAtPointer(object, `/spec/${field}`) === value
     ? []
-    : [buildJsonPatchRequest(ref, [buildAddOperation(`/spec/${field}`, value)])];
+    : [JsonPatch.request(ref, [JsonPatch.add(`/spec/${field}`, value)])];

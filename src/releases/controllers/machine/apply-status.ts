@@ -8,10 +8,10 @@ import {
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Phase, Rollout, StepMetric, StepRecord, Wait } from '../../../base/model/rollout.ts';
 import { addWeightChange } from '../../../base/model/timeline.ts';
-import { buildTrafficSplitFromWeight } from '../../../base/model/traffic.ts';
+import { toTrafficSplit } from '../../../base/model/traffic.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { createMetricState, listAnalysedLatencyBounds, resetMetricForNewStep } from '../../../core/analysis/samples.ts';
+import { createMetricState, listAnalysedBounds, resetMetricForNewStep } from '../../../core/analysis/samples.ts';
 import { createStageState, updateStepRecord } from '../../../core/rollout/watch.ts';
 
 const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ControllerStatus['phase'], Phase>> = {
@@ -93,7 +93,7 @@ const computePauseOrApprovalWaits = (
 };
 
 const computeTrafficState = ({ traffic, record }: Rollout, status: ControllerStatus, now: Ms): Rollout['traffic'] => {
-  const verified = status.weight === null ? null : buildTrafficSplitFromWeight(status.weight);
+  const verified = status.weight === null ? null : toTrafficSplit(status.weight);
   // A finished release is assumed to have had canary traffic, because it may have run entirely between two polls.
   const mayHaveHadTraffic = record.steps.length > 0 || status.weight !== 0 || isControllerReleaseOver(status);
   return {
@@ -139,7 +139,7 @@ const resetStepsAndMetrics = (rollout: Rollout): Rollout =>
     record: { steps: [] },
     analysis: {
       metrics: rollout.plan.metrics.map((spec) =>
-        createMetricState(spec.name, listAnalysedLatencyBounds(spec, rollout.plan.analysis)),
+        createMetricState(spec.name, listAnalysedBounds(spec, rollout.plan.analysis)),
       ),
     },
   });

@@ -1,10 +1,11 @@
 // Finds the field conflicts that Helm 4's server-side apply would hit. Helm's own dry run misses them because it
 // returns before applying anything.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
-import { describeFieldManager } from '../../../base/kube/objects/field-managers.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { describeFieldManager } from '../../../base/kube/field-managers.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { Cluster, FieldConflict } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { formatObjectName } from '../plan/compare.ts';
@@ -20,7 +21,7 @@ export interface ApplyCandidate {
 const MAX_LISTED_FIELDS = 5;
 
 /** Sends Helm's server-side apply for each object as a dry run, and returns the objects that have conflicts. */
-export const findServerSideApplyConflicts = async (
+export const findApplyConflicts = async (
   cluster: Cluster,
   { release, hasFlag }: HelmCommand,
   namespace: string,
@@ -33,7 +34,7 @@ export const findServerSideApplyConflicts = async (
       withHelmReleaseMetadata(candidate.desired, release, namespace),
       false,
     );
-    const result = await cluster.send(request, { dryRun: true, signal: createApiTimeoutSignal() });
+    const result = await cluster.send(request, { dryRun: true, signal: createApiTimeout() });
     return { ...candidate, conflicts: result.kind === 'conflict' ? (result.fields ?? []) : [] };
   });
   return results.filter(({ conflicts }) => conflicts.length > 0);

@@ -2,7 +2,7 @@
 // `genCA`. The first rendering of those objects is reused. Otherwise a database that starts before the canary could get
 // another password than the app that Helm upgrades afterwards.
 
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
 import type { Tools } from '../../../base/ports/whole-release.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';

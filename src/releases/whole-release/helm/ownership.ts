@@ -2,16 +2,17 @@
 // which fails on any field that another manager owns:
 // https://kubernetes.io/docs/reference/using-api/server-side-apply/#conflicts
 
-import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
-import { giveFieldsToOwners, isOwnFieldsEntry } from '../../../base/kube/objects/field-owners.ts';
-import { MANAGED_BY_LABEL } from '../../../base/kube/objects/managed.ts';
-import type { KubeObject, ManagedFieldsEntry, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
+import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
+import { giveFieldsToOwners, isOwnFieldsEntry } from '../../../base/kube/field-owners.ts';
+import { MANAGED_BY_LABEL } from '../../../base/kube/managed.ts';
+import type { KubeObject, ManagedFieldsEntry, WriteRequest } from '../../../base/kube/objects.ts';
+import { getObjectAnnotation } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { FieldConflict } from '../../../base/ports/cluster.ts';
 import { parseJsonObject } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 import {
-  buildCreateObjectRequest,
+  buildCreateRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
   withAddedAnnotations,
@@ -91,7 +92,7 @@ export const buildWriteRequestAsHelmFieldManager = (
   if (isServerSide) return buildHelmServerSideApplyRequest(ref, withStringDataEncoded(desired), live !== null);
   const request =
     live === null
-      ? buildCreateObjectRequest(ref, desired)
+      ? buildCreateRequest(ref, desired)
       : buildMergePatchRequest(ref, live, mergeIntoLiveObject(desired, live));
   return request && { ...request, manager: HELM_MANAGER };
 };

@@ -2,22 +2,18 @@
 // pending revision is marked as failed, which changes no other object. The usual fix, `helm rollback`, would delete the
 // objects that exist only in that revision.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { hasJobEnded } from '../../../base/kube/objects/job-outcome.ts';
-import { createObjectRef, getObjectAnnotation, JOB, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { FOLLOWER_KINDS, getWorkloadReadiness } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { hasJobEnded } from '../../../base/kube/job-outcome.ts';
+import { getObjectAnnotation, JOB, type KubeObject } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
+import { FOLLOWER_KINDS, getWorkloadReadiness } from '../../../base/kube/workloads.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { parseKubeObjects } from '../objects/documents.ts';
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
 import type { WholeRelease } from '../run/session.ts';
 import { type HelmRevision, isRevisionPending } from './history.ts';
-import {
-  buildHelmStorageName,
-  buildMarkRevisionFailedRequest,
-  readStoredHelmRevision,
-  type StoredRevision,
-} from './storage.ts';
+import { buildHelmStorageName, markRevisionFailed, readStoredHelmRevision, type StoredRevision } from './storage.ts';
 
 export interface RevisionRef {
   readonly namespace: string;
@@ -39,7 +35,7 @@ export type RevisionRecovery =
 const HELM_EXIT_GRACE_MS: Ms = 30_000;
 
 /** True if a run of this action started the revision, or if Helm started it to roll back that run's failed upgrade. */
-export const isRevisionStartedByThisAction = (stable: KubeObject | null, { number, status }: HelmRevision): boolean => {
+export const isOwnRevision = (stable: KubeObject | null, { number, status }: HelmRevision): boolean => {
   const startedRevision = Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION));
   return startedRevision === number || (status === 'pending-rollback' && startedRevision === number - 1);
 };
@@ -57,7 +53,7 @@ const hasUnfinishedWorkloads = async ({ cluster }: WholeRelease, storedRevision:
     if (type === undefined || !metadata.name) continue;
     const live = await cluster.read(
       createObjectRef(type, metadata.namespace || storedRevision.ref.namespace, metadata.name),
-      createApiTimeoutSignal(),
+      createApiTimeout(),
     );
     if (live.kind !== 'ok') continue;
     const isFinished = type === JOB ? hasJobEnded(live.value) : getWorkloadReadiness(live.value).kind === 'ready';
@@ -108,7 +104,7 @@ export const recoverPendingRevision = async (
   { timeoutMs, log }: RecoveryOptions,
 ): Promise<RevisionRecovery> => {
   const { cluster } = wholeRelease;
-  const storedRevision = await readStoredHelmRevision(cluster, revisionRef, createApiTimeoutSignal());
+  const storedRevision = await readStoredHelmRevision(cluster, revisionRef, createApiTimeout());
   if (storedRevision.kind === 'missing') return { kind: 'settled', revision: null };
   if (storedRevision.kind !== 'ok') return toHelmRevisionRecoveryFailure(revisionRef, 'Secret', storedRevision);
   if (!isRevisionPending(storedRevision.value) || !isStartedByAction(storedRevision.value))
@@ -120,8 +116,8 @@ export const recoverPendingRevision = async (
   };
   if (await mayHelmBeRunning(wholeRelease, storedRevision.value, timeoutMs)) return waitingResult;
 
-  const request = buildMarkRevisionFailedRequest(storedRevision.value, revisionRef.release);
-  const markResult = await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
+  const request = markRevisionFailed(storedRevision.value, revisionRef.release);
+  const markResult = await cluster.send(request, { dryRun: false, signal: createApiTimeout() });
   if (markResult.kind === 'conflict') return waitingResult;
   if (markResult.kind !== 'ok')
     return toHelmRevisionRecoveryFailure(revisionRef, storedRevision.value.ref.kind, markResult);
@@ -142,7 +138,7 @@ export const recoverOwnPendingRevision = async (
   options: RecoveryOptions,
 ): Promise<RevisionRecovery> => {
   const revision = Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION));
-  const isStartedByAction = (candidate: HelmRevision): boolean => isRevisionStartedByThisAction(stable, candidate);
+  const isStartedByAction = (candidate: HelmRevision): boolean => isOwnRevision(stable, candidate);
   const upgradeRecovery = await recoverPendingRevision(
     wholeRelease,
     { ...revisionRef, revision },

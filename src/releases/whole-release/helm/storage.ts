@@ -1,14 +1,8 @@
 // Reads a revision directly from Helm's storage, and makes the two edits for which Helm has no
 // command. The format is the same in Helm 3 and 4 (pkg/storage/driver/{secrets,cfgmaps,util}.go).
 import { gunzipSync, gzipSync } from 'node:zlib';
-import {
-  CONFIG_MAP,
-  createObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  SECRET,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
+import { CONFIG_MAP, type KubeObject, SECRET, type WriteRequest } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { asArray, asRecord, asString, parseJson, parseJsonObject } from '../../../base/util/shape.ts';
 import type { Json, Ms } from '../../../base/util/units.ts';
@@ -97,7 +91,7 @@ const buildUpdateRevisionRequest = ({ ref, object }: StoredRevision, json: strin
  * parsing it would round large numbers in the values. Replacing the first `status` and `description` is safe, because
  * they belong to `info`, which comes first in the JSON.
  */
-export const buildMarkRevisionFailedRequest = (revision: StoredRevision, release: string): WriteRequest => {
+export const markRevisionFailed = (revision: StoredRevision, release: string): WriteRequest => {
   const operation = revision.isRollback ? 'Rollback' : 'Upgrade';
   const description = JSON.stringify(`${operation} "${release}" failed: the process that ran Helm was killed`);
   const failedJson = revision.json

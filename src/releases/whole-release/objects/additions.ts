@@ -1,12 +1,12 @@
 // A canary may need a Role's new rule or an ExternalSecret's new key. Stable still needs what the release removes or
 // changes. So before the canary, such an object gets only the release's additions.
 
-import { ANNOTATION_PREFIX, computeShortHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { getApiGroup, getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { withValueAtPath } from '../../../base/kube/objects/workloads.ts';
+import { ANNOTATION_PREFIX, computeShortHash } from '../../../base/kube/fencing-tokens.ts';
+import { getApiGroup, getObjectAnnotation, type KubeObject, withSpecFields } from '../../../base/kube/objects.ts';
+import { withValueAtPath } from '../../../base/kube/workloads.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import { asRecord, asRecordArray, asString, isRecord, toCanonicalJson } from '../../../base/util/shape.ts';
-import { withoutAnnotationKeys, withSpecFields } from './apply.ts';
+import { withoutAnnotationKeys } from './apply.ts';
 
 /** A list or map whose new entries cannot take anything away from stable. */
 interface AdditiveField {

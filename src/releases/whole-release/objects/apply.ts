@@ -1,11 +1,16 @@
 // Builds the requests that apply a single object, and maintains the annotations that go with them.
 
-import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
-import { LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects/field-managers.ts';
-import { toGoEscapedJson } from '../../../base/kube/objects/json-patch.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
-import { asRecord, isRecord, parseJson, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
+import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
+import { toGoEscapedJson } from '../../../base/kube/json-patch.ts';
+import {
+  getObjectAnnotation,
+  type KubeObject,
+  LAST_APPLIED_ANNOTATION,
+  readLastAppliedConfig,
+  type WriteRequest,
+} from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 import { KUBECTL_APPLY_MANAGER, withoutDroppedFields } from './managed-fields.ts';
 import { computeJsonMergePatch, threeWayMerge, withoutServerSetFields } from './merge.ts';
@@ -25,11 +30,6 @@ export const withAddedAnnotations = (
 export const withoutAnnotationKeys = (object: KubeObject, keys: readonly string[]): KubeObject => {
   const keptEntries = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !keys.includes(key));
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(keptEntries) } };
-};
-
-export const readLastAppliedConfig = (live: KubeObject | null): KubeObject | null => {
-  const content = parseJson(getObjectAnnotation(live, LAST_APPLIED_ANNOTATION) ?? '');
-  return isRecord(content) && isRecord(content['metadata']) ? (content as KubeObject) : null;
 };
 
 /**
@@ -70,7 +70,7 @@ export const simulateKubectlApply = (desired: KubeObject, live: KubeObject): Kub
   return threeWayMerge(lastApplied ?? {}, withLastAppliedAnnotation(desired), base);
 };
 
-export const buildCreateObjectRequest = (ref: ObjectRef, object: KubeObject): WriteRequest => ({
+export const buildCreateRequest = (ref: ObjectRef, object: KubeObject): WriteRequest => ({
   verb: 'create',
   ref,
   contentType: 'application/json',
@@ -93,8 +93,3 @@ export const buildMergePatchRequest = (
   const body = { ...patch, metadata: { ...asRecord(patch['metadata']), ...precondition } } as Json;
   return { verb: 'patch', ref, contentType: 'application/merge-patch+json', body };
 };
-
-export const withSpecFields = (object: KubeObject, fields: UnknownRecord): KubeObject => ({
-  ...object,
-  spec: { ...asRecord(object['spec']), ...fields },
-});

@@ -8,7 +8,7 @@ import {
   type ReadOptions,
   readManifestDocuments,
 } from '../../../base/kube/manifests/read.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { PrivateFolder, Tools } from '../../../base/ports/whole-release.ts';
 import { asRecord, isRecord, parseJson } from '../../../base/util/shape.ts';
 import type { Result } from '../../../base/util/units.ts';
@@ -106,7 +106,7 @@ const canKubectlOrHelmConvertDocument = ({ kind, source }: ManifestParseError): 
  * Uses kubectl or Helm to convert each YAML document that the built-in parser rejects. Stops at the first document that
  * neither tool can convert, because the whole file then fails anyway.
  */
-export const convertUnparsedYamlWithKubectlOrHelm = async (
+export const convertUnparsedYaml = async (
   tools: Tools,
   text: string,
   options: ReadOptions = {},
@@ -138,6 +138,6 @@ export const readManifestObjects = async (
 ): Promise<Result<readonly KubeObject[], string>> => {
   const parsed = parseKubeObjects(file, text, options);
   if (parsed.ok) return parsed;
-  const conversions = await convertUnparsedYamlWithKubectlOrHelm(tools, text, options);
+  const conversions = await convertUnparsedYaml(tools, text, options);
   return conversions.size === 0 ? parsed : parseKubeObjects(file, text, { ...options, conversions });
 };

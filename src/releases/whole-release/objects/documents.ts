@@ -2,7 +2,7 @@
 import { listDocumentObjects } from '../../../base/kube/manifests/lists.ts';
 import { type ReadOptions, readManifestDocuments } from '../../../base/kube/manifests/read.ts';
 import type { DocumentText } from '../../../base/kube/manifests/split.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord, asString } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
 

@@ -1,7 +1,7 @@
 // An object that was applied server-side has no last-applied annotation. Its `managedFields` tell instead which fields
 // came from the files: https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
-import { isOwnFieldsEntry } from '../../../base/kube/objects/field-owners.ts';
-import type { KubeObject, ManagedFieldsEntry } from '../../../base/kube/objects/objects.ts';
+import { isOwnFieldsEntry } from '../../../base/kube/field-owners.ts';
+import type { KubeObject, ManagedFieldsEntry } from '../../../base/kube/objects.ts';
 import {
   asArray,
   asRecord,

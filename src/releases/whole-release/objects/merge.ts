@@ -1,7 +1,7 @@
 // Implements the three-way merge of client-side `kubectl apply`. End-to-end tests on a real node compare its results
 // with `kubectl diff`.
 // https://kubernetes.io/docs/tasks/manage-kubernetes-objects/declarative-config/#merge-patch-calculation
-import { getApiGroup, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { getApiGroup, type KubeObject } from '../../../base/kube/objects.ts';
 import { asArray, asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 
 /** The `patchMergeKey` of each built-in list that is merged, keyed by field name. All other lists are replaced. */

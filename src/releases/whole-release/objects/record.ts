@@ -1,11 +1,10 @@
 // An annotation on stable describes the last release that was made from a Helm chart, manifests or the `followers`
 // input. It holds names and digests but no content, and remains after the rollout ends.
-import { ANNOTATION_PREFIX, computeShortHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects/field-managers.ts';
-import { parseLastReleaseAnnotation, RELEASE_RECORD_ANNOTATION } from '../../../base/kube/objects/last-release.ts';
-import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { withoutRestartMarkers } from '../../../base/kube/objects/restarts.ts';
-import { getWorkloadPodTemplate, listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { ANNOTATION_PREFIX, computeShortHash } from '../../../base/kube/fencing-tokens.ts';
+import { parseLastReleaseAnnotation, RELEASE_RECORD_ANNOTATION } from '../../../base/kube/last-release.ts';
+import { getObjectAnnotation, type KubeObject, LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects.ts';
+import { withoutRestartMarkers } from '../../../base/kube/restarts.ts';
+import { getWorkloadPodTemplate, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import { type ReleaseRecord, releaseRecordSchema } from '../../../base/model/whole-release.ts';
 import { parseJson, toCanonicalJson } from '../../../base/util/shape.ts';
 

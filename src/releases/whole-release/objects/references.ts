@@ -1,10 +1,7 @@
 // Finds out whether one object needs another, so that nothing is deleted from under it.
-import {
-  isSameConfigMapOrSecret,
-  listReferencedConfigMapsAndSecrets,
-} from '../../../base/kube/objects/config-names.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getWorkloadPodSpec } from '../../../base/kube/objects/workloads.ts';
+import { isSameConfigMapOrSecret, listConfigNames } from '../../../base/kube/config-names.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { getWorkloadPodSpec } from '../../../base/kube/workloads.ts';
 import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 
 const listStrings = (value: unknown): readonly string[] => {
@@ -22,9 +19,7 @@ const podSpecRefersTo = (podSpec: UnknownRecord, object: KubeObject): boolean =>
   const { kind, metadata } = object;
   if (kind === 'ServiceAccount') return podSpec['serviceAccountName'] === metadata.name;
   if (kind !== 'Service')
-    return listReferencedConfigMapsAndSecrets(podSpec).some((config) =>
-      isSameConfigMapOrSecret(config, { kind, name: metadata.name }),
-    );
+    return listConfigNames(podSpec).some((config) => isSameConfigMapOrSecret(config, { kind, name: metadata.name }));
   const containers = [podSpec['containers'], podSpec['initContainers']].flatMap(asRecordArray);
   const settings = containers.map(({ env, args }) => [asRecordArray(env).map(({ value }) => value), args]);
   return hasServiceAddress(settings, object);

@@ -1,9 +1,8 @@
 // `replicas` in the files would undo an autoscaler's work, and so would its removal, which means 1. Plain kubectl and
 // Helm do that: https://github.com/kubernetes/kubernetes/issues/25238, https://github.com/helm/helm/issues/7090
 
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { type KubeObject, withSpecFields } from '../../../base/kube/objects.ts';
 import { asCount, asRecord } from '../../../base/util/shape.ts';
-import { withSpecFields } from './apply.ts';
 
 export const getReplicaCount = (workload: KubeObject): number => asCount(asRecord(workload['spec'])['replicas']) ?? 1;
 

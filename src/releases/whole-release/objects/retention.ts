@@ -1,23 +1,18 @@
 // Pure functions that decide which objects of a release must never be deleted, because they may hold user data.
-import { OWN_FIELD_MANAGER } from '../../../base/kube/objects/field-managers.ts';
-import { hasJobEnded } from '../../../base/kube/objects/job-outcome.ts';
-import {
-  getApiGroup,
-  getObjectAnnotation,
-  type KubeObject,
-  type ResourceKind,
-} from '../../../base/kube/objects/objects.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
+import { OWN_FIELD_MANAGER } from '../../../base/kube/field-managers.ts';
+import { hasJobEnded } from '../../../base/kube/job-outcome.ts';
+import { getApiGroup, getObjectAnnotation, type KubeObject, withSpecFields } from '../../../base/kube/objects.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
 import {
   getWorkloadPodSpec,
   getWorkloadPodTemplate,
   isJobKind,
   isRollingWorkloadKind,
   serviceSelectsWorkload,
-} from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/workloads.ts';
 import { asArray, asRecord, isRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { networkPolicySelectsPods } from '../../../core/workloads/policies.ts';
-import { withSpecFields } from './apply.ts';
 import { refersToObject } from './references.ts';
 import { getReplicaCount } from './replicas.ts';
 

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 
 /**

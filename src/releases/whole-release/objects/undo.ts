@@ -1,5 +1,5 @@
 // Takes back a change to an object, field by field, so that later edits of other fields survive.
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asRecord, getOwnValue, isRecord, toCanonicalJson, type UnknownRecord } from '../../../base/util/shape.ts';
 import { findPatchMergeKey, getRootMergePosition, indexListByMergeKey, type MergePosition } from './merge.ts';
 

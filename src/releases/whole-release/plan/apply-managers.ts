@@ -2,10 +2,10 @@
 // and the user is told.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { describeFieldManager } from '../../../base/kube/objects/field-managers.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { describeFieldManager } from '../../../base/kube/field-managers.ts';
+import { type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
-import { readLastAppliedConfig, simulateKubectlApply } from '../objects/apply.ts';
+import { simulateKubectlApply } from '../objects/apply.ts';
 import { KUBECTL_APPLY_MANAGER, listApplyManagers, withoutDroppedFields } from '../objects/managed-fields.ts';
 import { formatObjectName, type PlannedObject } from './compare.ts';
 

@@ -1,11 +1,12 @@
 // Finds the workloads of a release whose `replicas` would undo an autoscaler.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { isRollingWorkloadKind } from '../../../base/kube/objects/workloads.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
-import { buildMergePatchRequest, readLastAppliedConfig } from '../objects/apply.ts';
+import { buildMergePatchRequest } from '../objects/apply.ts';
 import { getReplicaCount, withAutoscaledReplicas } from '../objects/replicas.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { isSameKubeObject, type PlannedObject } from './compare.ts';

@@ -2,21 +2,11 @@
 // release's Deployment, and adds the other objects to the resulting rollout plan.
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import type { Finding } from '../../../base/findings/finding.ts';
-import {
-  isSameConfigMapOrSecret,
-  listReferencedConfigMapsAndSecrets,
-} from '../../../base/kube/objects/config-names.ts';
-import { getImageRepository } from '../../../base/kube/objects/image-name.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getApiGroup,
-  type KubeObject,
-  type ObjectRef,
-  toCacheKey,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
+import { isSameConfigMapOrSecret, listConfigNames } from '../../../base/kube/config-names.ts';
+import { getImageRepository } from '../../../base/kube/image-name.ts';
+import { DEPLOYMENT, getApiGroup, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/restarts.ts';
 import {
   getWorkloadPodTemplate,
   listWorkloadImages,
@@ -24,7 +14,7 @@ import {
   toPinnedImage,
   withPinnedImages,
   withPodTemplateAnnotation,
-} from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/workloads.ts';
 import { collectConfigChanges } from '../../../base/model/config-changes.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import { listTargetPortMoves } from '../../../base/model/service-ports.ts';
@@ -94,7 +84,7 @@ const addHelmChartToRolloutSpec = (
  * Builds the configuration with which pre-flight plans one canary. `planning.spec` must be that Deployment's own.
  * Returns null if no entry of `image` is for stable.
  */
-export const buildRolloutSpecFromReleasePlan = (
+export const toRolloutSpec = (
   planning: PlanningContext,
   releasePlan: WholeReleasePlan,
   { stable, nextStable, restartsStable }: PlannedCanary,
@@ -130,7 +120,7 @@ export const buildRolloutSpecFromReleasePlan = (
  * Wraps the cluster client so that the pre-flight checks see the cluster as the canary will, with the new config,
  * hooks, ServiceAccounts and PriorityClasses.
  */
-export const wrapClusterClientWithPlannedObjects = (cluster: Cluster, releasePlan: WholeReleasePlan): Cluster => {
+export const withPlannedObjects = (cluster: Cluster, releasePlan: WholeReleasePlan): Cluster => {
   const { items, configHooks, plan } = releasePlan;
   const findPlannedObject = (ref: ObjectRef): KubeObject | undefined =>
     [...items, ...configHooks].find(
@@ -235,7 +225,7 @@ const pinTargetImages = (
 const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: WholeReleasePlan): Plan => {
   const { target, configChanges } = rolloutPlan;
   if (configChanges === undefined) return rolloutPlan;
-  const references = listReferencedConfigMapsAndSecrets(asRecord(asRecord(target.template)['spec']));
+  const references = listConfigNames(asRecord(asRecord(target.template)['spec']));
   const tested = plan.copies.filter((copy) => references.some((config) => isSameConfigMapOrSecret(config, copy)));
   const keys = [...items, ...configHooks]
     .filter(

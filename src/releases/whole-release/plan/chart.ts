@@ -1,14 +1,15 @@
 // Determines the desired objects of a Helm release, from the rendered chart or, for `command: rollback`, from an
 // earlier revision.
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
-import { createObjectRef, getObjectAnnotation, type KubeObject, SECRET } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
-import { type ApplyCandidate, buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
+import { type ApplyCandidate, buildFieldConflictFinding, findApplyConflicts } from '../helm/conflicts.ts';
 import { parseRenderedDocument, withLiveSecretValues } from '../helm/generated.ts';
 import { type HelmRevision, isRevisionPending } from '../helm/history.ts';
 import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
@@ -180,12 +181,7 @@ export const checkServerSideApplyConflicts = async (
   for (const { ref, live, desired } of items)
     if (live !== null) candidates.push({ ref, live, desired: withNameAndNamespace(desired, ref) });
   const isMigrating = wasServerSide !== true || helmPlan.rollbackTo !== undefined;
-  const conflictingObjects = await findServerSideApplyConflicts(
-    wholeRelease.cluster,
-    helm.value.command,
-    namespace,
-    candidates,
-  );
+  const conflictingObjects = await findApplyConflicts(wholeRelease.cluster, helm.value.command, namespace, candidates);
   const findings: Finding[] = [];
   for (const { ref, live, conflicts } of conflictingObjects) {
     const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, isMigrating);

@@ -2,15 +2,9 @@
 // could not be applied.
 
 import { collectFindings, hasErrors, type ReportFinding } from '../../../base/findings/finding.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  type ObjectRef,
-  type Permission,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
-import { mergePermissions } from '../../../base/kube/objects/rbac.ts';
+import { DEPLOYMENT, type KubeObject, type Permission } from '../../../base/kube/objects.ts';
+import { mergePermissions } from '../../../base/kube/rbac.ts';
+import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';

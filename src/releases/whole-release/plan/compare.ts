@@ -1,21 +1,15 @@
 // Compares the desired objects with the cluster. It resolves their kinds, checks RBAC permissions, and sends each
 // change as a dry run.
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
-import {
-  formatObjectRef,
-  getApiGroup,
-  type KubeObject,
-  type ObjectRef,
-  type Permission,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { isJobKind } from '../../../base/kube/objects/workloads.ts';
+import { getApiGroup, type KubeObject, type Permission, type WriteRequest } from '../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { isJobKind } from '../../../base/kube/workloads.ts';
 import type { CallProblem, ServedKind } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
-import { buildCreateObjectRequest, buildMergePatchRequest, withLastAppliedAnnotation } from '../objects/apply.ts';
+import { buildCreateRequest, buildMergePatchRequest, withLastAppliedAnnotation } from '../objects/apply.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
@@ -154,7 +148,7 @@ export const readLiveObjectsAndDiff = async (
       items.push({ ref, live, desired, afterRelease, request: buildMergePatchRequest(ref, live, afterRelease, false) });
     } else if (answer.kind === 'missing') {
       const next = via === 'apply' && undoneDigest === undefined ? withLastAppliedAnnotation(desired) : desired;
-      items.push({ ref, live: null, desired, afterRelease: next, request: buildCreateObjectRequest(ref, next) });
+      items.push({ ref, live: null, desired, afterRelease: next, request: buildCreateRequest(ref, next) });
     } else {
       problems.push({ ref, answer });
     }

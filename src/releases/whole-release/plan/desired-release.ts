@@ -1,9 +1,9 @@
 // Determines the objects that a release should leave in the cluster. They come from a Helm chart, from manifests, from
 // the workloads in the `followers` input or, for a rollback, from the previous release.
 import { createFinding, type ReportFinding } from '../../../base/findings/finding.ts';
-import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
+import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { CREATED_BY_ANNOTATION, readLastAppliedConfig, simulateKubectlApply } from '../objects/apply.ts';
+import { CREATED_BY_ANNOTATION, simulateKubectlApply } from '../objects/apply.ts';
 import { readRecordToUndo } from '../objects/record.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
 import { readDesiredHelmRelease } from './chart.ts';

@@ -2,19 +2,14 @@
 // Kubernetes objects.
 
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
-import {
-  createListRef,
-  createObjectRef,
-  formatObjectRef,
-  type KubeObject,
-  type ResourceKind,
-} from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef, formatObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import {
   FOLLOWER_KINDS,
   listWorkloadImages,
   matchImagesByRepository,
   withWorkloadImages,
-} from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/workloads.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
 import { concatResultLists, type ReleaseSource, type ResultOrFindings } from '../source/manifests.ts';

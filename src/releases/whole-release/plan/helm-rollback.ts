@@ -1,9 +1,9 @@
 // Chooses the Helm revision that `command: rollback` restores, and determines its objects.
 import { createFinding, type ReportFinding } from '../../../base/findings/finding.ts';
-import { withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
-import { parseLastReleaseAnnotation } from '../../../base/kube/objects/last-release.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { withoutImageDigest } from '../../../base/kube/image-name.ts';
+import { parseLastReleaseAnnotation } from '../../../base/kube/last-release.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { listWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -182,8 +182,13 @@ export const loadHelmRollback = async (
 
   const revision = revisions.value.target;
   const objects = await correctRevisionObjects({
-    ...{ wholeRelease, namespace, release, revision },
-    ...{ objects: target.value.objects, installed: current.value.objects, entries: entries.value ?? [] },
+    wholeRelease,
+    namespace,
+    release,
+    revision,
+    objects: target.value.objects,
+    installed: current.value.objects,
+    entries: entries.value ?? [],
   });
   if (!objects.ok) return objects;
   const hookRollback = {

@@ -1,8 +1,9 @@
 // Plans which migrations and hooks a release runs, and in which order.
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { isJobKind, workloadReadsConfig } from '../../../base/kube/objects/workloads.ts';
+import { isSameConfigMapOrSecret } from '../../../base/kube/config-names.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { isJobKind, workloadReadsConfig } from '../../../base/kube/workloads.ts';
 import {
   type ConfigCopy,
   listJobsAfterPromotion,
@@ -10,7 +11,7 @@ import {
   type PlannedWholeRelease,
 } from '../../../base/model/whole-release.ts';
 import { asCount, asRecord } from '../../../base/util/shape.ts';
-import { buildCreateObjectRequest } from '../objects/apply.ts';
+import { buildCreateRequest } from '../objects/apply.ts';
 import { isFirstReleaseDue } from '../objects/record.ts';
 import { serializeConfigData } from '../objects/secret-data.ts';
 import { readSyncWave } from '../source/annotated-jobs.ts';
@@ -31,7 +32,11 @@ const toPlannedMigration = (
   const helm = wholeRelease.getHelmClient(namespace);
   const ttlSeconds = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
   return {
-    ...{ ref, index: migrations.indexOf(source), when, deleteOn, replaces },
+    ref,
+    index: migrations.indexOf(source),
+    when,
+    deleteOn,
+    replaces,
     // A hook runs for each event of each attempt. A Job from `migrations` is not repeated once it has completed.
     runId: origin === 'hook' || annotation !== undefined ? `${rolloutId}-${when}` : digest,
     ...(ttlSeconds !== null && { ttlSeconds }),
@@ -61,7 +66,7 @@ export const planMigrations = (
   const sources = [...annotatedJobs, ...desiredRelease.migrations.filter(({ annotation }) => annotation === undefined)];
   const buildDryRun = (job: KubeObject): PlannedObject => {
     const ref = resolveRef(job);
-    const request = buildCreateObjectRequest(ref, withNameAndNamespace(job, ref));
+    const request = buildCreateRequest(ref, withNameAndNamespace(job, ref));
     return { ref, live: null, desired: job, afterRelease: job, request };
   };
   return {

@@ -2,15 +2,16 @@
 // builds it replaces, and a rollback releases those by digest.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { findRegistryDigest } from '../../../base/kube/objects/image-id.ts';
-import { hasMovingTag, withoutImageDigest } from '../../../base/kube/objects/image-name.ts';
-import { createListRef, type KubeObject, POD } from '../../../base/kube/objects/objects.ts';
+import { findRegistryDigest } from '../../../base/kube/image-id.ts';
+import { hasMovingTag, withoutImageDigest } from '../../../base/kube/image-name.ts';
+import { type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
 import {
   formatPodLabelSelector,
   getAppImage,
   isRollingWorkloadKind,
   listWorkloadImages,
-} from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/workloads.ts';
 import type { ImagePin, PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { asRecord, asRecordArray, asString } from '../../../base/util/shape.ts';

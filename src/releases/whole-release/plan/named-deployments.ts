@@ -1,8 +1,8 @@
 // Decides which of the Deployments in `deployment` get a canary.
 
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { createObjectRef, DEPLOYMENT, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { workloadReadsConfig } from '../../../base/kube/objects/workloads.ts';
+import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { workloadReadsConfig } from '../../../base/kube/workloads.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import { computePodTemplateDigest, readRecordToUndo } from '../objects/record.ts';
 import type { PlannedObject } from './compare.ts';

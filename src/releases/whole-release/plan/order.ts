@@ -1,12 +1,13 @@
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { getApiGroup, type KubeObject, type ObjectRef, type ResourceKind } from '../../../base/kube/objects/objects.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { getApiGroup, type KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef, ResourceKind } from '../../../base/kube/refs.ts';
 import {
   getAppImage,
   isRollingWorkloadKind,
   matchImagesByRepository,
   serviceSelectsWorkload,
   workloadReadsConfig,
-} from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/workloads.ts';
 import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
 import { computePodTemplateDigest } from '../objects/record.ts';
 import { serializeConfigData } from '../objects/secret-data.ts';

@@ -2,15 +2,16 @@
 // record, where a later step for one of them looks them up.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { DEPLOYMENT, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import { isMetricsOnlyService } from '../../../base/kube/objects/service-ports.ts';
+import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/restarts.ts';
+import { isMetricsOnlyService } from '../../../base/kube/service-ports.ts';
 import {
   isRollingWorkloadKind,
   serviceSelectsWorkload,
   withPodTemplateAnnotation,
   workloadReadsConfig,
-} from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/workloads.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import type { DeploymentVersion, ObjectChange } from '../../../base/model/whole-release.ts';
 import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';

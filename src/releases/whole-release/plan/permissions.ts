@@ -5,15 +5,14 @@ import {
   getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
   JOB,
-  type ObjectRef,
   type Permission,
   POD,
   REPLICA_SET,
-  type ResourceKind,
   SECRET,
-} from '../../../base/kube/objects/objects.ts';
-import { toConditionalPermission } from '../../../base/kube/objects/rbac.ts';
-import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/objects.ts';
+import { toConditionalPermission } from '../../../base/kube/rbac.ts';
+import type { ObjectRef, ResourceKind } from '../../../base/kube/refs.ts';
+import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { mayOwnVolumeClaims } from '../objects/retention.ts';
 import { VOLUME_CLAIM } from '../tasks/delete.ts';
@@ -86,7 +85,7 @@ const listPermissionsForFollowersInput = (text: string | null): readonly Permiss
  * Lists, by kind, the RBAC permissions that any release of this chart or these manifests may need. Unlike
  * `listPermissionsForPlannedChanges`, this works without access to the cluster's objects.
  */
-export const listPermissionsForReleaseKinds = async (planning: PlanningContext): Promise<readonly Permission[]> => {
+export const listKindPermissions = async (planning: PlanningContext): Promise<readonly Permission[]> => {
   const { wholeRelease, namespace } = planning;
   if (wholeRelease.spec === undefined) return [];
   const { followers, prune } = wholeRelease.spec;

@@ -2,9 +2,9 @@
 // cluster.
 
 import { createFinding, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
-import { recordFieldOwners } from '../../../base/kube/objects/field-owners.ts';
-import type { ResourceKind } from '../../../base/kube/objects/objects.ts';
-import { isRollingWorkloadKind, listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { recordFieldOwners } from '../../../base/kube/field-owners.ts';
+import type { ResourceKind } from '../../../base/kube/refs.ts';
+import { isRollingWorkloadKind, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import { MAX_OBJECT_CHANGES, type ObjectChange, type PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { KUBECTL_APPLY_MANAGER, listApplyManagers } from '../objects/managed-fields.ts';
@@ -142,7 +142,11 @@ const buildReleasePlanFromClusterDiff = (
   const isKubectlServerSide =
     via === 'apply' && stable !== null && listApplyManagers(stable).includes(KUBECTL_APPLY_MANAGER);
   const plan: PlannedWholeRelease = {
-    ...{ via, digest, changes, migrations, copies },
+    via,
+    digest,
+    changes,
+    migrations,
+    copies,
     ...(undoneDigest !== undefined && { undoneDigest }),
     ...(helm !== undefined && { helm: { ...helm, ...(kept.length > 0 && { keptObjects: kept }) } }),
     ...(isFirst && { isFirst }),

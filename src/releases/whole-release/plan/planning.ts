@@ -1,6 +1,6 @@
 // The context for planning a release of several objects, such as a Helm chart or a folder of manifests.
-import type { KubeObject, ObjectRef, ResourceKind } from '../../../base/kube/objects/objects.ts';
-import { createListRef } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { createListRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';

@@ -1,16 +1,13 @@
 // Finds the changes to permissions and policies that a canary may need, and reports those that cannot be made early.
 
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
-import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../base/kube/objects/copied-kinds.ts';
-import { getApiGroup, type KubeObject, type ObjectRef, POD } from '../../../base/kube/objects/objects.ts';
-import { listRequiredConfigReferences } from '../../../base/kube/objects/references.ts';
-import { asStringMap } from '../../../base/kube/objects/selecting.ts';
-import {
-  getWorkloadPodTemplate,
-  isRollingWorkloadKind,
-  workloadReadsConfig,
-} from '../../../base/kube/objects/workloads.ts';
+import { isSameConfigMapOrSecret } from '../../../base/kube/config-names.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
+import { getApiGroup, type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { listRequiredConfigReferences } from '../../../base/kube/references.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { asStringMap } from '../../../base/kube/selecting.ts';
+import { getWorkloadPodTemplate, isRollingWorkloadKind, workloadReadsConfig } from '../../../base/kube/workloads.ts';
 import type { ObjectChange } from '../../../base/model/whole-release.ts';
 import { asRecord, toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';

@@ -1,28 +1,21 @@
 // Finds previously applied objects that are no longer in the manifests.
 import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
-import {
-  type ConfigName,
-  isSameConfigMapOrSecret,
-  listReferencedConfigMapsAndSecrets,
-} from '../../../base/kube/objects/config-names.ts';
+import { type ConfigName, isSameConfigMapOrSecret, listConfigNames } from '../../../base/kube/config-names.ts';
 import {
   CONFIG_MAP,
-  createListRef,
-  createObjectRef,
   JOB,
   type KubeObject,
-  type ObjectRef,
   POD,
   REPLICA_SET,
-  type ResourceKind,
+  readLastAppliedConfig,
   SECRET,
   SERVICE,
-} from '../../../base/kube/objects/objects.ts';
-import { FOLLOWER_KINDS, getWorkloadPodSpec } from '../../../base/kube/objects/workloads.ts';
+} from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
+import { FOLLOWER_KINDS, getWorkloadPodSpec } from '../../../base/kube/workloads.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { toApiErrorFinding } from '../../../preflight/rules/cluster/api-errors.ts';
-import { readLastAppliedConfig } from '../objects/apply.ts';
 import { readReleaseRecord } from '../objects/record.ts';
 import { hasKeepResourcePolicy, isStatelessKind, withNeededObjects } from '../objects/retention.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
@@ -77,7 +70,7 @@ export const listConfigForRollback = (
   const listConfig = (version: 'live' | 'afterRelease'): readonly ConfigName[] =>
     items
       .filter(({ ref }) => ref.namespace === namespace)
-      .flatMap((item) => listReferencedConfigMapsAndSecrets(getWorkloadPodSpec(item[version])));
+      .flatMap((item) => listConfigNames(getWorkloadPodSpec(item[version])));
   const nextConfig = listConfig('afterRelease');
   const droppedConfig = listConfig('live').filter(
     (config) => !nextConfig.some((other) => isSameConfigMapOrSecret(config, other)),

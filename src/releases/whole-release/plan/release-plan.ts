@@ -1,5 +1,6 @@
 import type { Finding } from '../../../base/findings/finding.ts';
-import type { KubeObject, ObjectRef, Permission } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject, Permission } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import type { PlannedObject } from './compare.ts';
 

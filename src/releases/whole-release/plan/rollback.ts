@@ -6,17 +6,10 @@ import {
   type FindingDetails,
   type ReportFinding,
 } from '../../../base/findings/finding.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  SECRET,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
-import { mergePermissions } from '../../../base/kube/objects/rbac.ts';
-import { workloadReadsConfig } from '../../../base/kube/objects/workloads.ts';
+import { DEPLOYMENT, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
+import { mergePermissions } from '../../../base/kube/rbac.ts';
+import { createObjectRef, formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { workloadReadsConfig } from '../../../base/kube/workloads.ts';
 import { listNamedDeployments } from '../../../base/model/group.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { MAX_ANNOTATED_CHANGES, type ReleaseRecord } from '../../../base/model/whole-release.ts';

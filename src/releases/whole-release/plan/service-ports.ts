@@ -1,8 +1,9 @@
 // Finds the changes to the Services of a Deployment that gets a canary, and reports those that would lose requests.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { getWorkloadPodSpec, serviceSelectsWorkload } from '../../../base/kube/objects/workloads.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { getWorkloadPodSpec, serviceSelectsWorkload } from '../../../base/kube/workloads.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
 import { isSameServicePort, listTargetPortMoves, servicePortSchema } from '../../../base/model/service-ports.ts';

@@ -1,7 +1,7 @@
 // `helm rollback` runs no upgrade hooks, so it would leave a Role or Secret that is a hook as the release made it.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -80,7 +80,7 @@ export const restoreRevisionHooks = async (
     ...listAddedHooks(rollback).flatMap((hook) => findEarlierManifest(rollback, hook) ?? []),
   ];
   const { cluster } = wholeRelease;
-  const signal = createApiTimeoutSignal();
+  const signal = createApiTimeout();
   const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, hooks);
   if (!locate.ok) return locate;
   const results = await mapInBatches(hooks, async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
@@ -93,7 +93,7 @@ export const restoreRevisionHooks = async (
     };
     const ref = locate.value(manifest);
     if (ref === null) return ok([uncorrected]);
-    const live = await cluster.read(ref, createApiTimeoutSignal());
+    const live = await cluster.read(ref, createApiTimeout());
     // The comparison with the cluster reports a missing permission, together with the others.
     if (live.kind === 'missing' || live.kind === 'forbidden') return ok([uncorrected]);
     if (live.kind !== 'ok') return problem([toApiErrorFinding(live, formatObjectName(ref), cluster.server)]);

@@ -1,9 +1,10 @@
 // A Helm revision has what the chart rendered, not what ran: it lacks hand edits and `image` releases, and its claims
 // may have grown since. So its manifest is corrected before `helm rollback` applies it.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
 import { createFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -75,18 +76,18 @@ export const correctRevisionObjects = async (
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const { wholeRelease, namespace, objects } = rollback;
   const { cluster } = wholeRelease;
-  const signal = createApiTimeoutSignal();
+  const signal = createApiTimeout();
   const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, objects);
   if (!locate.ok) return locate;
   // Helm's SQL driver keeps the revisions where the action cannot correct them.
-  const storedRevision = await readStoredHelmRevision(cluster, rollback, createApiTimeoutSignal());
+  const storedRevision = await readStoredHelmRevision(cluster, rollback, createApiTimeout());
   const isEditable = storedRevision.kind !== 'missing' && storedRevision.kind !== 'forbidden';
   const editableRollback = isEditable ? rollback : { ...rollback, entries: [] };
 
   const correctObject = async (manifest: KubeObject): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const ref = locate.value(manifest);
     if (ref === null) return ok([manifest]);
-    const live = await cluster.read(ref, createApiTimeoutSignal());
+    const live = await cluster.read(ref, createApiTimeout());
     // The comparison with the cluster reports a missing permission, together with the others.
     if (live.kind === 'forbidden') return ok([manifest]);
     if (live.kind !== 'ok' && live.kind !== 'missing')

@@ -1,22 +1,16 @@
 // Stores the rollback record of a release. Its content is in Secrets, in pieces that fit their size limit. A ConfigMap
 // lists the pieces and owns them, so that deleting a record needs no permission to delete Secrets.
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import {
-  CONFIG_MAP,
-  createObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  type ResourceKind,
-  SECRET,
-} from '../../../base/kube/objects/objects.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import { CONFIG_MAP, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import { type ReplacedObject, replacedObjectsSchema } from '../../../base/model/rollback-record.ts';
 import type { RollbackRecordRef } from '../../../base/model/whole-release.ts';
 import type { CallResult } from '../../../base/ports/cluster.ts';
 import { asRecord, asString, parseJson } from '../../../base/util/shape.ts';
-import { buildCreateObjectRequest, buildMergePatchRequest } from '../objects/apply.ts';
+import { buildCreateRequest, buildMergePatchRequest } from '../objects/apply.ts';
 import type { WholeRelease } from '../run/session.ts';
 import { computeReleaseDigest } from '../source/manifests.ts';
 
@@ -58,7 +52,10 @@ const buildRecordObject = (ref: ObjectRef, owners: readonly KubeObject[]): KubeO
     namespace: ref.namespace,
     labels: RECORD_LABELS,
     ownerReferences: owners.map(({ apiVersion, kind, metadata: { name, uid = '' } }) => ({
-      ...{ apiVersion, kind, name, uid },
+      apiVersion,
+      kind,
+      name,
+      uid,
     })),
   },
 });
@@ -68,9 +65,9 @@ const createRecordObject = async (
   ref: ObjectRef,
   object: KubeObject,
 ): Promise<CallResult<KubeObject>> => {
-  const options = { dryRun: false, signal: createApiTimeoutSignal() };
-  const result = await cluster.send(buildCreateObjectRequest(ref, object), options);
-  return result.kind === 'conflict' ? cluster.read(ref, createApiTimeoutSignal()) : result;
+  const options = { dryRun: false, signal: createApiTimeout() };
+  const result = await cluster.send(buildCreateRequest(ref, object), options);
+  return result.kind === 'conflict' ? cluster.read(ref, createApiTimeout()) : result;
 };
 
 /** Returns the ConfigMap that lists a record's pieces, and creates it if needed. It is deleted with its last owner. */
@@ -79,7 +76,7 @@ export const openRollbackRecord = async (
   ref: ObjectRef,
   owners: readonly KubeObject[],
 ): Promise<CallResult<KubeObject>> => {
-  const index = await wholeRelease.cluster.read(ref, createApiTimeoutSignal());
+  const index = await wholeRelease.cluster.read(ref, createApiTimeout());
   return index.kind === 'missing' ? createRecordObject(wholeRelease, ref, buildRecordObject(ref, owners)) : index;
 };
 
@@ -111,7 +108,7 @@ export const appendToRollbackRecord = async (
   const data = { ...asRecord(index['data']), [step]: [kind.kind, ...digests].join(' ') };
   const request = buildMergePatchRequest(ref, index, { ...index, data });
   if (request === null) return { kind: 'ok', value: index };
-  return wholeRelease.cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
+  return wholeRelease.cluster.send(request, { dryRun: false, signal: createApiTimeout() });
 };
 
 const readRecordedStep = async (
@@ -123,7 +120,7 @@ const readRecordedStep = async (
   const kind = kindName === SECRET.kind ? SECRET : CONFIG_MAP;
   const pieces: Buffer[] = [];
   for (const digest of digests) {
-    const result = await cluster.read(buildPieceRef(kind, index, digest), createApiTimeoutSignal());
+    const result = await cluster.read(buildPieceRef(kind, index, digest), createApiTimeout());
     if (result.kind !== 'ok') return result;
     const piece = asString(asRecord(result.value[kind === SECRET ? 'data' : 'binaryData'])['piece']) ?? '';
     if (computeReleaseDigest(piece) !== digest) return DAMAGED;
@@ -163,10 +160,7 @@ export const readRollbackRecords = async (
 ): Promise<CallResult<readonly ReplacedObject[]>> => {
   const entries: ReplacedObject[] = [];
   for (const { name, digest } of records) {
-    const index = await wholeRelease.cluster.read(
-      createObjectRef(CONFIG_MAP, namespace, name),
-      createApiTimeoutSignal(),
-    );
+    const index = await wholeRelease.cluster.read(createObjectRef(CONFIG_MAP, namespace, name), createApiTimeout());
     if (index.kind !== 'ok') return index;
     if (toRollbackRecordRef(index.value).digest !== digest) return DAMAGED;
     const result = await readRecordedSteps(wholeRelease, index.value, RECORDED_STEPS);
@@ -185,7 +179,7 @@ export const readOpenRollbackRecord = async (
   ref: ObjectRef,
   steps: readonly RecordedStep[],
 ): Promise<CallResult<readonly ReplacedObject[]>> => {
-  const index = await wholeRelease.cluster.read(ref, createApiTimeoutSignal());
+  const index = await wholeRelease.cluster.read(ref, createApiTimeout());
   if (index.kind !== 'ok') return index;
   const entries: ReplacedObject[] = [];
   for (const step of steps) {

@@ -1,12 +1,12 @@
 // The entries of a rollback record, and the objects that they restore. Everything here is pure.
-import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { withoutConfigVersion } from '../../../base/kube/objects/restarts.ts';
-import { getWorkloadPodTemplate, isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/objects/workloads.ts';
+import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
+import { type KubeObject, readLastAppliedConfig, withSpecFields } from '../../../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { withoutConfigVersion } from '../../../base/kube/restarts.ts';
+import { getWorkloadPodTemplate, isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
 import { withoutAddedEntries } from '../objects/additions.ts';
-import { readLastAppliedConfig, withSpecFields } from '../objects/apply.ts';
 import { withoutServerSetFields } from '../objects/merge.ts';
 import { isDataHoldingKind } from '../objects/retention.ts';
 import { undoObjectChange } from '../objects/undo.ts';

@@ -1,13 +1,7 @@
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import {
-  CONFIG_MAP,
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  SECRET,
-} from '../../../base/kube/objects/objects.ts';
-import { getWorkloadPodSpec, withWorkloadPodSpec } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { CONFIG_MAP, DEPLOYMENT, type KubeObject, SECRET } from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef } from '../../../base/kube/refs.ts';
+import { getWorkloadPodSpec, withWorkloadPodSpec } from '../../../base/kube/workloads.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
@@ -25,7 +19,7 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  toTaskErrorResult,
+  toTaskError,
 } from '../tasks/task.ts';
 import {
   appendToRollbackRecord,
@@ -91,7 +85,7 @@ const saveEntries = async (
   const { wholeRelease, stable, plan, rolloutId } = context;
   const ref = buildRollbackRecordRef(stable, rolloutId);
   const reportFailure = (error: CallProblem): TaskResult => {
-    if (!isRefusal(error)) return toTaskErrorResult(ref, error);
+    if (!isRefusal(error)) return toTaskError(ref, error);
     const note = `Could not store the rollback record, so \`command: rollback\` will restore only stable's pod template. It needs \`create\` on Secrets and ConfigMaps (${error.message})`;
     return { kind: 'done', note };
   };
@@ -131,8 +125,8 @@ export const listSaveReplacedObjectsTasks = (
 
 const listRecordsInUse = async (context: TaskContext): Promise<TaskInput<readonly string[]>> => {
   const { wholeRelease, stable } = context;
-  const result = await wholeRelease.cluster.list(createListRef(DEPLOYMENT, stable.namespace), createApiTimeoutSignal());
-  if (result.kind !== 'ok') return problem(toTaskErrorResult(stable, result));
+  const result = await wholeRelease.cluster.list(createListRef(DEPLOYMENT, stable.namespace), createApiTimeout());
+  if (result.kind !== 'ok') return problem(toTaskError(stable, result));
   return ok(result.value.flatMap(listRollbackRecordNames));
 };
 

@@ -1,36 +1,21 @@
 // Looks up what the release that a rollback undoes did to one object. Planning and the tasks both use this, so that
 // the version that is analysed is the version that is written.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import {
-  createListRef,
-  type KubeObject,
-  type ObjectRef,
-  REPLICA_SET,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
-import { readReplicaSetTemplate } from '../../../base/kube/objects/pod-template.ts';
-import {
-  getWorkloadPodTemplate,
-  listWorkloadImages,
-  withWorkloadImages,
-} from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { type KubeObject, REPLICA_SET, readLastAppliedConfig, withSpecFields } from '../../../base/kube/objects.ts';
+import { readReplicaSetTemplate } from '../../../base/kube/pod-template.ts';
+import { createListRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { getWorkloadPodTemplate, listWorkloadImages, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { RecordedRelease, ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { CallResult } from '../../../base/ports/cluster.ts';
+import { readPreviousManifest } from '../../../base/stored/previous-annotations.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { findPreviousReplicaSet } from '../../../core/workloads/new-version.ts';
-import { readLastAppliedConfig, simulateKubectlApply, withSpecFields } from '../objects/apply.ts';
+import { simulateKubectlApply } from '../objects/apply.ts';
 import { parseReleaseRecord } from '../objects/record.ts';
 import type { WholeRelease } from '../run/session.ts';
-import {
-  createTaskFailure,
-  readLiveObject,
-  type TaskContext,
-  type TaskInput,
-  toTaskErrorResult,
-} from '../tasks/task.ts';
-import { readPreviousManifest } from './previous-annotations.ts';
+import { createTaskFailure, readLiveObject, type TaskContext, type TaskInput, toTaskError } from '../tasks/task.ts';
 import { readRollbackRecords } from './record-store.ts';
 import { groupReplacedObjects, listEntriesOfObject, toRecordedContent } from './replaced.ts';
 
@@ -69,7 +54,7 @@ const reconstructEarlierVersion = async (
     const unchanged = earlier ?? (hadCanary ? live : null);
     return { kind: 'ok', value: unchanged && withSpecFields(unchanged, { template: getWorkloadPodTemplate(live) }) };
   }
-  const replicaSets = await cluster.list(createListRef(REPLICA_SET, ref.namespace), createApiTimeoutSignal());
+  const replicaSets = await cluster.list(createListRef(REPLICA_SET, ref.namespace), createApiTimeout());
   if (replicaSets.kind !== 'ok') return replicaSets;
   const replicaSet = findPreviousReplicaSet(live, replicaSets.value);
   if (replicaSet === null) return { kind: 'ok', value: hadCanary ? null : earlier };
@@ -111,7 +96,7 @@ const readUndoneRelease = async (context: TaskContext): Promise<TaskInput<Undone
     if (record?.digest !== digest) continue;
     const entries = await readRollbackRecords(wholeRelease, stable.namespace, record.rollbackRecords ?? []);
     if (entries.kind === 'ok') return ok({ wholeRelease, stable, record, entries: entries.value });
-    if (entries.kind !== 'missing') return problem(toTaskErrorResult(stable, entries));
+    if (entries.kind !== 'missing') return problem(toTaskError(stable, entries));
     if (plan.haltMessage !== undefined) return ok({ wholeRelease, stable, record, entries: [] });
     return problem(createTaskFailure('release-incomplete', 'The rollback record was deleted during the rollback'));
   }

@@ -1,14 +1,14 @@
 // Lists the writes that each step of a release is about to make, so that they can be recorded first.
-import { withEnvValuesRestored } from '../../../base/kube/objects/env-digests.ts';
-import { createObjectRef, type KubeObject, type ObjectRef, SERVICE } from '../../../base/kube/objects/objects.ts';
-import { withLiveRestartMarkers } from '../../../base/kube/objects/restarts.ts';
-import { getWorkloadPodTemplate, withWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { withEnvValuesRestored } from '../../../base/kube/env-digests.ts';
+import { type KubeObject, SERVICE, withSpecFields } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { withLiveRestartMarkers } from '../../../base/kube/restarts.ts';
+import { getWorkloadPodTemplate, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { ConfigCopy, ObjectChange } from '../../../base/model/whole-release.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
-import { withSpecFields } from '../objects/apply.ts';
 import { withRetargetedPorts } from '../tasks/before-stable.ts';
 import { buildConfigMapOrSecretRef, loadPromotedConfig } from '../tasks/config-copies.ts';
 import { listEarlyHooks } from '../tasks/hooks.ts';

@@ -1,7 +1,7 @@
 // Runs a release that needs no canary: a first install, or changes that do not affect stable's pods. No state is saved.
 // If the run is killed, the next run applies the remaining differences.
 
-import { sleepIgnoringCancellation } from '../../../base/calls/retry.ts';
+import { sleepUncancelled } from '../../../base/calls/retry.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import {
   NO_WHOLE_RELEASE_PROGRESS,
@@ -67,7 +67,7 @@ const runReleaseTasksUntilDone = async (
       return stop('cluster-unreachable', result.why, remainingTasks);
     if (clock.now() >= giveUpAt)
       return stop('timeout', `\`timeout\` expired while waiting for ${result.why}`, remainingTasks);
-    await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
+    await sleepUncancelled(clock, POLL_INTERVAL_MS);
   }
 };
 

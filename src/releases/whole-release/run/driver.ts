@@ -1,12 +1,14 @@
 // Runs the tasks of a release with the `helm`, `apply` or `migrations` input, such as a migration or the Helm upgrade.
 // The rollout's reconcile loop calls this code and saves the progress.
-import { hasHashedEnvValues, withEnvValuesRestored } from '../../../base/kube/objects/env-digests.ts';
-import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { getWorkloadPodTemplate } from '../../../base/kube/objects/workloads.ts';
+
+import { hasHashedEnvValues, withEnvValuesRestored } from '../../../base/kube/env-digests.ts';
+import { DEPLOYMENT, type KubeObject } from '../../../base/kube/objects.ts';
+import { createObjectRef } from '../../../base/kube/refs.ts';
+import { getWorkloadPodTemplate } from '../../../base/kube/workloads.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import type { WriteOutcome } from '../../../base/model/rollout-events.ts';
+import type { WholeReleaseAdvance, WriteOutcome } from '../../../base/model/rollout-events.ts';
 import {
   NO_WHOLE_RELEASE_PROGRESS,
   type WholeReleaseProgress,
@@ -18,7 +20,7 @@ import { type Json, ok } from '../../../base/util/units.ts';
 import { buildStartMigrationTaskKey } from '../tasks/migrations.ts';
 import { loadNextVersion } from '../tasks/next-version.ts';
 import {
-  describeMissingChartOrManifests,
+  describeMissingFiles,
   findHelmClientForPlannedRelease,
   loadChartOrManifestsMatchingPlan,
   loadReleaseObjects,
@@ -49,7 +51,11 @@ const convertTaskResultToWriteOutcome = (
   step: WholeReleaseStep,
   { progress, result, remainingTasks }: TaskRunResult,
 ): WriteOutcome => {
-  const buildDoneOutcome = (progress: WholeReleaseProgress, extraFields = {}, note?: string): WriteOutcome => ({
+  const buildDoneOutcome = (
+    progress: WholeReleaseProgress,
+    extraFields: Partial<WholeReleaseAdvance> = {},
+    note?: string,
+  ): WriteOutcome => ({
     kind: 'done',
     notes: note === undefined ? [] : [note],
     advanced: { progress, waitingFor: null, ...extraFields },
@@ -143,9 +149,7 @@ export const createWholeReleaseDriver = (wholeRelease: WholeRelease): WholeRelea
         helm?.rollbackTo === undefined
           ? (await loadChartOrManifestsMatchingPlan(context)) !== null
           : findHelmClientForPlannedRelease(context) !== null;
-      return hasFiles
-        ? null
-        : `${describeMissingChartOrManifests(context)}. Add the input, and check out the same commit`;
+      return hasFiles ? null : `${describeMissingFiles(context)}. Add the input, and check out the same commit`;
     },
   };
 };

@@ -1,7 +1,7 @@
 // Loads and caches the Helm chart or manifests that a workflow job names in its `helm`, `apply` or `migrations` input.
 
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { RecordedRelease } from '../../../base/model/rollback-record.ts';
 import type { GeneratedDocument, WholeReleaseSpec } from '../../../base/model/whole-release.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -25,7 +25,7 @@ import {
   listConfigHooks,
   listLastingHooks,
   loadManifests,
-  parseManifestAndRegisterSecrets,
+  parseManifestFile,
   type ReleaseSource,
   type ResultOrFindings,
   separateMigrationJobsFromObjects,
@@ -194,20 +194,17 @@ export const createWholeRelease = ({
     if (cachedRevision !== undefined) return ok(cachedRevision);
     const release = await client.readRevision(number);
     if (!release.ok) return problem([release.problem]);
-    const objects = await parseManifestAndRegisterSecrets(
-      reader,
-      'helm',
-      `revision ${number}`,
-      release.value.manifest,
-      {
-        mayRoundIntegers: true,
-      },
-    );
+    const objects = await parseManifestFile(reader, 'helm', `revision ${number}`, release.value.manifest, {
+      mayRoundIntegers: true,
+    });
     if (!objects.ok) return objects;
     const rollbackHooks = await readRollbackHooks(reader, release.value);
     const hooks = await readUpgradeHooks(reader, release.value);
     const installedRevision = {
-      ...{ number, release: release.value, objects: objects.value, rollbackHooks },
+      number,
+      release: release.value,
+      objects: objects.value,
+      rollbackHooks,
       configHooks: listConfigHooks(hooks),
       lastingHooks: listLastingHooks(hooks.map((hook) => ({ ...hook, when: 'before' }))),
       allLastingHooks: listLastingHooks(await readAllHooks(reader, release.value)),

@@ -1,7 +1,7 @@
 // Reads the Argo CD and Helm hook annotations of the Jobs in `apply`. The rules are those of
 // https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/ and https://helm.sh/docs/topics/charts_hooks/
-import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import { isJobKind } from '../../../base/kube/objects/workloads.ts';
+import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects.ts';
+import { isJobKind } from '../../../base/kube/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 
 /** One run of a Job that its hook annotation asks for. */

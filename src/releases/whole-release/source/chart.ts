@@ -1,6 +1,6 @@
 import { createFinding } from '../../../base/findings/finding.ts';
-import type { KubeObject } from '../../../base/kube/objects/objects.ts';
-import { listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { listWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { GeneratedDocument, PlannedMigration, WholeReleaseSpec } from '../../../base/model/whole-release.ts';
 import { asArray, asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -11,7 +11,7 @@ import { isHookProtectedFromDeletion } from '../objects/retention.ts';
 import {
   computeReleaseDigest,
   concatResultLists,
-  parseManifestAndRegisterSecrets,
+  parseManifestFile,
   type ReleaseSource,
   type RenderedChart,
   type ResultOrFindings,
@@ -34,7 +34,7 @@ const parseHelmHook = async (
   hook: UnknownRecord,
   when: PlannedMigration['when'],
 ): Promise<ResultOrFindings<readonly SourceMigration[]>> => {
-  const parsed = await parseManifestAndRegisterSecrets(
+  const parsed = await parseManifestFile(
     reader,
     'helm',
     asString(hook['path']) ?? 'hook',
@@ -105,7 +105,7 @@ const parseRenderedChart = async (
 ): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'> & { readonly chart: RenderedChart }>> => {
   const hooks = await parseReleaseHooks(reader, chart);
   if (!hooks.ok) return hooks;
-  const objects = await parseManifestAndRegisterSecrets(reader, 'helm', 'the rendered chart', chart.release.manifest, {
+  const objects = await parseManifestFile(reader, 'helm', 'the rendered chart', chart.release.manifest, {
     mayRoundIntegers: true,
   });
   if (!objects.ok) return objects;

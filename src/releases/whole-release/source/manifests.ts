@@ -2,13 +2,8 @@
 import { createHash } from 'node:crypto';
 import { createFinding, type Finding } from '../../../base/findings/finding.ts';
 import type { ReadOptions } from '../../../base/kube/manifests/read.ts';
-import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
-import {
-  isJobKind,
-  isJobOrPod,
-  matchImagesByRepository,
-  withWorkloadImages,
-} from '../../../base/kube/objects/workloads.ts';
+import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects.ts';
+import { isJobKind, isJobOrPod, matchImagesByRepository, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { GeneratedDocument, PlannedMigration, WholeReleaseSpec } from '../../../base/model/whole-release.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
@@ -101,7 +96,7 @@ export const concatResultLists = <Value>(
   return ok(results.flatMap((result) => (result.ok ? result.value : [])));
 };
 
-export const parseManifestAndRegisterSecrets = async (
+export const parseManifestFile = async (
   { tools, secrets }: SourceReader,
   input: string,
   file: string,
@@ -140,8 +135,7 @@ const buildKustomization = async (
     const advice = 'Install one of them in an earlier step';
     return problem([createFinding('program-not-installed', { where: input, message, advice })]);
   }
-  if (buildResult.code === 0)
-    return parseManifestAndRegisterSecrets(reader, input, `kustomize build ${path}`, buildResult.stdout);
+  if (buildResult.code === 0) return parseManifestFile(reader, input, `kustomize build ${path}`, buildResult.stdout);
   // A Kustomize error may quote a patch between backticks, across several lines. The patch is removed before the error
   // is logged.
   const text = buildResult.stderr.slice(Math.max(0, buildResult.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
@@ -164,7 +158,7 @@ const readManifestPaths = async (
     // Files are parsed in batches to limit the number of concurrent processes. Each file that the built-in parser
     // rejects starts a kubectl process.
     return concatResultLists(
-      await mapInBatches(entry.files, (file) => parseManifestAndRegisterSecrets(reader, input, file.path, file.text)),
+      await mapInBatches(entry.files, (file) => parseManifestFile(reader, input, file.path, file.text)),
     );
   };
   return concatResultLists(await Promise.all(paths.map(readManifestPath)));

@@ -1,7 +1,7 @@
 // Tasks that write single fields which must change together with stable's pods, ahead of the rest of their objects.
 
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { createObjectRef, SERVICE } from '../../../base/kube/objects/objects.ts';
+import { type KubeObject, SERVICE, type WriteRequest, withSpecFields } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import {
   getTargetPort,
   isSameServicePort,
@@ -10,11 +10,11 @@ import {
   servicePortSchema,
 } from '../../../base/model/service-ports.ts';
 import { asRecord, asRecordArray, toJson, type UnknownRecord } from '../../../base/util/shape.ts';
-import { buildMergePatchRequest, withSpecFields } from '../objects/apply.ts';
+import { buildMergePatchRequest } from '../objects/apply.ts';
 import { threeWayMerge } from '../objects/merge.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
-import { buildTaskKey, type Task, type TaskContext, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, type Task, type TaskContext, writeWithRetry } from './task.ts';
 
 export const withRetargetedPorts = (
   service: KubeObject,
@@ -45,7 +45,7 @@ export const buildRetargetServiceTask = (
   return {
     key: buildTaskKey(`${step}-ports`, ref),
     title: `set the target ports of Service ${ref.name}`,
-    run: () => writeWithConflictRetry(context, ref, buildPatch, `Set the target ports of ${formatObjectName(ref)}`),
+    run: () => writeWithRetry(context, ref, buildPatch, `Set the target ports of ${formatObjectName(ref)}`),
   };
 };
 
@@ -59,7 +59,7 @@ export const buildSetChartStrategyTask = (context: TaskContext, ref: ObjectRef):
     const desired = await loadReleaseObject(context, ref);
     if (!desired.ok) return desired.problem;
     const installed = findObjectByRef(await loadInstalledObjects(context), ref, ref.namespace);
-    return writeWithConflictRetry(context, ref, (live) => {
+    return writeWithRetry(context, ref, (live) => {
       if (live === null) return null;
       const { strategy = {} } = asRecord(threeWayMerge(installed ?? {}, desired.value, live)['spec']);
       return buildMergePatchRequest(ref, live, withSpecFields(live, { strategy }));

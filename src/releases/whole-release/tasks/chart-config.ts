@@ -1,21 +1,21 @@
 // Promotes a chart's ConfigMaps and Secrets where Helm does not write them together with stable: hooks, and all of them
 // if Helm runs last. A backup of the old content lets any job undo that, also one without the chart.
 
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import { getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ConfigCopy } from '../../../base/model/whole-release.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';
-import { buildCreateObjectRequest, buildMergePatchRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
+import { buildCreateRequest, buildMergePatchRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { buildConfigMapOrSecretRef } from './config-copies.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { isKeptHook, predictTestedHookContent } from './kept-hooks.ts';
 import { loadReleaseObject } from './release-files.ts';
 import type { Task, TaskContext, TaskInput, TaskResult } from './task.ts';
-import { buildTaskKey, createTaskFailure, readLiveObject, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, createTaskFailure, readLiveObject, writeWithRetry } from './task.ts';
 
 export const buildConfigBackupRef = (context: TaskContext, { kind, copy }: ConfigCopy): ObjectRef =>
   buildConfigMapOrSecretRef(context, kind, truncateNameWithHash(`${copy}-old`, 253));
@@ -41,8 +41,8 @@ const backUpConfig = async (context: TaskContext, copy: ConfigCopy, original: Ob
   const labels = { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE };
   const annotations = { [CREATED_BY_ANNOTATION]: context.rolloutId };
   const empty = { apiVersion: 'v1', kind: copy.kind, metadata: { name: ref.name, labels, annotations } };
-  return writeWithConflictRetry(context, ref, (existing) =>
-    existing === null ? buildCreateObjectRequest(ref, withConfigDataOf(empty, live.value ?? empty)) : null,
+  return writeWithRetry(context, ref, (existing) =>
+    existing === null ? buildCreateRequest(ref, withConfigDataOf(empty, live.value ?? empty)) : null,
   );
 };
 
@@ -62,9 +62,9 @@ const writeAnalysedConfig = async (context: TaskContext, config: ConfigCopy, ref
     }
     const desired = await loadReleaseObject(context, ref);
     if (!desired.ok) return desired.problem;
-    return buildCreateObjectRequest(ref, withHelmOrKubectlOwnershipMetadata(context, desired.value));
+    return buildCreateRequest(ref, withHelmOrKubectlOwnershipMetadata(context, desired.value));
   };
-  return writeWithConflictRetry(context, ref, buildRequest, `Applied ${formatObjectName(ref)}`);
+  return writeWithRetry(context, ref, buildRequest, `Applied ${formatObjectName(ref)}`);
 };
 
 export const listPromoteChartConfigTasks = (context: TaskContext, copy: ConfigCopy): readonly Task[] => {
@@ -94,7 +94,7 @@ export const buildRevertChartConfigTask = (context: TaskContext, copy: ConfigCop
     if (!backup.ok) return backup.problem;
     const analysed = await readOwnConfigCopy(context, { ...ref, name: copy.copy });
     if (!analysed.ok) return analysed.problem;
-    return writeWithConflictRetry(context, ref, (live) => {
+    return writeWithRetry(context, ref, (live) => {
       if (live === null || backup.value === null) return null;
       return buildMergePatchRequest(ref, live, revertConfigKeys(live, analysed.value ?? live, backup.value));
     });

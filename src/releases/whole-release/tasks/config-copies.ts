@@ -1,25 +1,24 @@
 // Creates, promotes, reverts and deletes the temporary copies of changed ConfigMaps and Secrets, through which the
 // canary's pods get the new config before stable does.
 
-import { LAST_APPLIED_ANNOTATION } from '../../../base/kube/objects/field-managers.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
 import {
   CONFIG_MAP,
-  createObjectRef,
   getObjectAnnotation,
   type KubeObject,
-  type ObjectRef,
+  LAST_APPLIED_ANNOTATION,
+  readLastAppliedConfig,
   SECRET,
   type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { ConfigCopy } from '../../../base/model/whole-release.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import {
-  buildCreateObjectRequest,
+  buildCreateRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
-  readLastAppliedConfig,
   simulateKubectlApply,
   withLastAppliedAnnotation,
 } from '../objects/apply.ts';
@@ -38,8 +37,8 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
+  toTaskError,
+  writeWithRetry,
 } from './task.ts';
 
 /**
@@ -93,13 +92,10 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
         [CREATED_BY_ANNOTATION]: context.rolloutId,
       },
     };
-    return buildCreateObjectRequest(ref, { apiVersion: 'v1', kind, metadata, ...pickConfigContent(content) });
+    return buildCreateRequest(ref, { apiVersion: 'v1', kind, metadata, ...pickConfigContent(content) });
   };
   const logLine = `Created ${kind} ${copy} with the new content of ${name}`;
-  return {
-    key: buildTaskKey('create', ref),
-    run: () => writeWithConflictRetry(context, ref, buildCopyRequest, logLine),
-  };
+  return { key: buildTaskKey('create', ref), run: () => writeWithRetry(context, ref, buildCopyRequest, logLine) };
 };
 
 /** Returns a ConfigMap or Secret with the content that the canary has tested in its copy. */
@@ -127,11 +123,11 @@ export const buildPromoteConfigCopyTask = (context: TaskContext, copy: ConfigCop
     const next = await loadPromotedConfig(context, copy, live);
     if (!next.ok) return next.problem;
     if (next.value === null) return null;
-    return live === null ? buildCreateObjectRequest(ref, next.value) : buildMergePatchRequest(ref, live, next.value);
+    return live === null ? buildCreateRequest(ref, next.value) : buildMergePatchRequest(ref, live, next.value);
   };
   return {
     key: buildTaskKey('promote', ref),
-    run: () => writeWithConflictRetry(context, ref, buildRequest, `Applied ${formatObjectName(ref)}`),
+    run: () => writeWithRetry(context, ref, buildRequest, `Applied ${formatObjectName(ref)}`),
   };
 };
 
@@ -142,16 +138,16 @@ export const buildRevertConfigTask = (context: TaskContext, { kind, name }: Conf
   const note = `${formatObjectName(ref)} keeps its new content. To restore it, apply the earlier manifest`;
   const revertConfig = async (): Promise<TaskResult> => {
     const saved = await readOpenRollbackRecord(wholeRelease, buildRollbackRecordRef(stable, rolloutId), ['promote']);
-    if (saved.kind !== 'ok' && saved.kind !== 'missing') return toTaskErrorResult(ref, saved);
+    if (saved.kind !== 'ok' && saved.kind !== 'missing') return toTaskError(ref, saved);
     const release = {
       wholeRelease,
       stable,
       record: { ...plan, changes: [] },
       entries: saved.kind === 'ok' ? saved.value : [],
     };
-    return writeWithConflictRetry(context, ref, async (live) => {
+    return writeWithRetry(context, ref, async (live) => {
       const writes = await readUndoneWrites(release, ref, live);
-      if (writes.kind !== 'ok') return toTaskErrorResult(ref, writes);
+      if (writes.kind !== 'ok') return toTaskError(ref, writes);
       if (live === null) return null;
       if (!writes.value[0]?.before) return wasPromoted ? { kind: 'done', note } : null;
       return buildMergePatchRequest(ref, live, restoreReplacedObject(writes.value, live) ?? live);

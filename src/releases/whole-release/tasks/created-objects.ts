@@ -1,19 +1,12 @@
 // Decides which of a release's new objects stay when it is rejected or rolled back, and removes the others.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { hasJobEnded } from '../../../base/kube/objects/job-outcome.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import {
-  CONFIG_MAP,
-  createListRef,
-  JOB,
-  type KubeObject,
-  type ObjectRef,
-  POD,
-  type ResourceKind,
-} from '../../../base/kube/objects/objects.ts';
-import { getPodPhase } from '../../../base/kube/objects/pods.ts';
-import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { hasJobEnded } from '../../../base/kube/job-outcome.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import { CONFIG_MAP, JOB, type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { getPodPhase } from '../../../base/kube/pods.ts';
+import { createListRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
+import { FOLLOWER_KINDS, isJobKind } from '../../../base/kube/workloads.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { selectObjectsToKeep } from '../objects/retention.ts';
 import { isSameKubeObject } from '../plan/compare.ts';
@@ -45,7 +38,7 @@ const listPossibleUsers = async (
   namespace: string,
 ): Promise<readonly KubeObject[] | null> => {
   const lists = await mapInBatches(USER_KINDS, (kind) =>
-    cluster.list(createListRef(kind, namespace), createApiTimeoutSignal()),
+    cluster.list(createListRef(kind, namespace), createApiTimeout()),
   );
   if (lists.some(({ kind }) => kind !== 'ok' && kind !== 'forbidden' && kind !== 'missing')) return null;
   return lists.flatMap((list) => (list.kind === 'ok' ? list.value.filter(mayUseObjects) : []));

@@ -1,17 +1,11 @@
 // Deletes objects for a release with the `helm`, `apply` or `migrations` input. Every such deletion by the action goes
 // through this file, which keeps any of the user's objects that may hold data.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { buildDeleteRequest } from '../../../base/kube/objects/managed.ts';
-import {
-  createListRef,
-  createObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  type ResourceKind,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { isJobOrPod } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { buildDeleteRequest } from '../../../base/kube/managed.ts';
+import type { KubeObject, WriteRequest } from '../../../base/kube/objects.ts';
+import { createListRef, createObjectRef, type ObjectRef, type ResourceKind } from '../../../base/kube/refs.ts';
+import { isJobOrPod } from '../../../base/kube/workloads.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import {
   hasActiveJobs,
@@ -23,7 +17,7 @@ import {
 import { formatObjectName } from '../plan/compare.ts';
 import type { WholeRelease } from '../run/session.ts';
 import { readMigrationRunState } from './job-state.ts';
-import { type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
+import { type TaskContext, type TaskResult, writeWithRetry } from './task.ts';
 
 export const VOLUME_CLAIM: ResourceKind = {
   apiVersion: 'v1',
@@ -51,13 +45,13 @@ const isTransitivelyOwnedBy = async (
   if (owners.some((owner) => owner.uid === uid)) return true;
   if (owners.length > 0 && depth === MAX_OWNER_DEPTH) return null;
   for (const { apiVersion, kind, name } of owners) {
-    const servedKinds = await cluster.listKinds([apiVersion], createApiTimeoutSignal());
+    const servedKinds = await cluster.listKinds([apiVersion], createApiTimeout());
     const type = servedKinds.kind === 'ok' ? servedKinds.value.find((candidate) => candidate.kind === kind) : undefined;
     if (type === undefined) return null;
     const namespace = type.isNamespaced ? (object.metadata.namespace ?? '') : '';
     const owner = await cluster.read(
       createObjectRef({ apiVersion, kind, plural: type.plural }, namespace, name),
-      createApiTimeoutSignal(),
+      createApiTimeout(),
     );
     if (owner.kind === 'missing') continue;
     if (owner.kind !== 'ok') return null;
@@ -72,7 +66,7 @@ const isTransitivelyOwnedBy = async (
  * cannot be read.
  */
 const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Promise<boolean | null> => {
-  const claims = await cluster.list(createListRef(VOLUME_CLAIM, metadata.namespace ?? ''), createApiTimeoutSignal());
+  const claims = await cluster.list(createListRef(VOLUME_CLAIM, metadata.namespace ?? ''), createApiTimeout());
   if (claims.kind !== 'ok') return null;
   const results = await Promise.all(
     claims.value.map((claim) => isTransitivelyOwnedBy(cluster, claim, metadata.uid ?? '', 1)),
@@ -136,7 +130,7 @@ export const deleteObjectIfSafe = (
   context: TaskContext,
   { ref, shouldDelete, verb, isOwnCopy }: DeleteOptions,
 ): Promise<TaskResult> =>
-  writeWithConflictRetry(
+  writeWithRetry(
     context,
     ref,
     async (live) => {

@@ -1,7 +1,8 @@
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
-import { buildCreateObjectRequest, buildMergePatchRequest } from '../objects/apply.ts';
+import { buildCreateRequest, buildMergePatchRequest } from '../objects/apply.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 
 /**
@@ -14,11 +15,8 @@ export const predictStoredObject = async (
   live: KubeObject | null,
   next: KubeObject,
 ): Promise<KubeObject> => {
-  const request = live === null ? buildCreateObjectRequest(ref, next) : buildMergePatchRequest(ref, live, next, false);
+  const request = live === null ? buildCreateRequest(ref, next) : buildMergePatchRequest(ref, live, next, false);
   if (request === null) return next;
-  const result = await cluster.send(
-    { ...request, isLenient: true },
-    { dryRun: true, signal: createApiTimeoutSignal() },
-  );
+  const result = await cluster.send({ ...request, isLenient: true }, { dryRun: true, signal: createApiTimeout() });
   return result.kind === 'ok' ? result.value : withStringDataEncoded(next);
 };

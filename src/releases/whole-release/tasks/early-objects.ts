@@ -1,11 +1,6 @@
 // Creates the new objects that the canary needs before it starts, or adopts those that a rejected release has left.
-import {
-  getApiGroup,
-  getObjectAnnotation,
-  type KubeObject,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
+import { getApiGroup, getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ObjectChange } from '../../../base/model/whole-release.ts';
 import {
   buildWriteRequestAsHelmFieldManager,
@@ -15,7 +10,7 @@ import {
   withHelmReleaseMetadata,
 } from '../helm/ownership.ts';
 import {
-  buildCreateObjectRequest,
+  buildCreateRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
   readCreatingRolloutId,
@@ -27,7 +22,7 @@ import {
 import { formatObjectName } from '../plan/compare.ts';
 import { loadNextVersion } from './next-version.ts';
 import { loadReleaseObject } from './release-files.ts';
-import { buildTaskKey, type Task, type TaskContext, type TaskResult, writeWithConflictRetry } from './task.ts';
+import { buildTaskKey, type Task, type TaskContext, type TaskResult, writeWithRetry } from './task.ts';
 
 const MAX_LISTED_NAMES = 5;
 /**
@@ -61,9 +56,9 @@ const writeObjectLikeKubectl = (
     if (!next.ok) return next.problem;
     if (next.value === null) return null;
     const object = withCreatedByAnnotation(next.value, context.rolloutId);
-    return live === null ? buildCreateObjectRequest(ref, object) : buildMergePatchRequest(ref, live, object);
+    return live === null ? buildCreateRequest(ref, object) : buildMergePatchRequest(ref, live, object);
   };
-  return writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
+  return writeWithRetry(context, ref, buildWriteRequest, logLine);
 };
 
 /**
@@ -86,14 +81,14 @@ const writeObjectLikeHelm = async (
       helm?.isServerSide === true,
     );
   };
-  const writeResult = await writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
+  const writeResult = await writeWithRetry(context, ref, buildWriteRequest, logLine);
   if (writeResult.kind !== 'done') return writeResult;
   const fields = serializeFieldNames(desired);
   const annotations = {
     [CREATED_BY_ANNOTATION]: context.rolloutId,
     ...(fields.length <= MAX_FIELDS_LENGTH && { [WRITTEN_FIELDS_ANNOTATION]: fields }),
   };
-  return writeWithConflictRetry(context, ref, (live) => {
+  return writeWithRetry(context, ref, (live) => {
     if (live === null || getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION) !== helm?.release) return null;
     return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));
   });
@@ -122,7 +117,7 @@ export const buildCreateBeforeCanaryTask = (context: TaskContext, change: Object
 export const buildRemoveCreatedByAnnotationTask = (context: TaskContext, { ref }: ObjectChange): Task => ({
   key: buildTaskKey('release', ref),
   run: () =>
-    writeWithConflictRetry(context, ref, (live) => {
+    writeWithRetry(context, ref, (live) => {
       if (live === null || getObjectAnnotation(live, CREATED_BY_ANNOTATION) === undefined) return null;
       const next = withoutAnnotationKeys(withCreatedByAnnotation(live, null), [WRITTEN_FIELDS_ANNOTATION]);
       return buildMergePatchRequest(ref, live, next);

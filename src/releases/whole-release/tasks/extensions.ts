@@ -1,8 +1,8 @@
 // Gives an existing object the release's additions before the canary starts.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { createObjectRef, getObjectAnnotation, SECRET } from '../../../base/kube/objects/objects.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { getObjectAnnotation, type KubeObject, SECRET, type WriteRequest } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
@@ -24,8 +24,8 @@ import {
   type Task,
   type TaskContext,
   type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
+  toTaskError,
+  writeWithRetry,
 } from './task.ts';
 
 const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
@@ -36,9 +36,9 @@ const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskR
     const trial = buildMergePatchRequest(ref, live, withAdditions(live, next.value), false);
     if (trial === null) return null;
     // Entries can only be compared once they have the API server's defaults.
-    const options = { dryRun: true, signal: createApiTimeoutSignal() };
+    const options = { dryRun: true, signal: createApiTimeout() };
     const defaulted = await context.wholeRelease.cluster.send({ ...trial, isLenient: true }, options);
-    if (defaulted.kind !== 'ok') return toTaskErrorResult(ref, defaulted);
+    if (defaulted.kind !== 'ok') return toTaskError(ref, defaulted);
     const extended = withAdditions(live, defaulted.value);
     const existingIds = listAdditiveEntryIds(live);
     const ids = [
@@ -51,12 +51,7 @@ const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskR
       withAddedAnnotations(extended, { [ADDED_ENTRIES_ANNOTATION]: ids.join(' ') }),
     );
   };
-  return writeWithConflictRetry(
-    context,
-    ref,
-    buildPatch,
-    `Added the release's new entries to ${formatObjectName(ref)}`,
-  );
+  return writeWithRetry(context, ref, buildPatch, `Added the release's new entries to ${formatObjectName(ref)}`);
 };
 
 /** A pod with `envFrom` would start without a key that its Secret gets a moment later. */
@@ -95,7 +90,7 @@ export const buildKeepExtensionTask = (context: TaskContext, ref: ObjectRef): Ta
   key: buildTaskKey('end-extension', ref),
   title: `remove the annotation ${ADDED_ENTRIES_ANNOTATION} from ${formatObjectName(ref)}`,
   run: () =>
-    writeWithConflictRetry(context, ref, (live) => {
+    writeWithRetry(context, ref, (live) => {
       if (live === null || getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION) === undefined) return null;
       return buildMergePatchRequest(ref, live, withoutAnnotationKeys(live, [ADDED_ENTRIES_ANNOTATION]));
     }),

@@ -1,17 +1,17 @@
 // Gives the fields that a whole release wrote to their earlier owners, or to Helm or kubectl, so that no server-side
 // apply hits a field conflict.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/objects/field-owners.ts';
-import type { KubeObject, ManagedFieldsEntry, ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { createObjectRef, SERVICE, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { isJobOrPod } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { giveFieldsToOwners, isDeployToolEntry } from '../../../base/kube/field-owners.ts';
+import { type KubeObject, type ManagedFieldsEntry, SERVICE } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { isJobOrPod } from '../../../base/kube/workloads.ts';
 import { isHelmPlannedLast } from '../../../base/model/whole-release.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { updateManagedFields } from '../../../core/rollout/run.ts';
 import type { HelmClient } from '../helm/client.ts';
-import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
+import { buildFieldConflictFinding, findApplyConflicts } from '../helm/conflicts.ts';
 import {
   giveChartFieldsToOwners,
   isHelmFieldsEntry,
@@ -23,14 +23,7 @@ import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
-import {
-  createTaskFailure,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskResult,
-  toTaskErrorResult,
-} from './task.ts';
+import { createTaskFailure, TASK_DONE, type Task, type TaskContext, type TaskResult, toTaskError } from './task.ts';
 
 /**
  * Restored fields go to their earlier owners. Released fields go to the tool that deploys the files, and not to the
@@ -48,8 +41,8 @@ const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: 
     const owners = plan.isKubectlServerSide ? listOwnFieldsAsKubectl(live) : recorded.filter(isDeployToolEntry);
     return giveFieldsToOwners(live, owners);
   };
-  const problem = await updateManagedFields(wholeRelease.cluster, ref, buildEntries, createApiTimeoutSignal());
-  return problem === null ? TASK_DONE : toTaskErrorResult(ref, problem);
+  const problem = await updateManagedFields(wholeRelease.cluster, ref, buildEntries, createApiTimeout());
+  return problem === null ? TASK_DONE : toTaskError(ref, problem);
 };
 
 export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
@@ -113,12 +106,7 @@ export const resolveFieldConflicts = async (
     live,
     desired: withNameAndNamespace(findObjectByRef(objects, ref, stable.namespace) ?? live, ref),
   }));
-  const conflictingObjects = await findServerSideApplyConflicts(
-    wholeRelease.cluster,
-    helm.command,
-    stable.namespace,
-    candidates,
-  );
+  const conflictingObjects = await findApplyConflicts(wholeRelease.cluster, helm.command, stable.namespace, candidates);
   for (const { ref, live, conflicts } of conflictingObjects) {
     const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, true);
     if (remainingConflicts.length > 0) {
@@ -142,7 +130,7 @@ export const repairFieldManagers = async (
 ): Promise<void> => {
   await mapInBatches(items, async ({ ref, live }) => {
     if (live === null || !needsManagedFieldsRepair(live)) return;
-    if ((await updateManagedFields(cluster, ref, giveChartFieldsToOwners, createApiTimeoutSignal())) === null)
+    if ((await updateManagedFields(cluster, ref, giveChartFieldsToOwners, createApiTimeout())) === null)
       log(`Repaired the field managers that an earlier version left on ${formatObjectName(ref)}`);
   });
 };

@@ -1,5 +1,6 @@
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import type { KubeObject, ObjectRef } from '../../../base/kube/objects/objects.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import type { GeneratedDocument } from '../../../base/model/whole-release.ts';
 import { ok, problem } from '../../../base/util/units.ts';
@@ -24,8 +25,8 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
+  toTaskError,
+  writeWithRetry,
 } from './task.ts';
 
 type RevisionContent = Pick<InstalledRevision, 'objects' | 'rollbackHooks'> & {
@@ -54,7 +55,7 @@ export const annotateStableAndRunHelm = async (
   run: () => AsyncHelmResult<null>,
 ): Promise<TaskResult> => {
   const annotation = { [HELM_REVISION_ANNOTATION]: String(revision) };
-  const annotateResult = await writeWithConflictRetry(
+  const annotateResult = await writeWithRetry(
     context,
     context.stable,
     (live) => live && buildMergePatchRequest(context.stable, live, withAddedAnnotations(live, annotation)),
@@ -91,13 +92,13 @@ const storeManifest = async (
   chooseManifest: (stored: StoredRevision) => string | null,
 ): Promise<TaskResult> => {
   const revisionRef = { namespace: stable.namespace, release: helm.command.release, revision };
-  const stored = await readStoredHelmRevision(cluster, revisionRef, createApiTimeoutSignal());
-  if (stored.kind !== 'ok') return toTaskErrorResult(stable, stored);
+  const stored = await readStoredHelmRevision(cluster, revisionRef, createApiTimeout());
+  if (stored.kind !== 'ok') return toTaskError(stable, stored);
   const manifest = chooseManifest(stored.value);
   if (manifest === null) return TASK_DONE;
-  const options = { dryRun: false, signal: createApiTimeoutSignal() };
+  const options = { dryRun: false, signal: createApiTimeout() };
   const result = await cluster.send(buildReplaceManifestRequest(stored.value, manifest), options);
-  return result.kind === 'ok' ? TASK_DONE : toTaskErrorResult(stored.value.ref, result);
+  return result.kind === 'ok' ? TASK_DONE : toTaskError(stored.value.ref, result);
 };
 
 /**

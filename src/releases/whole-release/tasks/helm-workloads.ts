@@ -1,7 +1,8 @@
 // Keeps Helm from undoing an autoscaler's work, and from restoring the wrong build under a moving tag.
 
-import { type KubeObject, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { isRollingWorkloadKind, withPinnedImages } from '../../../base/kube/objects/workloads.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { toCacheKey } from '../../../base/kube/refs.ts';
+import { isRollingWorkloadKind, withPinnedImages } from '../../../base/kube/workloads.ts';
 import type { GeneratedDocument, ImagePin } from '../../../base/model/whole-release.ts';
 import { ok } from '../../../base/util/units.ts';
 import { buildDocumentId } from '../helm/generated.ts';
@@ -12,7 +13,7 @@ import { handFieldsOverToHelm } from './hand-over.ts';
 import type { LiveObject } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
 import type { TaskContext, TaskInput, TaskResult } from './task.ts';
-import { readLiveObject, TASK_DONE, writeWithConflictRetry } from './task.ts';
+import { readLiveObject, TASK_DONE, writeWithRetry } from './task.ts';
 
 export const readAutoscaledWorkloads = async (context: TaskContext): Promise<TaskInput<readonly LiveObject[]>> => {
   const workloads: LiveObject[] = [];
@@ -50,7 +51,7 @@ export const correctWorkloadsAfterRollback = async (
   const changedRefs = pins.length === 0 ? [] : context.plan.changes.map(({ ref }) => ref).filter(isRollingWorkloadKind);
   for (const ref of [...changedRefs, ...autoscaled.map((workload) => workload.ref)]) {
     const before = autoscaled.find((workload) => toCacheKey(workload.ref) === toCacheKey(ref))?.live;
-    const result = await writeWithConflictRetry(
+    const result = await writeWithRetry(
       context,
       ref,
       (live) =>

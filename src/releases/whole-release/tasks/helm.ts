@@ -1,19 +1,11 @@
 // Runs the `helm upgrade` or `helm rollback` that actually deploys a release, and handles its result.
-import { withEnvValuesHashed } from '../../../base/kube/objects/env-digests.ts';
-import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import {
-  getObjectAnnotation,
-  type KubeObject,
-  type ObjectRef,
-  toCacheKey,
-} from '../../../base/kube/objects/objects.ts';
-import { hashTemplateIgnoringRestarts } from '../../../base/kube/objects/pod-template.ts';
-import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import {
-  getWorkloadPodTemplate,
-  listWorkloadImages,
-  withPodTemplateAnnotation,
-} from '../../../base/kube/objects/workloads.ts';
+import { withEnvValuesHashed } from '../../../base/kube/env-digests.ts';
+import { isSameImage } from '../../../base/kube/image-name.ts';
+import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects.ts';
+import { hashWithoutRestarts } from '../../../base/kube/pod-template.ts';
+import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/restarts.ts';
+import { getWorkloadPodTemplate, listWorkloadImages, withPodTemplateAnnotation } from '../../../base/kube/workloads.ts';
 import { isHelmPlannedLast, type PlannedWholeRelease } from '../../../base/model/whole-release.ts';
 import { asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
@@ -23,7 +15,7 @@ import { restoreSavedDocumentsInHelmRelease } from '../helm/generated.ts';
 import type { HelmRevision } from '../helm/history.ts';
 import type { RenderedManifests } from '../helm/post-renderer.ts';
 import type { AsyncHelmResult } from '../helm/program.ts';
-import { isRevisionStartedByThisAction, recoverOwnPendingRevision } from '../helm/recover.ts';
+import { isOwnRevision, recoverOwnPendingRevision } from '../helm/recover.ts';
 import { HELM_REVISION_ANNOTATION } from '../objects/record.ts';
 import { buildRollbackRecordRef, readOpenRollbackRecord } from '../rollback/record-store.ts';
 import { loadUndoneRelease } from '../rollback/undone-release.ts';
@@ -57,7 +49,7 @@ const stableRunsAnalysedImages = ({ rollout }: TaskContext, stable: KubeObject):
 
 const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boolean =>
   stable !== null &&
-  hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplateHash &&
+  hashWithoutRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplateHash &&
   stableRunsAnalysedImages(context, stable);
 
 const hasHelmMadeRevision = async (context: TaskContext, helmPlan: HelmPlan): Promise<boolean> => {
@@ -209,7 +201,7 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
   if (
     latest !== undefined &&
     latest.number > helmPlan.revision &&
-    isRevisionStartedByThisAction(stable, latest) &&
+    isOwnRevision(stable, latest) &&
     isTargetRevisionDeployed(latest)
   )
     return TASK_DONE;
@@ -218,8 +210,11 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
   const undone = await loadUndoneRelease(context);
   if (!undone.ok) return undone.problem;
   return rollBackHelmRelease(context, helm, {
-    ...{ latest: latest?.number ?? 0, target: rollbackTo, isKept: () => false },
-    ...{ installed: helmPlan.installedRevision ?? helmPlan.revision, entries: undone.value.entries },
+    latest: latest?.number ?? 0,
+    target: rollbackTo,
+    isKept: () => false,
+    installed: helmPlan.installedRevision ?? helmPlan.revision,
+    entries: undone.value.entries,
   });
 };
 
@@ -287,7 +282,7 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   const latest = history.value.at(-1);
   const target = history.value.findLast(({ number, wasLive }) => number <= helmPlan.revision && wasLive);
   if (latest === undefined || target === undefined || latest.number <= helmPlan.revision) return TASK_DONE;
-  if (!isRevisionStartedByThisAction(stable, latest)) return TASK_DONE;
+  if (!isOwnRevision(stable, latest)) return TASK_DONE;
   if (latest.status === 'deployed' && latest.restoredRevision === target.number) return TASK_DONE;
 
   // The Helm rollback may delete only the objects that the upgrade itself created, such as a new worker of the failed
@@ -298,8 +293,11 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   const recordRef = buildRollbackRecordRef(context.stable, context.rolloutId);
   const saved = await readOpenRollbackRecord(context.wholeRelease, recordRef, ['promote', 'upgrade']);
   return rollBackHelmRelease(context, helm, {
-    ...{ latest: latest.number, target: target.number, isKept: shouldKeepObject },
-    ...{ installed: latest.number, entries: saved.kind === 'ok' ? saved.value : [] },
+    latest: latest.number,
+    target: target.number,
+    isKept: shouldKeepObject,
+    installed: latest.number,
+    entries: saved.kind === 'ok' ? saved.value : [],
   });
 };
 

@@ -1,10 +1,10 @@
 // Updates a Helm hook that is no Job or Pod in place. Helm would delete it and create it again, but stable is still
 // serving: its tokens name their ServiceAccount's UID, and it needs the rules that a Role is about to lose.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
-import { isJobOrPod } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { isJobOrPod } from '../../../base/kube/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import {
   ADDED_ENTRIES_ANNOTATION,
@@ -23,14 +23,7 @@ import { holdsDataOfOthers, isStatelessKind } from '../objects/retention.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { deleteObjectIfSafe } from './delete.ts';
-import {
-  buildTaskKey,
-  type Task,
-  type TaskContext,
-  type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
-} from './task.ts';
+import { buildTaskKey, type Task, type TaskContext, type TaskResult, toTaskError, writeWithRetry } from './task.ts';
 
 /** Lists the hooks that are no Jobs or Pods. Stable may use them. */
 export const listObjectHooks = ({ plan }: TaskContext): readonly PlannedMigration[] =>
@@ -61,10 +54,10 @@ export const updateHookInPlace = async (
     const trial = live && buildMergePatchRequest(ref, live, withHookContent(live, manifest), false);
     mustBeReplaced = live === null;
     if (live === null || trial === null) return null;
-    const options = { dryRun: true, signal: createApiTimeoutSignal() };
+    const options = { dryRun: true, signal: createApiTimeout() };
     const stored = await context.wholeRelease.cluster.send({ ...trial, isLenient: true }, options);
     mustBeReplaced = stored.kind === 'invalid';
-    if (stored.kind !== 'ok') return mustBeReplaced ? null : toTaskErrorResult(ref, stored);
+    if (stored.kind !== 'ok') return mustBeReplaced ? null : toTaskError(ref, stored);
 
     const { managedFields: _dryRunManagers, ...metadata } = stored.value.metadata;
     const { managedFields = [] } = live.metadata;
@@ -74,7 +67,7 @@ export const updateHookInPlace = async (
     const annotations = oldIds.length === 0 ? {} : { [ADDED_ENTRIES_ANNOTATION]: oldIds.join(' ') };
     return buildMergePatchRequest(ref, live, withAddedAnnotations(extended, annotations));
   };
-  const result = await writeWithConflictRetry(context, ref, buildRequest, `Updated the hook ${formatObjectName(ref)}`);
+  const result = await writeWithRetry(context, ref, buildRequest, `Updated the hook ${formatObjectName(ref)}`);
   return mustBeReplaced ? null : result;
 };
 
@@ -87,7 +80,7 @@ export const buildFinishHookTask = (context: TaskContext, ref: ObjectRef): Task 
   key: buildTaskKey('drop-old-entries', ref),
   title: `remove the old entries of ${formatObjectName(ref)}`,
   run: () =>
-    writeWithConflictRetry(
+    writeWithRetry(
       context,
       ref,
       (live) => live && buildMergePatchRequest(ref, live, withoutHookMarks(withoutAddedEntries(live))),

@@ -1,11 +1,12 @@
 // Reads the progress of a Job or Pod that runs as a migration or a Helm hook.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { asBuiltInKind } from '../../../base/kube/objects/built-in.ts';
-import { describeWhyPodIsPending, getJobOutcome } from '../../../base/kube/objects/job-outcome.ts';
-import { createListRef, type KubeObject, POD } from '../../../base/kube/objects/objects.ts';
-import { getPodPhase } from '../../../base/kube/objects/pods.ts';
-import { isJobKind, isJobOrPod } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { describeWhyPodIsPending, getJobOutcome } from '../../../base/kube/job-outcome.ts';
+import { type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { getPodPhase } from '../../../base/kube/pods.ts';
+import { createListRef } from '../../../base/kube/refs.ts';
+import { isJobKind, isJobOrPod } from '../../../base/kube/workloads.ts';
 import type { JobOutcome } from '../../../base/model/checks.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -41,10 +42,7 @@ const hasJobNeverHadPods = (job: KubeObject, now: number): boolean => {
 
 const readJobState = async (cluster: Cluster, job: KubeObject, now: number): Promise<RunState> => {
   const selector = `batch.kubernetes.io/controller-uid=${job.metadata.uid}`;
-  const listResult = await cluster.list(
-    createListRef(POD, job.metadata.namespace ?? '', selector),
-    createApiTimeoutSignal(),
-  );
+  const listResult = await cluster.list(createListRef(POD, job.metadata.namespace ?? '', selector), createApiTimeout());
   const pods = listResult.kind === 'ok' ? listResult.value : [];
   const { state, why } = getJobOutcome(job, pods);
   if (state === 'passed' || state === 'failed') return { state, why, isRunning: false };

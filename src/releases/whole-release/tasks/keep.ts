@@ -1,10 +1,10 @@
 // `helm rollback` deletes every object that the target revision lacks, unless the live object has the `keep` resource
 // policy (`update` in Helm's pkg/kube/client.go). Objects that must survive therefore get that policy while Helm runs.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
+import { getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import { mapInBatches } from '../../../base/util/batches.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { buildMergePatchRequest, withAddedAnnotations, withoutAnnotationKeys } from '../objects/apply.ts';
@@ -16,8 +16,8 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
+  toTaskError,
+  writeWithRetry,
 } from './task.ts';
 
 /** This annotation distinguishes a `keep` policy that the action added from one that the user set. */
@@ -39,19 +39,19 @@ export const readLiveObjectsExcept = async (
     (object) => !excludedObjects.some((other) => isSameKubeObject(stable.namespace, object, other)),
   );
   const locate = await createObjectRefResolver(
-    { wholeRelease, namespace: stable.namespace, rolloutId, signal: createApiTimeoutSignal() },
+    { wholeRelease, namespace: stable.namespace, rolloutId, signal: createApiTimeout() },
     selectedObjects,
   );
   if (!locate.ok) return problem({ kind: 'unreachable', why: locate.problem[0]?.message ?? 'API discovery failed' });
   const refs = selectedObjects.flatMap((object) => locate.value(object) ?? []);
   const results = await mapInBatches(refs, async (ref) => ({
     ref,
-    answer: await wholeRelease.cluster.read(ref, createApiTimeoutSignal()),
+    answer: await wholeRelease.cluster.read(ref, createApiTimeout()),
   }));
   const liveObjects: LiveObject[] = [];
   for (const { ref, answer } of results) {
     if (answer.kind === 'ok') liveObjects.push({ ref, live: answer.value });
-    else if (answer.kind !== 'missing') return problem(toTaskErrorResult(ref, answer));
+    else if (answer.kind !== 'missing') return problem(toTaskError(ref, answer));
   }
   return ok(liveObjects);
 };
@@ -78,13 +78,11 @@ export const runWithTemporaryKeepPolicy = async (
   run: () => Promise<TaskResult>,
 ): Promise<TaskResult> => {
   const annotateResults = await mapInBatches(refs, (ref) =>
-    writeWithConflictRetry(context, ref, (live) => buildAddKeepPolicyRequest(ref, live)),
+    writeWithRetry(context, ref, (live) => buildAddKeepPolicyRequest(ref, live)),
   );
   let result = annotateResults.find(({ kind }) => kind !== 'done');
   if (result === undefined) result = await run();
-  await mapInBatches(refs, (ref) =>
-    writeWithConflictRetry(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)),
-  );
+  await mapInBatches(refs, (ref) => writeWithRetry(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)));
   return result;
 };
 
@@ -92,5 +90,5 @@ export const runWithTemporaryKeepPolicy = async (
 export const buildRemoveKeepPolicyTask = (context: TaskContext, ref: ObjectRef): Task => ({
   key: buildTaskKey('unkeep', ref),
   title: `remove the annotation ${HELM_RESOURCE_POLICY_ANNOTATION} from ${ref.kind} ${ref.name}`,
-  run: () => writeWithConflictRetry(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)),
+  run: () => writeWithRetry(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)),
 });

@@ -1,5 +1,6 @@
 // A hook that must not be deleted is merged with its manifest, because a Job or a person may have written to it too.
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { asRecord, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok } from '../../../base/util/units.ts';

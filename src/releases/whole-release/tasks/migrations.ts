@@ -1,24 +1,19 @@
 // Runs a migration Job or a Helm hook exactly once. A running migration is never stopped.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { findStatusCondition } from '../../../base/kube/objects/conditions.ts';
-import { withReferencesToConfigCopies } from '../../../base/kube/objects/config-names.ts';
-import { ANNOTATION_PREFIX } from '../../../base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
-import { getObjectAnnotation } from '../../../base/kube/objects/objects.ts';
-import {
-  getWorkloadPodSpec,
-  isJobKind,
-  isJobOrPod,
-  withWorkloadPodSpec,
-} from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { findStatusCondition } from '../../../base/kube/conditions.ts';
+import { withConfigCopies } from '../../../base/kube/config-names.ts';
+import { ANNOTATION_PREFIX } from '../../../base/kube/fencing-tokens.ts';
+import { getObjectAnnotation, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { getWorkloadPodSpec, isJobKind, isJobOrPod, withWorkloadPodSpec } from '../../../base/kube/workloads.ts';
 import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asRecord, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import { type Ms, ok, problem } from '../../../base/util/units.ts';
 import { buildWriteRequestAsHelmFieldManager } from '../helm/ownership.ts';
 import {
-  buildCreateObjectRequest,
+  buildCreateRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
   MIGRATION_ANNOTATION,
@@ -42,8 +37,8 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
+  toTaskError,
+  writeWithRetry,
 } from './task.ts';
 
 /**
@@ -82,11 +77,11 @@ const buildMigrationManifest = (
     ({ isHook }) => when === 'before' && (isHook || context.plan.via !== 'helm'),
   );
   if (ref.kind === 'Pod')
-    return { ...annotatedObject, spec: withReferencesToConfigCopies(asRecord(annotatedObject['spec']), copies) };
+    return { ...annotatedObject, spec: withConfigCopies(asRecord(annotatedObject['spec']), copies) };
   if (!isJobKind(ref)) return annotatedObject;
   const { ttlSecondsAfterFinished: _ttl, ...spec } = asRecord(annotatedObject['spec']);
   const job = { ...annotatedObject, spec };
-  const podSpec = withReferencesToConfigCopies(getWorkloadPodSpec(job), copies);
+  const podSpec = withConfigCopies(getWorkloadPodSpec(job), copies);
   if (origin === 'hook') return withWorkloadPodSpec(job, podSpec);
   if (toCanonicalJson(podSpec) === toCanonicalJson(getWorkloadPodSpec(job))) return job;
   return withAddedAnnotations(withWorkloadPodSpec(job, podSpec), { [READS_COPIES_ANNOTATION]: 'true' });
@@ -122,7 +117,7 @@ const buildMigrationWriteRequest = (
   live: KubeObject | null,
 ): WriteRequest | null =>
   isJobOrPod(ref)
-    ? buildCreateObjectRequest(ref, manifest)
+    ? buildCreateRequest(ref, manifest)
     : buildWriteRequestAsHelmFieldManager(ref, manifest, live, context.plan.helm?.isServerSide === true);
 
 /** An existing volume or claim is left unchanged, because nearly all of its spec is immutable. */
@@ -139,9 +134,9 @@ export const predictHookContent = async (
   if ((await findReasonToKeepHook(context, hook, live)) === null) return ok(withHookContent(live, manifest.value));
   const request = buildMigrationWriteRequest(context, hook, manifest.value, live);
   if (request === null || isVolumeOrClaim(hook.ref)) return ok(null);
-  const options = { dryRun: true, signal: createApiTimeoutSignal() };
+  const options = { dryRun: true, signal: createApiTimeout() };
   const stored = await context.wholeRelease.cluster.send({ ...request, isLenient: true }, options);
-  return stored.kind === 'ok' ? ok(stored.value) : problem(toTaskErrorResult(hook.ref, stored));
+  return stored.kind === 'ok' ? ok(stored.value) : problem(toTaskError(hook.ref, stored));
 };
 
 const buildMigrationWaitOrTimeoutResult = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
@@ -225,7 +220,7 @@ const startMigration = async (
   const manifest = manifestResult.value;
 
   if (reasonToKeep !== null)
-    return writeWithConflictRetry(
+    return writeWithRetry(
       context,
       ref,
       (live) => buildMigrationWriteRequest(context, migration, manifest, live),
@@ -242,7 +237,7 @@ const startMigration = async (
     });
     if (deleteResult.kind !== 'done') return deleteResult;
   }
-  return writeWithConflictRetry(
+  return writeWithRetry(
     context,
     ref,
     (live) =>
@@ -374,7 +369,7 @@ export const buildMigrationCleanupTask = (
       // and reports it then.
       if (deleteResult.kind === 'done' && step !== 'clean-up' && ttlSeconds === undefined) return TASK_DONE;
       if (deleteResult !== TASK_DONE || ttlSeconds === undefined) return deleteResult;
-      return writeWithConflictRetry(context, ref, buildRestoreTtlRequest);
+      return writeWithRetry(context, ref, buildRestoreTtlRequest);
     },
   };
 };

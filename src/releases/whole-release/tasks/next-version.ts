@@ -1,6 +1,7 @@
 // Works out what a release makes of one live object. Its tasks write this, and its rollback record predicts it.
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../../base/kube/objects/objects.ts';
-import { withPinnedImages } from '../../../base/kube/objects/workloads.ts';
+import type { KubeObject } from '../../../base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { withPinnedImages } from '../../../base/kube/workloads.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { simulateKubectlApply, withLastAppliedAnnotation } from '../objects/apply.ts';
 import { simulateHelmUpgrade } from '../objects/merge.ts';
@@ -9,7 +10,7 @@ import { withDataPreserved } from '../objects/retention.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { loadUndoneRelease, readUndoneWrites } from '../rollback/undone-release.ts';
 import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
-import { type TaskContext, type TaskInput, toTaskErrorResult } from './task.ts';
+import { type TaskContext, type TaskInput, toTaskError } from './task.ts';
 
 const loadEarlierVersion = async (
   context: TaskContext,
@@ -19,7 +20,7 @@ const loadEarlierVersion = async (
   const release = await loadUndoneRelease(context);
   if (!release.ok) return release;
   const writes = await readUndoneWrites(release.value, ref, live);
-  if (writes.kind !== 'ok') return problem(toTaskErrorResult(ref, writes));
+  if (writes.kind !== 'ok') return problem(toTaskError(ref, writes));
   const restored = restoreReplacedObject(writes.value, live);
   return ok(restored && withDataPreserved(restored, live));
 };

@@ -1,36 +1,22 @@
 // Tasks that apply, restart or prune one object of the release.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { RELEASE_RECORD_ANNOTATION } from '../../../base/kube/objects/last-release.ts';
-import {
-  createListRef,
-  type KubeObject,
-  type ObjectRef,
-  toCacheKey,
-  type WriteRequest,
-} from '../../../base/kube/objects/objects.ts';
-import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/objects/restarts.ts';
-import {
-  getWorkloadPodTemplate,
-  withPodTemplateAnnotation,
-  withWorkloadImages,
-} from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { RELEASE_RECORD_ANNOTATION } from '../../../base/kube/last-release.ts';
+import { type KubeObject, type WriteRequest, withSpecFields } from '../../../base/kube/objects.ts';
+import { createListRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
+import { CONFIG_VERSION_ANNOTATION } from '../../../base/kube/restarts.ts';
+import { getWorkloadPodTemplate, withPodTemplateAnnotation, withWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { ObjectChange, ReleaseRecord } from '../../../base/model/whole-release.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import {
-  buildCreateObjectRequest,
-  buildMergePatchRequest,
-  withAddedAnnotations,
-  withSpecFields,
-} from '../objects/apply.ts';
+import { buildCreateRequest, buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
 import { holdsDataOfOthers } from '../objects/retention.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { isObjectPrunable } from '../plan/prune.ts';
 import { listCreatedRefs, loadUndoneRelease } from '../rollback/undone-release.ts';
 import { deleteObjectIfSafe } from './delete.ts';
 import { loadNextVersion } from './next-version.ts';
-import { describeMissingChartOrManifests, loadChartOrManifestsMatchingPlan } from './release-files.ts';
+import { describeMissingFiles, loadChartOrManifestsMatchingPlan } from './release-files.ts';
 import {
   buildTaskKey,
   createTaskFailure,
@@ -38,8 +24,8 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
+  toTaskError,
+  writeWithRetry,
 } from './task.ts';
 
 const serializeFirstReleaseRecord = ({ plan: { via, digest } }: TaskContext): string =>
@@ -53,14 +39,14 @@ const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
   const { cluster, spec } = context.wholeRelease;
   const selector = spec?.prune ?? null;
   if (selector === null || (await loadChartOrManifestsMatchingPlan(context)) === null)
-    return createTaskFailure('release-incomplete', describeMissingChartOrManifests(context));
+    return createTaskFailure('release-incomplete', describeMissingFiles(context));
   // The object's labels may have changed since planning, so the API server evaluates the `prune` selector again. The
   // object is deleted only if it still has the labels that this query returned.
   const listResult = await cluster.list(
     { ...createListRef(ref, ref.namespace, selector), fieldSelector: `metadata.name=${ref.name}` },
-    createApiTimeoutSignal(),
+    createApiTimeout(),
   );
-  if (listResult.kind !== 'ok') return toTaskErrorResult(ref, listResult);
+  if (listResult.kind !== 'ok') return toTaskError(ref, listResult);
   const match = listResult.value.find(({ metadata }) => metadata.name === ref.name);
   const isStillPrunable = (live: KubeObject): boolean =>
     live.metadata.uid === match?.metadata.uid &&
@@ -111,11 +97,11 @@ const applyPlannedChange = (context: TaskContext, change: ObjectChange): Promise
     if (!next.ok) return next.problem;
     if (next.value === null) return null;
     if (live !== null) return buildMergePatchRequest(ref, live, next.value);
-    if (ref.kind !== stable.kind || ref.name !== stable.name) return buildCreateObjectRequest(ref, next.value);
+    if (ref.kind !== stable.kind || ref.name !== stable.name) return buildCreateRequest(ref, next.value);
     const record = { [RELEASE_RECORD_ANNOTATION]: serializeFirstReleaseRecord(context) };
-    return buildCreateObjectRequest(ref, withAddedAnnotations(next.value, record));
+    return buildCreateRequest(ref, withAddedAnnotations(next.value, record));
   };
-  return writeWithConflictRetry(context, ref, buildRequest, `${LOG_VERB_BY_ACTION[action]} ${formatObjectName(ref)}`);
+  return writeWithRetry(context, ref, buildRequest, `${LOG_VERB_BY_ACTION[action]} ${formatObjectName(ref)}`);
 };
 
 export const buildApplyChangeTask = (context: TaskContext, change: ObjectChange): Task => ({

@@ -1,14 +1,11 @@
 // The task that waits for a workload of the release to become ready.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { describeWhyPodIsPending } from '../../../base/kube/objects/job-outcome.ts';
-import { createListRef, type KubeObject, type ObjectRef, POD } from '../../../base/kube/objects/objects.ts';
-import { findPermanentStartFailure } from '../../../base/kube/objects/pod-start.ts';
-import {
-  formatPodLabelSelector,
-  getWorkloadReadiness,
-  listWorkloadImages,
-} from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { describeWhyPodIsPending } from '../../../base/kube/job-outcome.ts';
+import { type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
+import { createListRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { formatPodLabelSelector, getWorkloadReadiness, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -37,7 +34,7 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     const limitMs = context.readyMs * Math.max(1, replicas);
     const podList = await context.wholeRelease.cluster.list(
       createListRef(POD, ref.namespace, formatPodLabelSelector(live)),
-      createApiTimeoutSignal(),
+      createApiTimeout(),
     );
     const images = JSON.stringify(listWorkloadImages(live));
     const runsCurrentImages = (pod: KubeObject): boolean =>

@@ -1,10 +1,11 @@
 // Takes back what a release wrote before its verdict, once it is rejected. Whatever must stay is reported.
 
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import { isSameImage } from '../../../base/kube/objects/image-name.ts';
-import { getObjectAnnotation, type KubeObject, type ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { hashTemplateIgnoringRestarts } from '../../../base/kube/objects/pod-template.ts';
-import { getWorkloadPodTemplate, listWorkloadImages } from '../../../base/kube/objects/workloads.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import { isSameImage } from '../../../base/kube/image-name.ts';
+import { getObjectAnnotation, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { hashWithoutRestarts } from '../../../base/kube/pod-template.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { getWorkloadPodTemplate, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
@@ -12,11 +13,10 @@ import { ok, problem } from '../../../base/util/units.ts';
 import { readStoredHelmRevision } from '../helm/storage.ts';
 import { ADDED_ENTRIES_ANNOTATION, withoutAddedEntries } from '../objects/additions.ts';
 import {
-  buildCreateObjectRequest,
+  buildCreateRequest,
   buildMergePatchRequest,
   CREATED_BY_ANNOTATION,
   readCreatingRolloutId,
-  readLastAppliedConfig,
 } from '../objects/apply.ts';
 import { holdsDataOfOthers, withDataPreserved } from '../objects/retention.ts';
 import { formatObjectName } from '../plan/compare.ts';
@@ -36,8 +36,8 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  toTaskErrorResult,
-  writeWithConflictRetry,
+  toTaskError,
+  writeWithRetry,
 } from './task.ts';
 
 const MAY_BE_NEEDED = 'Stable was deployed by other means during the rollout, and may need that';
@@ -52,7 +52,7 @@ const wasDeployedFromFiles = async (
     return toCanonicalJson(listWorkloadImages(applied)) === toCanonicalJson(listWorkloadImages(live));
   }
   const next = { namespace: stable.namespace, release: plan.helm.release, revision: plan.helm.revision + 1 };
-  return (await readStoredHelmRevision(wholeRelease.cluster, next, createApiTimeoutSignal())).kind !== 'missing';
+  return (await readStoredHelmRevision(wholeRelease.cluster, next, createApiTimeout())).kind !== 'missing';
 };
 
 const runsRejectedImages = ({ target }: Plan, live: KubeObject): boolean =>
@@ -64,8 +64,7 @@ const mayStableNeedRelease = async (context: TaskContext): Promise<TaskInput<boo
     const stable = await readLiveObject(context, { ...context.stable, name: member.target.deployment });
     if (!stable.ok) return stable;
     const live = stable.value;
-    if (live === null || hashTemplateIgnoringRestarts(getWorkloadPodTemplate(live)) === member.stableTemplateHash)
-      continue;
+    if (live === null || hashWithoutRestarts(getWorkloadPodTemplate(live)) === member.stableTemplateHash) continue;
     if (runsRejectedImages(member, live) || (await wasDeployedFromFiles(context, live))) return ok(true);
   }
   return ok(false);
@@ -79,7 +78,7 @@ const reportStillChanged = (ref: ObjectRef, why: string): TaskResult => ({
 const removeAddedEntries = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
   const mayBeNeeded = await mayStableNeedRelease(context);
   if (!mayBeNeeded.ok) return mayBeNeeded.problem;
-  return writeWithConflictRetry(context, ref, async (live) => {
+  return writeWithRetry(context, ref, async (live) => {
     if (live === null || getObjectAnnotation(live, ADDED_ENTRIES_ANNOTATION) === undefined) return null;
     const isCrd = live.kind === 'CustomResourceDefinition';
     if (!mayBeNeeded.value && !isCrd) return buildMergePatchRequest(ref, live, withoutAddedEntries(live));
@@ -94,7 +93,7 @@ const readReplacedHooks = async (context: TaskContext): Promise<TaskInput<readon
   const ref = buildRollbackRecordRef(context.stable, context.rolloutId);
   const saved = await readOpenRollbackRecord(context.wholeRelease, ref, ['prepare']);
   if (saved.kind === 'ok') return ok(saved.value);
-  return saved.kind === 'missing' ? ok([]) : problem(toTaskErrorResult(ref, saved));
+  return saved.kind === 'missing' ? ok([]) : problem(toTaskError(ref, saved));
 };
 
 const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
@@ -106,7 +105,7 @@ const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
   if (!mayBeNeeded.ok) return mayBeNeeded.problem;
 
   const restore = (): Promise<TaskResult> =>
-    writeWithConflictRetry(
+    writeWithRetry(
       context,
       ref,
       async (live) => {
@@ -115,7 +114,7 @@ const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
           live === null ? entries.map((entry) => ({ ...entry, after: null })) : entries,
           live,
         );
-        if (live === null || restored === null) return restored && buildCreateObjectRequest(ref, restored);
+        if (live === null || restored === null) return restored && buildCreateRequest(ref, restored);
         if (getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== context.rolloutId) return null;
         if (entries.length === 0) return reportStillChanged(ref, 'Its earlier content was not recorded');
         if (mayBeNeeded.value) return reportStillChanged(ref, MAY_BE_NEEDED);

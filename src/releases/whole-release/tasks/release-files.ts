@@ -1,15 +1,16 @@
 // Loads the chart or manifests for the tasks of a release. The saved state has only object names, so the content comes
 // from this workflow job's own inputs. Those must match the inputs that the rollout was planned with.
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { truncateNameWithHash } from '../../../base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/objects/managed.ts';
-import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../../base/kube/objects/objects.ts';
+import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
+import { type KubeObject, SECRET } from '../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import type { ReplacedObject } from '../../../base/model/rollback-record.ts';
 import { type GeneratedDocument, generatedDocumentsSchema } from '../../../base/model/whole-release.ts';
 import { asRecord, asString, parseJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
-import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
+import { buildCreateRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
 import { generateObjectName, withNameAndNamespace } from '../plan/compare.ts';
 import { restoreRevisionHooks } from '../rollback/helm-hooks.ts';
 import { correctRevisionObjects } from '../rollback/helm-revision.ts';
@@ -29,14 +30,14 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  writeWithConflictRetry,
+  writeWithRetry,
 } from './task.ts';
 
 type ReleaseContext = Pick<TaskContext, 'wholeRelease' | 'plan' | 'stable'>;
 
 const MAX_GENERATED_BYTES = 64 * 1024 * 1024;
 
-export const describeMissingChartOrManifests = ({ plan }: Pick<TaskContext, 'plan'>): string =>
+export const describeMissingFiles = ({ plan }: Pick<TaskContext, 'plan'>): string =>
   `This job does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the job that started the rollout`;
 
 /**
@@ -93,12 +94,12 @@ export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
   const { wholeRelease, stable, rolloutId } = context;
   const ref = buildGeneratedValuesSecretRef(context);
   const createGeneratedValuesSecret = (): Promise<TaskResult> =>
-    writeWithConflictRetry(context, ref, async (live) => {
+    writeWithRetry(context, ref, async (live) => {
       if (live !== null) return null;
       const helm = findHelmClientForPlannedRelease(context);
       let source = await loadChartOrManifestsMatchingPlan(context);
       if (source === null || helm === null)
-        return createTaskFailure('release-incomplete', describeMissingChartOrManifests(context));
+        return createTaskFailure('release-incomplete', describeMissingFiles(context));
       if (source.chart?.generated.length === 0) {
         const renderResult = await wholeRelease.renderForPlan(helm, stable.namespace, false);
         if (renderResult.ok) source = renderResult.value;
@@ -110,7 +111,7 @@ export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
         labels: { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE },
         annotations: { [CREATED_BY_ANNOTATION]: rolloutId },
       };
-      return buildCreateObjectRequest(ref, { apiVersion: 'v1', kind: 'Secret', metadata, data: { documents } });
+      return buildCreateRequest(ref, { apiVersion: 'v1', kind: 'Secret', metadata, data: { documents } });
     });
   return { key: 'save-generated', run: createGeneratedValuesSecret };
 };
@@ -118,8 +119,7 @@ export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
 /** Loads the planned chart or manifests, with the values that the chart generated when the rollout started. */
 export const loadReleaseSource = async (context: TaskContext): Promise<TaskInput<ReleaseSource>> => {
   let source = await loadChartOrManifestsMatchingPlan(context);
-  if (source === null)
-    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+  if (source === null) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
 
   if (shouldSaveGeneratedValues(context)) {
     const ref = buildGeneratedValuesSecretRef(context);
@@ -174,8 +174,7 @@ const loadCorrectedRevision = async (
     helm,
     plan.helm?.installedRevision ?? plan.helm?.revision ?? revision,
   );
-  if (!target.ok || !current.ok)
-    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+  if (!target.ok || !current.ok) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
   const release = await loadUndoneRelease(context);
   if (!release.ok) return release;
   const { entries } = release.value;
@@ -199,7 +198,7 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
   }
   const helm = findHelmClientForPlannedRelease(context);
   if (helm !== null) return loadCorrectedRevision(context, helm, rollbackRevision);
-  return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+  return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
 };
 
 /** Loads the objects of the Helm revision that ran at planning. The list is empty if there is none. */
@@ -221,8 +220,7 @@ export const loadReleaseObject = async (context: TaskContext, ref: ObjectRef): P
     (object) => object.metadata.name || generateObjectName(object, objects.value, context.rolloutId) === ref.name,
   );
   const object = findObjectByRef(candidates, ref, context.stable.namespace);
-  if (object === undefined)
-    return problem(createTaskFailure('release-incomplete', describeMissingChartOrManifests(context)));
+  if (object === undefined) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
   return ok(withNameAndNamespace(object, ref));
 };
 

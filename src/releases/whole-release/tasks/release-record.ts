@@ -5,8 +5,8 @@ import {
   LAST_RELEASE_ANNOTATION,
   parseLastReleaseAnnotation,
   RELEASE_RECORD_ANNOTATION,
-} from '../../../base/kube/objects/last-release.ts';
-import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects/objects.ts';
+} from '../../../base/kube/last-release.ts';
+import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects.ts';
 import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
 import {
   isRollbackPlan,
@@ -33,7 +33,7 @@ import {
   type TaskContext,
   type TaskInput,
   type TaskResult,
-  writeWithConflictRetry,
+  writeWithRetry,
 } from './task.ts';
 
 /**
@@ -108,7 +108,9 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
   // to.
   const listedChanges = via === 'helm' || isFirst ? [] : [...earlierChanges, ...addedChanges];
   return {
-    ...{ via, digest, ...describeStable(context, live) },
+    via,
+    digest,
+    ...describeStable(context, live),
     changes: listedChanges.slice(0, MAX_ANNOTATED_CHANGES).map(toReleaseRecordEntry),
     migrations: migrations
       .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
@@ -186,7 +188,7 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
   if (!holders.ok) return holders.problem;
   for (const name of names.toReversed()) {
     const ref = { ...stable, name };
-    const result = await writeWithConflictRetry(context, ref, (live) => {
+    const result = await writeWithRetry(context, ref, (live) => {
       // A job that repeats this task would take the completed record for that of an earlier release.
       const record = parseReleaseRecord(live);
       if (

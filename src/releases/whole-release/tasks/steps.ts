@@ -1,8 +1,8 @@
 // Lists, in order, the tasks for each phase (prepare, promote, revert, finish and clean-up) of a release with the
 // `helm`, `apply`, `followers` or `migrations` input.
-import { isSameConfigMapOrSecret } from '../../../base/kube/objects/config-names.ts';
-import type { ObjectRef } from '../../../base/kube/objects/objects.ts';
-import { isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/objects/workloads.ts';
+import { isSameConfigMapOrSecret } from '../../../base/kube/config-names.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
+import { isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
 import {
   type ConfigCopy,

@@ -1,7 +1,8 @@
 // Defines the tasks, such as running a migration or `helm upgrade`, that make up a release of a chart or manifests. A
 // task reads before it writes, so any run can safely repeat it.
-import { createApiTimeoutSignal } from '../../../base/calls/retry.ts';
-import type { KubeObject, ObjectRef, WriteRequest } from '../../../base/kube/objects/objects.ts';
+import { createApiTimeout } from '../../../base/calls/retry.ts';
+import type { KubeObject, WriteRequest } from '../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import type { RunAttempt } from '../../../base/model/run-order.ts';
@@ -59,7 +60,7 @@ export const createTaskFailure = (code: ReasonCode, text: string): Extract<TaskR
 export const buildTaskKey = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;
 
-export const toTaskErrorResult = (ref: ObjectRef, error: CallProblem): TaskResult => {
+export const toTaskError = (ref: ObjectRef, error: CallProblem): TaskResult => {
   const text = `${formatObjectName(ref)}: ${error.message}`;
   if (error.kind === 'forbidden') return createTaskFailure('forbidden', text);
   return error.kind === 'invalid' ? createTaskFailure('refused-by-cluster', text) : { kind: 'unreachable', why: text };
@@ -70,10 +71,10 @@ export type TaskInput<Value> = Result<Value, TaskResult>;
 
 /** Reads an object from the cluster. The value is null if the object does not exist. */
 export const readLiveObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskInput<KubeObject | null>> => {
-  const result = await context.wholeRelease.cluster.read(ref, createApiTimeoutSignal());
+  const result = await context.wholeRelease.cluster.read(ref, createApiTimeout());
   if (result.kind === 'ok') return ok(result.value);
   if (result.kind === 'missing') return ok(null);
-  return problem(toTaskErrorResult(ref, result));
+  return problem(toTaskError(ref, result));
 };
 
 const MAX_CONFLICT_RETRIES = 5;
@@ -86,7 +87,7 @@ const isTaskResult = (decision: WriteRequest | TaskResult): decision is TaskResu
  * Reads an object, sends the request that `buildRequest` derives from it, and logs `logLine`. A conflict is retried
  * with a fresh read. If no write is needed, `buildRequest` returns null, or a task result with which the task ends.
  */
-export const writeWithConflictRetry = async (
+export const writeWithRetry = async (
   context: TaskContext,
   ref: ObjectRef,
   buildRequest: (live: KubeObject | null) => WriteDecision | Promise<WriteDecision>,
@@ -102,16 +103,13 @@ export const writeWithConflictRetry = async (
     // The requests of a Helm release tolerate unknown fields, because planning has already validated the objects as
     // strictly as Helm does.
     const request = context.plan.via === 'helm' ? { ...decision, isLenient: true as const } : decision;
-    const result = await context.wholeRelease.cluster.send(request, {
-      dryRun: false,
-      signal: createApiTimeoutSignal(),
-    });
+    const result = await context.wholeRelease.cluster.send(request, { dryRun: false, signal: createApiTimeout() });
     if (result.kind === 'ok') {
       if (logLine !== null) context.log(logLine);
       return TASK_DONE;
     }
     if (result.kind === 'missing' && request.verb === 'delete') return TASK_DONE;
-    if (result.kind !== 'conflict' || conflictCount >= MAX_CONFLICT_RETRIES) return toTaskErrorResult(ref, result);
+    if (result.kind !== 'conflict' || conflictCount >= MAX_CONFLICT_RETRIES) return toTaskError(ref, result);
   }
 };
 

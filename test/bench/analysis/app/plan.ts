@@ -4,10 +4,11 @@
 import { PRESETS } from '../../../../src/adapters/providers/presets/index.ts';
 import { createProviderFromQueryRunner } from '../../../../src/adapters/providers/prometheus/index.ts';
 import type { RunQuery } from '../../../../src/adapters/providers/prometheus/response.ts';
-import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache, POD } from '../../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../../src/base/kube/refs.ts';
 import { DEFAULT_WEIGHTS } from '../../../../src/base/model/default-weights.ts';
+import type { VersionStatus } from '../../../../src/base/model/observation.ts';
 import type { Plan } from '../../../../src/base/model/plan.ts';
-import type { VersionStatus } from '../../../../src/base/model/rollout.ts';
 import type { Spec } from '../../../../src/base/model/spec.ts';
 import { buildStickyCookie } from '../../../../src/base/model/sticky.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
@@ -21,7 +22,7 @@ import type { Scenario } from '../../../sandbox/app/scenario.ts';
 import { evaluatePromql } from '../../../sandbox/prometheus/promql.ts';
 import type { SeriesStore } from '../../../sandbox/prometheus/samples.ts';
 
-export const BENCH_EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
+export const BENCH_EMPTY_CACHE: ObjectCache = new ObjectCache({ objects: new Map(), lists: new Map() });
 export const BENCH_SIGNAL = new AbortController().signal;
 const MINUTE = 60_000;
 

@@ -2,10 +2,11 @@
 // is fast enough for the thousands of releases needed to measure a false positive rate. `bench:releases` runs whole
 // releases.
 
+import type { Observation } from '../../../../src/base/model/observation.ts';
 import type { Reason } from '../../../../src/base/model/reason.ts';
-import type { Observation, Rollout } from '../../../../src/base/model/rollout.ts';
+import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { getStickyRound } from '../../../../src/base/model/sticky-round.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
 import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
@@ -107,7 +108,7 @@ type SimulatedCluster = ReturnType<typeof createSimulatedCluster>;
 const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observation => ({
   ...{
     at: cluster.state.now,
-    desiredTraffic: buildTrafficSplitFromWeight(0),
+    desiredTraffic: toTrafficSplit(0),
     traffic: null,
     trafficProblem: null,
     changedBy: null,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { listKubeconfigCredentials } from '../../../../src/base/kube/kubeconfig/credentials.ts';
-import { readUserToken } from '../../../../src/base/kube/kubeconfig/user.ts';
+import { listKubeconfigCredentials } from '../../../../src/base/kubeconfig/credentials.ts';
+import { readUserToken } from '../../../../src/base/kubeconfig/user.ts';
 
 test.each(['Bearer t0k3n-s3cr3t', ' bearer  t0k3n-s3cr3t\n'])(
   'strips the Bearer prefix from the kubeconfig token %j, and masks the token',

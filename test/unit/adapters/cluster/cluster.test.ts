@@ -1,14 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  POD,
-  type WriteRequest,
-} from '../../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT, POD, type WriteRequest } from '../../../../src/base/kube/objects.ts';
+import { createListRef, createObjectRef } from '../../../../src/base/kube/refs.ts';
 import { startTestHttpServer } from '../../../isolated/http/server.ts';
-import { buildTestKubeconfig, createTestClusterClient } from '../../base/kube/kubeconfig/fixtures.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../../base/kubeconfig/fixtures.ts';
 
 type RequestHandler = (request: IncomingMessage & { readonly text: string }, response: ServerResponse) => void;
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { withGuardedDeletes } from '../../../../src/adapters/cluster/deletes.ts';
-import { createObjectRef, SECRET, type WriteRequest } from '../../../../src/base/kube/objects/objects.ts';
+import { SECRET, type WriteRequest } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { Cluster } from '../../../../src/base/ports/cluster.ts';
 
 test.each([

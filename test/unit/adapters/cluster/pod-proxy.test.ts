@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { startTestHttpServer } from '../../../isolated/http/server.ts';
-import { buildTestKubeconfig, createTestClusterClient } from '../../base/kube/kubeconfig/fixtures.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../../base/kubeconfig/fixtures.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {

@@ -9,7 +9,7 @@ import { slackBotTarget } from '../../../../src/adapters/notifiers/slack.ts';
 import { teamsTarget } from '../../../../src/adapters/notifiers/teams.ts';
 import { toPlainTextLine } from '../../../../src/base/model/notification.ts';
 import { buildReportHeadline } from '../../../../src/report/headline.ts';
-import { inlineTextToPlain } from '../../../../src/report/inline.ts';
+import { toPlainText } from '../../../../src/report/inline.ts';
 import { createTextSpan } from '../../../../src/report/notification/blocks.ts';
 import { buildReleaseNotification } from '../../../../src/report/notification/notification.ts';
 import { buildHostileTextFixture } from '../../../fakes/report-fixtures.ts';
@@ -30,9 +30,7 @@ describe('a notification', () => {
     for (const fixture of NOTIFIED_FIXTURES) {
       const message = buildFixtureNotification(fixture);
 
-      expect(toPlainTextLine(message.headline)).toBe(
-        inlineTextToPlain(buildReportHeadline(fixture.situation, fixture.now)),
-      );
+      expect(toPlainTextLine(message.headline)).toBe(toPlainText(buildReportHeadline(fixture.situation, fixture.now)));
       expect(JSON.stringify(message.blocks)).not.toMatch(
         /\*\*|&#\d|&nbsp|<\/?(?:sub|details|code|br)|\]\(http|Analysis details/,
       );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listWebAndExternalMetricPermissions } from '../../../../src/adapters/providers/web/index.ts';
+import { listEndpointPermissions } from '../../../../src/adapters/providers/web/index.ts';
 import { parseConfigToSpec } from '../../../../src/config/read.ts';
 import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from '../../config/fixtures.ts';
 
@@ -16,9 +16,6 @@ test.each([
   if (result.kind !== 'release') throw new Error(JSON.stringify(result));
 
   expect(
-    listWebAndExternalMetricPermissions(result.spec, 'shop').map((permission) => [
-      permission.resource,
-      permission.name,
-    ]),
+    listEndpointPermissions(result.spec, 'shop').map((permission) => [permission.resource, permission.name]),
   ).toEqual([['services/proxy', name]]);
 });

@@ -1,5 +1,7 @@
-import type { KubeObject, ListRef } from '../../../../src/base/kube/objects/objects.ts';
-import { createListRef, POD } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { POD } from '../../../../src/base/kube/objects.ts';
+import type { ListRef } from '../../../../src/base/kube/refs.ts';
+import { createListRef } from '../../../../src/base/kube/refs.ts';
 import type { BoundQuery } from '../../../../src/base/model/sample.ts';
 import type { CallProblem } from '../../../../src/base/ports/cluster.ts';
 import type { Http, HttpResult } from '../../../../src/base/ports/http.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { traefikPreset } from '../../../../src/adapters/providers/presets/traefik.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { bindPlaceholders } from '../../../../src/base/model/placeholders.ts';
 import { buildRouterTarget } from '../routers/routes.ts';
 

@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../../conformance/world.ts';
 import { buildIngressPath, buildIngressWithRules, withIngressAnnotations } from './ingresses.ts';
 import { toSnapshotEntry } from './weighted-backends.ts';

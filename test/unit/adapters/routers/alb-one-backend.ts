@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import type { SecondBackendEffects } from '../../../conformance/router-one-backend.ts';
 import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../../conformance/world.ts';

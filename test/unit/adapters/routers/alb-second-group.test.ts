@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, getSnapshotObject, withUpdatedObject } from '../../../conformance/world.ts';
 import {
@@ -16,7 +17,7 @@ import { buildIngressPath, buildIngressRef, buildIngressWithRules, withIngressAn
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildIngressRef()], { router: 'alb' });
-const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = createRouterDriver({ router: albRouter, target, written: [buildIngressRef()] } as never, guard);
 const readActionText = (snapshot: ClusterSnapshot): string | undefined =>
   getSnapshotObject(snapshot, buildIngressRef()).metadata.annotations?.[ALB_ACTION_ANNOTATION];
@@ -220,9 +221,7 @@ describe('ALB settings that apply only while an action has one target group', ()
       ...buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION), {}, buildAuthAnnotations()),
     ]).set(toCacheKey(buildIngressRef()), getSnapshotObject(world, buildIngressRef()));
 
-    expect(
-      albRouter.planTraffic(driver.read(changed), target, buildTrafficSplitFromWeight(0), guard, original),
-    ).toMatchObject({
+    expect(albRouter.planTraffic(driver.read(changed), target, toTrafficSplit(0), guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringMatching(/Ingress shop\/checkout: a second target group would change the authentication/),
     });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';
 import type { RouterFixture } from '../../../conformance/router-fixture.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
   type ClusterSnapshot,
@@ -26,7 +26,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildIngressRef()], { router: 'alb' });
-const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = createRouterDriver({ router: albRouter, target, written: [buildIngressRef()] } as never, guard);
 
 const readActionText = (snapshot: ClusterSnapshot): string | undefined =>

@@ -2,9 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
 import { skipperRouter } from '../../../../src/adapters/routers/skipper/skipper.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/base/ports/traffic-router.ts';
 import type { Json } from '../../../../src/base/util/units.ts';
 import { createClusterSnapshot, readSnapshotIntoCache } from '../../../conformance/world.ts';
@@ -13,7 +14,7 @@ import { buildRouterTarget } from './routes.ts';
 
 // Tests the routers that keep weights in an annotation, whose text the API server does not validate.
 
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const FENCING_TOKENS = { [guard.holder.key]: guard.holder.value, [guard.rollbackPatch.key]: guard.rollbackPatch.value };
 const target = buildRouterTarget([buildIngressRef()]);
 
@@ -52,14 +53,12 @@ const runRouterMethods = (router: TrafficRouter, object: KubeObject, saved?: Jso
     router.check(cache, target, original),
     router.selectRoutes([object], { namespace: 'shop', name: 'checkout' }),
     router.readTraffic(cache, target, original),
-    [0, 500, 10_000].map((weight) =>
-      router.planTraffic(cache, target, buildTrafficSplitFromWeight(weight), guard, original),
-    ),
+    [0, 500, 10_000].map((weight) => router.planTraffic(cache, target, toTrafficSplit(weight), guard, original)),
     router.planRollback(cache, target, guard, original),
     router.planDeferredRollback(cache, target, guard),
     router.restore(cache, target, original, guard),
     router.listUnreadableRoutes?.(cache, target),
-    router.verify(cache, target, buildTrafficSplitFromWeight(500), original),
+    router.verify(cache, target, toTrafficSplit(500), original),
     router.listWrittenFields(cache, target),
   ]);
 };
@@ -79,8 +78,7 @@ describe('malformed weight annotations of ALB and Skipper', () => {
 
       expect(router.check(cache, target)).toMatchObject([{ severity: 'error', code: 'route-unsupported' }]);
       expect(
-        router.planTraffic(cache, target, buildTrafficSplitFromWeight(500), guard, router.recordOriginal(cache, target))
-          .ok,
+        router.planTraffic(cache, target, toTrafficSplit(500), guard, router.recordOriginal(cache, target)).ok,
       ).toBe(false);
       expect(router.planRollback(cache, target, guard, {})).toEqual([]);
     }

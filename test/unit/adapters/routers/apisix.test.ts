@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { apisixRouter } from '../../../../src/adapters/routers/apisix/apisix.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';
@@ -16,7 +17,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'apisix' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: apisixRouter, target, written: [ref] }, guard);
 const buildUpstreamRef = (name: string): ObjectRef => ({
   ...ref,
@@ -43,7 +44,7 @@ describe("weight verification by the ApisixRoute's status", () => {
     apisixRouter.verify(
       driver.read(mapSnapshotObjects(shifted, (object) => ({ ...object, status: { conditions } }))),
       target,
-      buildTrafficSplitFromWeight(1000),
+      toTrafficSplit(1000),
       original,
     );
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { appMeshRouter } from '../../../../src/adapters/routers/appmesh.ts';
-import { createObjectRef, type KubeObject, type ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';
 import type { RouterFixture } from '../../../conformance/router-fixture.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { appMeshRouter } from '../../../../src/adapters/routers/appmesh.ts';
-import { createObjectRef, type KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { createClusterSnapshot, readSnapshotIntoCache } from '../../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';
@@ -69,7 +70,10 @@ describe('App Mesh', () => {
         buildPlacedNode('checkout-canary', canary),
       ]);
       const cache = buildCache([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
-      const findings = appMeshRouter.check({ ...cache, objects: new Map([...cache.objects, ...nodes]) }, target);
+      const findings = appMeshRouter.check(
+        new ObjectCache({ ...cache, objects: new Map([...cache.objects, ...nodes]) }),
+        target,
+      );
       return findings.filter(({ code }) => code === 'policy-mismatch').map(formatRouteFindingLine);
     };
 

@@ -1,8 +1,8 @@
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import {
   applyRequestsOrThrow,
   type ClusterSnapshot,
@@ -24,7 +24,7 @@ import {
 
 export const checkoutRouteRef = buildHttpRouteRef();
 export const gatewayTarget = buildRouterTarget([checkoutRouteRef]);
-export const gatewayGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+export const gatewayGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 export const withRouteFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot =>
   mapGatewayRoutes(snapshot, (route) => ({
     ...route,
@@ -47,7 +47,7 @@ export const planGatewayWeight = (
   gatewayApiRouter.planTraffic(
     readGatewayCache(snapshot),
     gatewayTarget,
-    buildTrafficSplitFromWeight(weight),
+    toTrafficSplit(weight),
     gatewayGuard,
     original,
   );

@@ -1,4 +1,5 @@
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import type { ClusterSnapshot } from '../../../conformance/world.ts';
 import { buildObjectForRef, createSnapshotBuilder } from './weighted-backends.ts';

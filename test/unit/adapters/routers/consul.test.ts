@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { consulRouter } from '../../../../src/adapters/routers/consul.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { readSnapshotIntoCache } from '../../../conformance/world.ts';
 import {
@@ -67,7 +67,7 @@ describe("weight verification by Consul's Synced condition", () => {
     return consulRouter.verify(
       readSnapshotIntoCache(snapshot, consulRouter.listReads(target)),
       target,
-      buildTrafficSplitFromWeight(0),
+      toTrafficSplit(0),
     );
   };
 

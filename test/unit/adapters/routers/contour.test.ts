@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { contourRouter } from '../../../../src/adapters/routers/contour.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver } from '../../../conformance/router-fixture.ts';
 import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject } from '../../../conformance/world.ts';
@@ -17,7 +18,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'contour' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: contourRouter, target, written: [ref] }, guard);
 
 const buildSnapshot = (spec: object): ClusterSnapshot =>
@@ -119,7 +120,7 @@ describe("weight verification by the HTTPProxy's status", () => {
   const { world, original } = driver.start(buildSnapshot({ routes: [{ services: [buildServiceEntry('checkout')] }] }));
   const shifted = driver.set(world, 1000, original);
   const verify = (observed: ClusterSnapshot) =>
-    contourRouter.verify(driver.read(observed), target, buildTrafficSplitFromWeight(1000), original);
+    contourRouter.verify(driver.read(observed), target, toTrafficSplit(1000), original);
   const missingServiceCondition = {
     status: 'False',
     errors: [{ reason: 'ServiceUnresolvedReference', message: 'no Service' }],

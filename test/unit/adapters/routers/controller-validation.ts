@@ -1,5 +1,5 @@
 import { Ajv } from 'ajv';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 
 // Validates objects as the real controllers and their CRD schemas do, independently of the adapter that wrote them.

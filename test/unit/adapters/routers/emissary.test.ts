@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { emissaryRouter } from '../../../../src/adapters/routers/emissary.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import type { Json } from '../../../../src/base/util/units.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
@@ -9,7 +9,7 @@ import { buildMapping, buildMappingRef, buildMappingsSnapshot } from './mappings
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildMappingRef()], { router: 'emissary' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const canaryMappingRef = buildMappingRef('checkout-canary');
 const driver = createRouterDriver(
   { router: emissaryRouter, target, written: [canaryMappingRef], kept: target.routes } as never,

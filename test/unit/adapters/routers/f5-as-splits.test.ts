@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { f5Router } from '../../../../src/adapters/routers/f5/f5.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { getSnapshotObject } from '../../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';
@@ -16,7 +16,7 @@ import {
 import { withSpecFields } from './weighted-backends.ts';
 
 const target = buildRouterTarget([VIRTUAL_SERVER_REF], { router: 'f5' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: f5Router, target, written: [VIRTUAL_SERVER_REF] }, guard);
 const singleActionRoutes = [{ path: '/', action: buildPassAction('main') }];
 

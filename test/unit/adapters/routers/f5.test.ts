@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { f5Router } from '../../../../src/adapters/routers/f5/f5.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { asArray } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
@@ -29,7 +29,7 @@ import {
 import { mapSnapshotObjects, withSpecFields } from './weighted-backends.ts';
 
 const target = buildRouterTarget([VIRTUAL_SERVER_REF], { router: 'f5' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: f5Router, target, written: [VIRTUAL_SERVER_REF] }, guard);
 const singleActionRoutes = [{ path: '/', action: buildPassAction('main') }];
 const getRoute = (snapshot: ClusterSnapshot, index = 0) =>
@@ -80,9 +80,7 @@ describe('a weight patch on an F5 VirtualServer', () => {
   });
 
   test('rejects a weight that is not a whole percentage', () => {
-    expect(
-      f5Router.planTraffic(driver.read(world), target, buildTrafficSplitFromWeight(250), guard, original),
-    ).toMatchObject({
+    expect(f5Router.planTraffic(driver.read(world), target, toTrafficSplit(250), guard, original)).toMatchObject({
       ok: false,
     });
   });
@@ -139,9 +137,7 @@ describe('a VirtualServer that is edited during the rollout', () => {
       ]),
     );
 
-    expect(
-      f5Router.planTraffic(driver.read(edited), target, buildTrafficSplitFromWeight(2000), guard, original),
-    ).toMatchObject({
+    expect(f5Router.planTraffic(driver.read(edited), target, toTrafficSplit(2000), guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('now has other weighted backends'),
     });
@@ -236,7 +232,7 @@ describe("weight verification by the VirtualServer's status", () => {
   const withStatus = (status: unknown): ClusterSnapshot =>
     mapSnapshotObjects(shifted, (object) => ({ ...object, status }));
   const verify = (status: unknown) =>
-    f5Router.verify(driver.read(withStatus(status)), target, buildTrafficSplitFromWeight(1000), original);
+    f5Router.verify(driver.read(withStatus(status)), target, toTrafficSplit(1000), original);
 
   test('does not take a Valid state as confirmation, because the status has no generation', () => {
     expect(verify({ state: 'Valid', reason: 'AddedOrUpdated' })).toEqual({ kind: 'reached', level: 'V0' });

@@ -5,8 +5,8 @@ import { contourRouter } from '../../../../src/adapters/routers/contour.ts';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
 import { istioRouter } from '../../../../src/adapters/routers/istio/istio.ts';
 import { traefikRouter } from '../../../../src/adapters/routers/traefik/traefik.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { createObjectRef, type ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import { createObjectRef, type ObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { TrafficRouter } from '../../../../src/base/ports/traffic-router.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { chooseCaseCount } from '../../../case-sampling.ts';
@@ -144,7 +144,7 @@ type Edit = typeof editsArbitrary extends fc.Arbitrary<(infer One)[]> ? One : ne
 describe.each(ROUTE_FORMATS)('random external edits to a $ref.kind during the rollout', (format) => {
   const { router, ref, rules, entries, match, name, absent } = format;
   const target = buildRouterTarget([ref], { router: router.name });
-  const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+  const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
   const driver = createRouterDriver({ router, target, written: [ref] }, guard);
   const buildSpec = (lists: readonly (readonly UnknownRecord[])[]): UnknownRecord => ({
     [rules]: lists.map((list, index) => ({ ...match(index), [entries]: list })),

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe } from 'vitest';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';
 import type { RouterFixture } from '../../../conformance/router-fixture.ts';

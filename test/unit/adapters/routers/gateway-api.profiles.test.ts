@@ -8,8 +8,9 @@ import {
   GENERIC_GATEWAY_PROFILE,
   getGatewayProfile,
 } from '../../../../src/adapters/routers/gateway-api/profiles.ts';
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { formatDuration } from '../../../../src/base/util/format.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
@@ -104,12 +105,7 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   const original = gatewayApiRouter.recordOriginal(readGatewayCache(start), target);
   const written = setGatewayWeight(start, 500, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
-    gatewayApiRouter.verify(
-      readGatewayCache(mapGatewayRoutes(written, edit)),
-      target,
-      buildTrafficSplitFromWeight(500),
-      original,
-    );
+    gatewayApiRouter.verify(readGatewayCache(mapGatewayRoutes(written, edit)), target, toTrafficSplit(500), original);
   const applied = Object.fromEntries(profile.appliedConditions.map((type) => [type, 'True']));
 
   test("an accepted generation reaches the verification level of the gateway's profile", () => {
@@ -165,13 +161,7 @@ describe('limits of individual Gateway API implementations', () => {
     const snapshot = withRouteFencingTokens(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2)));
     const original = gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), target);
     const plan = (weight: number) =>
-      gatewayApiRouter.planTraffic(
-        readGatewayCache(snapshot),
-        target,
-        buildTrafficSplitFromWeight(weight),
-        gatewayGuard,
-        original,
-      );
+      gatewayApiRouter.planTraffic(readGatewayCache(snapshot), target, toTrafficSplit(weight), gatewayGuard, original);
 
     expect(readWeights(setGatewayWeight(snapshot, 500, original))).toEqual([95, 5, 200]);
     expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('only whole percentages') });

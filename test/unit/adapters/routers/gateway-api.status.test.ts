@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
-import { type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
   buildClaimedRouteSnapshot,
@@ -29,7 +30,7 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
     gatewayApiRouter.verify(
       readGatewayCache(mapGatewayRoutes(written, edit)),
       gatewayTarget,
-      buildTrafficSplitFromWeight(1000),
+      toTrafficSplit(1000),
       original,
     );
   type Parent = { parentRef: object; controllerName: string; conditions: Record<string, unknown>[] };

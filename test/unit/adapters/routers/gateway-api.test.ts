@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import type { ClusterSnapshot } from '../../../conformance/world.ts';
 import { applyRequestsOrThrow, getSnapshotObject, listPatchOperations } from '../../../conformance/world.ts';
@@ -142,7 +142,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
 
     expect(getClaimedRouteBackends(shifted, 0)).toEqual([{ name: 'checkout', port: 80 }]);
     expect(getClaimedRouteBackends(shifted, 1).map(getBackendRefWeight)).toEqual([80, 20]);
-    expect(readCurrentTraffic(shifted)).toEqual({ ok: true, value: buildTrafficSplitFromWeight(2000) });
+    expect(readCurrentTraffic(shifted)).toEqual({ ok: true, value: toTrafficSplit(2000) });
     expect(gatewayApiRouter.check(readGatewayCache(shifted), gatewayTarget, original)).toEqual([
       expect.objectContaining({
         severity: 'warning',
@@ -166,7 +166,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       gatewayApiRouter.restore(readGatewayCache(edited), gatewayTarget, original, gatewayGuard),
     );
 
-    expect(readCurrentTraffic(edited)).toEqual({ ok: true, value: buildTrafficSplitFromWeight(1000) });
+    expect(readCurrentTraffic(edited)).toEqual({ ok: true, value: toTrafficSplit(1000) });
     expect(getClaimedRouteBackends(restored)).toEqual([{ name: 'checkout', port: 80 }]);
   });
 
@@ -192,7 +192,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       };
     });
 
-    expect(readCurrentTraffic(edited)).toEqual({ ok: true, value: buildTrafficSplitFromWeight(3333) });
+    expect(readCurrentTraffic(edited)).toEqual({ ok: true, value: toTrafficSplit(3333) });
   });
 
   test('names the rule that lost its canary backend, and repairs it with the next patch', () => {

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { glooRouter } from '../../../../src/adapters/routers/gloo/gloo.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
@@ -30,7 +31,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([glooRouteTableRef], { router: 'gloo' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, glooRouteTableRef);
   const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
@@ -49,13 +50,7 @@ const setWeight = (
   weight: number,
   original = glooRouter.recordOriginal(readCache(snapshot), target),
 ): ClusterSnapshot => {
-  const result = glooRouter.planTraffic(
-    readCache(snapshot),
-    target,
-    buildTrafficSplitFromWeight(weight),
-    guard,
-    original,
-  );
+  const result = glooRouter.planTraffic(readCache(snapshot), target, toTrafficSplit(weight), guard, original);
   if (!result.ok) throw new Error(result.problem);
   return applyRequestsOrThrow(snapshot, result.value);
 };
@@ -100,7 +95,7 @@ describe('a Gloo route with a single destination', () => {
   test('replaces `single` with `multi` in one patch, so the route always has a destination', () => {
     const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
 
-    const result = glooRouter.planTraffic(readCache(world), target, buildTrafficSplitFromWeight(0), guard, original);
+    const result = glooRouter.planTraffic(readCache(world), target, toTrafficSplit(0), guard, original);
 
     expect(result.ok && result.value).toHaveLength(1);
     expect(getRouteAction(setWeight(world, 0, original))).toEqual({
@@ -248,7 +243,7 @@ describe("weight verification by Gloo's status", () => {
     return glooRouter.verify(
       readCache(new Map(written).set(toCacheKey(glooRouteTableRef), object)),
       target,
-      buildTrafficSplitFromWeight(1000),
+      toTrafficSplit(1000),
       original,
     );
   };

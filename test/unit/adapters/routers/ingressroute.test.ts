@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { traefikRouter } from '../../../../src/adapters/routers/traefik/traefik.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
@@ -23,7 +23,7 @@ const ref: ObjectRef = {
 const target = buildRouterTarget([ref], { router: 'traefik' });
 const driver = createRouterDriver(
   { router: traefikRouter, target, written: [ref] },
-  createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1'),
+  createFencingGuard('shop', 'checkout', 'token-1', 'r-1'),
 );
 
 const buildSpec = (...lists: readonly (readonly unknown[])[]) => ({

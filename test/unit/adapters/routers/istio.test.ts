@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { istioRouter } from '../../../../src/adapters/routers/istio/istio.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { ObjectCache } from '../../../../src/base/kube/objects.ts';
 import type { CopiedResource, Target } from '../../../../src/base/model/target.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
   applyRequestsOrThrow,
@@ -27,7 +28,7 @@ import {
 
 const ref = buildVirtualServiceRef();
 const target = buildIstioTarget([ref]);
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
@@ -43,13 +44,7 @@ const planRequests = (
   original = recordOriginal(snapshot),
   rolloutTarget = target,
 ) => {
-  const planned = istioRouter.planTraffic(
-    readCache(snapshot),
-    rolloutTarget,
-    buildTrafficSplitFromWeight(weight),
-    guard,
-    original,
-  );
+  const planned = istioRouter.planTraffic(readCache(snapshot), rolloutTarget, toTrafficSplit(weight), guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
@@ -252,7 +247,7 @@ describe("subsets of stable's host", () => {
       snapshot = setWeight(snapshot, weight, original);
       expect(istioRouter.readTraffic(readCache(snapshot), target, original)).toEqual({
         ok: true,
-        value: buildTrafficSplitFromWeight(weight),
+        value: toTrafficSplit(weight),
       });
       expect(findV2Destination(snapshot)).toEqual(v2(0));
     }
@@ -306,7 +301,7 @@ const runCheck = (
     { ref, object: buildIstioVirtualService(ref, spec) },
     { ref: deploymentRef, object: buildDeployment(labels) },
   ]);
-  const cache = { ...readCache(snapshot), lists: new Map([['pods', pods]]) };
+  const cache = new ObjectCache({ ...readCache(snapshot), lists: new Map([['pods', pods]]) });
   return istioRouter.check(cache, target);
 };
 

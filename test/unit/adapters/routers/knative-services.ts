@@ -1,5 +1,6 @@
-import { KNATIVE_REVISION_KIND } from '../../../../src/base/kube/objects/knative.ts';
-import { createObjectRef, type KubeObject, type ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { KNATIVE_REVISION_KIND } from '../../../../src/base/kube/knative.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { buildRouterTarget } from './routes.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { knativeRouter } from '../../../../src/adapters/routers/knative.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';
 import type { RouterFixture } from '../../../conformance/router-fixture.ts';

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { knativeRouter } from '../../../../src/adapters/routers/knative.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectCache, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import { type KubeObject, ObjectCache } from '../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { applyRequestsOrThrow, createClusterSnapshot, getSnapshotObject } from '../../../conformance/world.ts';
 import {
   buildKnativeService,
@@ -19,14 +20,15 @@ import {
   withReconciledKnativeStatus,
 } from './knative-services.ts';
 
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const FENCING_TOKENS = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
 const TOKENS_AFTER_PROMOTION = { [guard.holder.key]: 'token-1' };
 
-const toCache = (object: KubeObject): ObjectCache => ({
-  objects: new Map([[toCacheKey(knativeServiceRef), object]]),
-  lists: new Map(),
-});
+const toCache = (object: KubeObject): ObjectCache =>
+  new ObjectCache({
+    objects: new Map([[toCacheKey(knativeServiceRef), object]]),
+    lists: new Map(),
+  });
 const original = { [toCacheKey(knativeServiceRef)]: [LATEST_REVISION_TARGET] };
 
 /** Runs `restore` on a Knative Service with this traffic, and returns the resulting traffic targets. */
@@ -112,7 +114,7 @@ describe('traffic of a Knative Service', () => {
 
     expect(knativeRouter.readTraffic(toCache(object), knativeTarget, original)).toEqual({
       ok: true,
-      value: buildTrafficSplitFromWeight(10_000),
+      value: toTrafficSplit(10_000),
     });
     const snapshot = applyRequestsOrThrow(
       createClusterSnapshot([{ ref: knativeServiceRef, object }]),
@@ -143,13 +145,7 @@ describe('traffic of a Knative Service', () => {
       [buildPinnedTarget(STABLE_REVISION, 50), buildPinnedTarget(CANARY_REVISION, 50)],
       { metadata: { annotations: FENCING_TOKENS } },
     );
-    const planned = knativeRouter.planTraffic(
-      toCache(object),
-      knativeTarget,
-      buildTrafficSplitFromWeight(10_000),
-      guard,
-      original,
-    );
+    const planned = knativeRouter.planTraffic(toCache(object), knativeTarget, toTrafficSplit(10_000), guard, original);
     if (!planned.ok) throw new Error(planned.problem);
 
     expect(
@@ -174,7 +170,7 @@ describe('traffic of a Knative Service', () => {
       problem: expect.stringMatching(/another revision has 10%/),
     });
     expect(
-      knativeRouter.planTraffic(toCache(object), knativeTarget, buildTrafficSplitFromWeight(500), guard, original),
+      knativeRouter.planTraffic(toCache(object), knativeTarget, toTrafficSplit(500), guard, original),
     ).toMatchObject({
       ok: false,
     });
@@ -190,7 +186,7 @@ describe('traffic of a Knative Service', () => {
       },
     );
 
-    expect(knativeRouter.verify(toCache(object), knativeTarget, buildTrafficSplitFromWeight(500), original)).toEqual({
+    expect(knativeRouter.verify(toCache(object), knativeTarget, toTrafficSplit(500), original)).toEqual({
       kind: 'pending',
       waitingFor: 'Knative to apply Service shop/checkout (IngressNotConfigured: Ingress has not yet been reconciled.)',
     });

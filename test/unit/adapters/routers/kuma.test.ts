@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { kumaRouter } from '../../../../src/adapters/routers/kuma.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
   applyRequestsOrThrow,
@@ -27,7 +28,7 @@ import { buildRouterTarget } from './routes.ts';
 
 const ref = buildKumaRouteRef();
 const target = buildRouterTarget([ref], { router: 'kuma' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
   const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
@@ -38,7 +39,7 @@ const setWeight = (snapshot: ClusterSnapshot, weight: number): ClusterSnapshot =
   const result = kumaRouter.planTraffic(
     readCache(snapshot),
     target,
-    buildTrafficSplitFromWeight(weight),
+    toTrafficSplit(weight),
     guard,
     kumaRouter.recordOriginal(readCache(snapshot), target),
   );
@@ -164,7 +165,7 @@ test("reports that a MeshTCPRoute's open connections stay on their current versi
 test('waits a settle time of 15s, because Kuma does not confirm that its proxies have a weight', () => {
   const written = setWeight(withFencingTokens(buildKumaSnapshot(stableOnlyDestinations)), 1000);
 
-  expect(kumaRouter.verify(readCache(written), target, buildTrafficSplitFromWeight(1000))).toEqual({
+  expect(kumaRouter.verify(readCache(written), target, toTrafficSplit(1000))).toEqual({
     kind: 'reached',
     level: 'V0',
   });

@@ -1,5 +1,6 @@
-import { ANNOTATION_PREFIX } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { ANNOTATION_PREFIX } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../../conformance/world.ts';
 

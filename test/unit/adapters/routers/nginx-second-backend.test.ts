@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { nginxRouter } from '../../../../src/adapters/routers/nginx/nginx.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { readSnapshotIntoCache } from '../../../conformance/world.ts';
 import {

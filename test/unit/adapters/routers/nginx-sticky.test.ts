@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { nginxRouter as router } from '../../../../src/adapters/routers/nginx/nginx.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { LAST_APPLIED_ANNOTATION } from '../../../../src/base/kube/objects/field-managers.ts';
-import { readNginxAnnotation } from '../../../../src/base/kube/objects/nginx-ingress.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import { readNginxAnnotation } from '../../../../src/base/kube/nginx-ingress.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { LAST_APPLIED_ANNOTATION } from '../../../../src/base/kube/objects.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
-import { buildTrafficSplitFromWeight, type Traffic } from '../../../../src/base/model/traffic.ts';
+import { type Traffic, toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { withRouteAffinity } from '../../../../src/preflight/sticky.ts';
 import { createRouterDriver } from '../../../conformance/router-fixture.ts';
 import { buildStickyTraffic, TEST_STICKY_COOKIE } from '../../../conformance/router-sticky.ts';
@@ -29,7 +29,7 @@ import {
 import { HEADER_ROUTING } from './preview-helpers.ts';
 import { buildRouterTarget } from './routes.ts';
 
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const USER_INGRESS = buildNginxIngressRef();
 const CANARY_INGRESS = buildNginxIngressRef('checkout-canary');
 const STICKY = { sticky: TEST_STICKY_COOKIE };
@@ -115,7 +115,7 @@ describe('`sticky` on an Ingress without affinity', () => {
   });
 
   test("releases stable's clients only once the weight is 100", () => {
-    const states = listStatesAfterEachWrite(set(world, buildStickyTraffic(2000)), buildTrafficSplitFromWeight(10_000));
+    const states = listStatesAfterEachWrite(set(world, buildStickyTraffic(2000)), toTrafficSplit(10_000));
 
     expect(states.map(readAffinity)).toMatchObject([
       { cookie, weight: '100' },
@@ -126,7 +126,7 @@ describe('`sticky` on an Ingress without affinity', () => {
   test('finishes or undoes a write that stopped halfway', () => {
     const states = listStatesAfterEachWrite(world, buildStickyTraffic(2000));
 
-    expect(plan(states[0] ?? world, buildTrafficSplitFromWeight(0))).toEqual([]);
+    expect(plan(states[0] ?? world, toTrafficSplit(0))).toEqual([]);
     for (const state of states) {
       expect(readAffinity(set(state, buildStickyTraffic(2000)))).toEqual({ cookie, weight: '20', behavior: 'sticky' });
       const restored = getSnapshotObject(driver.restore(state, original), USER_INGRESS);

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { nginxRouter } from '../../../../src/adapters/routers/nginx/nginx.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import { type KubeObject, ObjectCache } from '../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../src/base/kube/refs.ts';
 import { createRouterDriver } from '../../../conformance/router-fixture.ts';
 import {
   type ClusterSnapshot,
@@ -21,7 +22,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const canaryIngressRef = buildNginxIngressRef('checkout-canary');
 const driver = createRouterDriver(
   { router: nginxRouter, target, written: [canaryIngressRef], kept: target.routes } as never,
@@ -133,7 +134,7 @@ describe('support for weights in tenths of a percent', () => {
       ...cache.objects,
       ...(ref === undefined ? [] : [[toCacheKey(ref), ingressClass] as const]),
     ]);
-    return nginxRouter.findGranularityLimit?.({ ...cache, objects }, target)?.granularity ?? null;
+    return nginxRouter.findGranularityLimit?.(new ObjectCache({ ...cache, objects }), target)?.granularity ?? null;
   };
 
   test.each([

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { nginxRouter } from '../../../../src/adapters/routers/nginx/nginx.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';
 import type { RouterFixture } from '../../../conformance/router-fixture.ts';
 import { buildInvalidRouteCase } from '../../../conformance/router-fixture.ts';

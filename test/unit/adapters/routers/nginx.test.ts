@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { nginxRouter } from '../../../../src/adapters/routers/nginx/nginx.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
@@ -22,7 +22,7 @@ import {
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([buildNginxIngressRef()], { router: 'nginx' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const canaryIngressRef = buildNginxIngressRef('checkout-canary');
 const stableRules = [buildNginxRule('shop.example', buildNginxPath('checkout'))];
 const buildStableIngress = (

@@ -1,4 +1,4 @@
-import type { ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import type { SecondBackendEffect, SecondBackendEffects } from '../../../conformance/router-one-backend.ts';
 import { type ClusterSnapshot, getSnapshotObject } from '../../../conformance/world.ts';

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { openshiftRouter } from '../../../../src/adapters/routers/openshift.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
@@ -23,7 +24,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'openshift' });
-const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
 const driver = createRouterDriver({ router: openshiftRouter, target, written: [ref] } as never, guard);
 
 const buildBackend = (name: string, weight = 100) => ({ kind: 'Service', name, weight });

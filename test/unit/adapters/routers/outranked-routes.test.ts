@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { outrankedRoutesCheck } from '../../../../src/adapters/routers/gateway-api/outranked-routes.ts';
-import { createListRef, type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
 import { TEST_STICKY_COOKIE } from '../../../conformance/router-sticky.ts';
 import { HEADER_ROUTING } from './preview-helpers.ts';
@@ -27,10 +28,10 @@ const buildRoute = (name: string, match: object, spec: object = {}, metadata: ob
 const listSeverities = (other: KubeObject, changes: Partial<Target> = STICKY, controllerName = 'istio.io/gateway') => {
   const route = { ...buildRoute(REF.name, {}), status: { parents: [{ controllerName }] } };
   const listRef = createListRef(REF, other.metadata.namespace === 'shop' ? 'shop' : '');
-  const cache = {
+  const cache = new ObjectCache({
     objects: new Map([[toCacheKey(REF), route]]),
     lists: new Map([[toCacheKey(listRef), [route, other]]]),
-  };
+  });
   const findings = outrankedRoutesCheck.check(cache, buildRouterTarget([REF], changes));
   for (const { rule } of findings) expect(rule).toBe('route-outranks-other-route');
   return findings.map(({ severity }) => severity);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { albRouter } from '../../../../src/adapters/routers/alb/alb.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { HeaderRouting } from '../../../../src/base/model/traffic.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { getSnapshotObject } from '../../../conformance/world.ts';

@@ -1,5 +1,6 @@
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectRef, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
 import type { HeaderRouting } from '../../../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/base/ports/traffic-router.ts';
 import type { UnknownRecord } from '../../../../src/base/util/shape.ts';
@@ -45,7 +46,7 @@ const createPreviewHarness = ({ router, object, ref, cohort, others }: PreviewSe
     router: router.name,
     preview: { headerRouting: cohort, pod: PREVIEW_WORKLOAD },
   });
-  const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+  const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
   const driver = createRouterDriver({ router, target, written: [ref] }, guard);
   const snapshot: ClusterSnapshot = new Map([...(others ?? []), ...createClusterSnapshot([{ ref, object }])]);
   return { target, guard, driver, world: snapshot };

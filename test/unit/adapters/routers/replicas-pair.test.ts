@@ -1,13 +1,8 @@
 import { expect, test } from 'vitest';
 import { replicasRouter } from '../../../../src/adapters/routers/replicas.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  ENDPOINT_SLICE,
-  type KubeObject,
-  SERVICE,
-} from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, SERVICE } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { createClusterSnapshot, readSnapshotIntoCache } from '../../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';
 
@@ -49,7 +44,7 @@ const verifyWeight = (weight: number, count: number, pods: readonly string[]) =>
   return replicasRouter.verify(
     readSnapshotIntoCache(snapshot, replicasRouter.listReads(target)),
     target,
-    buildTrafficSplitFromWeight(weight),
+    toTrafficSplit(weight),
     {
       stableReplicas: 2,
     },

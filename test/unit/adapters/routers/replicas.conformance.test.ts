@@ -1,13 +1,7 @@
 import fc from 'fast-check';
 import { replicasRouter } from '../../../../src/adapters/routers/replicas.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  ENDPOINT_SLICE,
-  type KubeObject,
-  SERVICE,
-  toCacheKey,
-} from '../../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT, ENDPOINT_SLICE, type KubeObject, SERVICE } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';
 import type { RouterFixture } from '../../../conformance/router-fixture.ts';

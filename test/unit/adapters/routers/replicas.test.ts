@@ -1,27 +1,28 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { replicasRouter } from '../../../../src/adapters/routers/replicas.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
 import {
-  createObjectRef,
   DEPLOYMENT,
   ENDPOINT_SLICE,
   type KubeObject,
+  ObjectCache,
   SERVICE,
-} from '../../../../src/base/kube/objects/objects.ts';
+} from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import {
   computeCanaryShareOfPods,
   countCanaryPodsForWeight,
   explainTooFewPodsForFirstWeight,
   toReplicaSteps,
 } from '../../../../src/base/model/pod-share.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { createClusterSnapshot, listPatchOperations, readSnapshotIntoCache } from '../../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';
 
 const target = buildRouterTarget([], { router: 'replicas', canaryService: null });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const buildDeployment = (name: string, count: number, status: object = {}, generation = 1): KubeObject => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
@@ -136,7 +137,7 @@ describe('the replicas router', () => {
     const plan = replicasRouter.planTraffic(
       buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 0)),
       target,
-      buildTrafficSplitFromWeight(2000),
+      toTrafficSplit(2000),
       guard,
       original,
     );
@@ -159,7 +160,7 @@ describe('the replicas router', () => {
       const plan = replicasRouter.planTraffic(
         buildCache(buildDeployment('checkout', stable), buildDeployment('checkout-canary', 0)),
         target,
-        buildTrafficSplitFromWeight(5000),
+        toTrafficSplit(5000),
         guard,
         original,
       );
@@ -182,7 +183,7 @@ describe('the replicas router', () => {
 
           const current = replicasRouter.readTraffic(buildCache(stable, canary), target, { stableReplicas: start });
 
-          expect(current).toEqual({ ok: true, value: buildTrafficSplitFromWeight(share) });
+          expect(current).toEqual({ ok: true, value: toTrafficSplit(share) });
         },
       ),
       { seed: 7, numRuns: 500 },
@@ -196,7 +197,7 @@ describe('the replicas router', () => {
       original,
     );
 
-    expect(current).toEqual({ ok: true, value: buildTrafficSplitFromWeight(5000) });
+    expect(current).toEqual({ ok: true, value: toTrafficSplit(5000) });
   });
 
   test('reads a missing canary Deployment as weight 0, and cannot give it traffic', () => {
@@ -204,21 +205,19 @@ describe('the replicas router', () => {
 
     expect(replicasRouter.readTraffic(cacheWithoutCanary, target, original)).toEqual({
       ok: true,
-      value: buildTrafficSplitFromWeight(0),
+      value: toTrafficSplit(0),
     });
-    expect(
-      replicasRouter.planTraffic(cacheWithoutCanary, target, buildTrafficSplitFromWeight(0), guard, original),
-    ).toEqual({
+    expect(replicasRouter.planTraffic(cacheWithoutCanary, target, toTrafficSplit(0), guard, original)).toEqual({
       ok: true,
       value: [],
     });
-    expect(
-      replicasRouter.planTraffic(cacheWithoutCanary, target, buildTrafficSplitFromWeight(2000), guard, original),
-    ).toMatchObject({
-      ok: false,
-      problem: expect.stringContaining('does not exist'),
-    });
-    expect(replicasRouter.verify(cacheWithoutCanary, target, buildTrafficSplitFromWeight(0), original)).toEqual({
+    expect(replicasRouter.planTraffic(cacheWithoutCanary, target, toTrafficSplit(2000), guard, original)).toMatchObject(
+      {
+        ok: false,
+        problem: expect.stringContaining('does not exist'),
+      },
+    );
+    expect(replicasRouter.verify(cacheWithoutCanary, target, toTrafficSplit(0), original)).toEqual({
       kind: 'reached',
       level: 'V2',
     });
@@ -249,7 +248,7 @@ describe('the replicas router', () => {
       replicasRouter.verify(
         buildCache(buildDeployment('checkout', 4), canary, slices),
         target,
-        buildTrafficSplitFromWeight(2000),
+        toTrafficSplit(2000),
         original,
       ),
     ).toEqual({
@@ -259,12 +258,12 @@ describe('the replicas router', () => {
   });
 
   test('verifies only to the level V1 if the EndpointSlices were not read', () => {
-    const cacheWithoutSlices = {
+    const cacheWithoutSlices = new ObjectCache({
       ...buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 1)),
       lists: new Map(),
-    };
+    });
 
-    expect(replicasRouter.verify(cacheWithoutSlices, target, buildTrafficSplitFromWeight(2000), original)).toEqual({
+    expect(replicasRouter.verify(cacheWithoutSlices, target, toTrafficSplit(2000), original)).toEqual({
       kind: 'reached',
       level: 'V1',
     });
@@ -280,7 +279,7 @@ describe('the replicas router', () => {
       replicasRouter.verify(
         buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 1), dualStackSlices),
         target,
-        buildTrafficSplitFromWeight(2000),
+        toTrafficSplit(2000),
         original,
       ),
     ).toEqual({ kind: 'reached', level: 'V2' });

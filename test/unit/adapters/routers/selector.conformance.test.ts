@@ -1,16 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { selectorRouter } from '../../../../src/adapters/routers/selector.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  createObjectRef,
-  ENDPOINT_SLICE,
-  type KubeObject,
-  SERVICE,
-  toCacheKey,
-} from '../../../../src/base/kube/objects/objects.ts';
-import { asStringMap, type Labels } from '../../../../src/base/kube/objects/selecting.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import { ENDPOINT_SLICE, type KubeObject, SERVICE } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { asStringMap, type Labels } from '../../../../src/base/kube/selecting.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { defineRouterConformanceTests } from '../../../conformance/router.ts';
 import { buildInvalidRouteCase, createRouterDriver, type RouterFixture } from '../../../conformance/router-fixture.ts';
@@ -151,7 +146,7 @@ defineRouterConformanceTests(
 
 describe('a selector switch', () => {
   const { target } = fixture;
-  const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', target.rolloutId);
+  const guard = createFencingGuard('shop', 'checkout', 'token-1', target.rolloutId);
   const driver = createRouterDriver(fixture, guard);
   const { world, original } = driver.start(fixture.world);
   const editService = (snapshot: ClusterSnapshot, change: (object: KubeObject) => KubeObject): ClusterSnapshot =>
@@ -159,16 +154,15 @@ describe('a selector switch', () => {
   const narrowed = editService(world, (object) => withSelector(object, { ...STABLE_SELECTOR, zone: 'a' }));
 
   test('a selector switch rejects any weight between 0 and 100%', () => {
-    expect(
-      selectorRouter.planTraffic(driver.read(world), target, buildTrafficSplitFromWeight(5_000), guard, original).ok,
-    ).toBe(false);
+    expect(selectorRouter.planTraffic(driver.read(world), target, toTrafficSplit(5_000), guard, original).ok).toBe(
+      false,
+    );
   });
 
   test('does not switch a Service whose selector was edited externally', () => {
-    expect(
-      selectorRouter.planTraffic(driver.read(narrowed), target, buildTrafficSplitFromWeight(10_000), guard, original)
-        .ok,
-    ).toBe(false);
+    expect(selectorRouter.planTraffic(driver.read(narrowed), target, toTrafficSplit(10_000), guard, original).ok).toBe(
+      false,
+    );
     expect(driver.planned(world, 10_000, original).map((request) => tryApplyRequest(narrowed, request))).toEqual([
       null,
     ]);

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
-import { formatObjectRef, type KubeObject, toCacheKey } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { formatObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import {
   applyRequestsOrThrow,
   type ClusterSnapshot,
@@ -44,7 +45,7 @@ const planRequests = (snapshot: ClusterSnapshot, weight: number) => {
   const planned = gatewayApiRouter.planTraffic(
     readCache(snapshot),
     target,
-    buildTrafficSplitFromWeight(weight),
+    toTrafficSplit(weight),
     gatewayGuard,
     original,
   );
@@ -70,9 +71,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
 
   test('confirms a weight only when every route has it and is accepted by its gateway', () => {
     const allAccepted = mapGatewayRoutes(atHalfWeight, (route) => withAcceptedParents(route));
-    expect(
-      gatewayApiRouter.verify(readCache(allAccepted), target, buildTrafficSplitFromWeight(5_000), original),
-    ).toEqual({
+    expect(gatewayApiRouter.verify(readCache(allAccepted), target, toTrafficSplit(5_000), original)).toEqual({
       kind: 'reached',
       level: 'V1',
     });
@@ -82,9 +81,9 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
     if (partlyPatched === null) throw new Error('the first route cannot be written');
 
     expect(gatewayApiRouter.readTraffic(readCache(partlyPatched), target, original).ok).toBe(false);
-    expect(
-      gatewayApiRouter.verify(readCache(partlyPatched), target, buildTrafficSplitFromWeight(8_000), original).kind,
-    ).toBe('pending');
+    expect(gatewayApiRouter.verify(readCache(partlyPatched), target, toTrafficSplit(8_000), original).kind).toBe(
+      'pending',
+    );
     // Only the other two routes still need a patch.
     expect(planRequests(partlyPatched, 8_000).map(({ ref }) => formatObjectRef(ref))).toEqual(
       [adminRef, grpcRef].map(formatObjectRef),
@@ -96,9 +95,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
       withAcceptedParents(route, route.metadata.name === 'admin' ? { Accepted: 'False' } : {}),
     );
 
-    expect(gatewayApiRouter.verify(readCache(refused), target, buildTrafficSplitFromWeight(5_000), original).kind).toBe(
-      'refused',
-    );
+    expect(gatewayApiRouter.verify(readCache(refused), target, toTrafficSplit(5_000), original).kind).toBe('refused');
   });
 
   test("does not report the weights as taken while any route's status is stale", () => {
@@ -109,7 +106,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
           : editOtherRoute(route),
       );
     const verify = (snapshot: ClusterSnapshot) =>
-      gatewayApiRouter.verify(readCache(snapshot), target, buildTrafficSplitFromWeight(5_000), original);
+      gatewayApiRouter.verify(readCache(snapshot), target, toTrafficSplit(5_000), original);
 
     expect(verify(withUnresolvedFirstRoute((route) => withAcceptedParents(route)))).toMatchObject({
       kind: 'pending',
@@ -139,7 +136,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
     const planned = gatewayApiRouter.planTraffic(
       readCache(withoutAdminRoute),
       target,
-      buildTrafficSplitFromWeight(8_000),
+      toTrafficSplit(8_000),
       gatewayGuard,
       original,
     );

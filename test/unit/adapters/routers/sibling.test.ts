@@ -2,9 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { emissaryRouter } from '../../../../src/adapters/routers/emissary.ts';
 import { nginxRouter } from '../../../../src/adapters/routers/nginx/nginx.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/base/ports/traffic-router.ts';
 import { asRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver } from '../../../conformance/router-fixture.ts';
@@ -31,7 +32,7 @@ import { buildRouterTarget } from './routes.ts';
 
 // Tests the logic shared by the routers that create a second route object for the canary.
 
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
 const leafArbitrary = fc.oneof(
   fc.constantFrom('checkout', 'checkout:80', 'checkout-canary', '/', 'nginx', 'true', ''),
@@ -104,12 +105,11 @@ describe.each([
           router.selectRoutes([buildObject(ref, stableSpec)], { namespace: 'shop', name: 'checkout' });
           router.recordOriginal(cache, target);
           router.readTraffic(cache, target, saved);
-          for (const weight of [0, 5000])
-            router.planTraffic(cache, target, buildTrafficSplitFromWeight(weight), guard, saved);
+          for (const weight of [0, 5000]) router.planTraffic(cache, target, toTrafficSplit(weight), guard, saved);
           router.planRollback(cache, target, guard, saved);
           router.planDeferredRollback(cache, target, guard);
           router.restore(cache, target, saved, guard);
-          router.verify(cache, target, buildTrafficSplitFromWeight(0), saved);
+          router.verify(cache, target, toTrafficSplit(0), saved);
         },
       ),
       { seed: 20_261_122, numRuns: 300 },
@@ -205,12 +205,12 @@ describe('a canary route that was reassigned to another controller', () => {
       const cache = driver.read(withOtherController);
 
       expect(driver.share(withOtherController, original)).toContain(`spec.${field} is "other", but `);
-      expect(router.verify(cache, target, buildTrafficSplitFromWeight(500), original)).toMatchObject({
+      expect(router.verify(cache, target, toTrafficSplit(500), original)).toMatchObject({
         kind: 'refused',
         code: 'route-changed',
         reason: expect.stringContaining('A different controller may serve it'),
       });
-      expect(router.planTraffic(cache, target, buildTrafficSplitFromWeight(2000), guard, original)).toMatchObject({
+      expect(router.planTraffic(cache, target, toTrafficSplit(2000), guard, original)).toMatchObject({
         ok: false,
       });
       for (const request of driver.planned(shifted, 2000, original))

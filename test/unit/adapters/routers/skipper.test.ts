@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { skipperRouter } from '../../../../src/adapters/routers/skipper/skipper.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
@@ -42,7 +43,7 @@ const countTrafficPredicates = <Entry>(entries: readonly Entry[], getWeight: (en
 
 const createSkipperDriver = (ref: ObjectRef) => {
   const target = buildRouterTarget([ref], { router: 'skipper' });
-  const guard = createRolloutFencingTokens(target.namespace, target.deployment, 'token-1', target.rolloutId);
+  const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ router: skipperRouter, target, written: [ref] } as never, guard);
   const errors = (snapshot: ClusterSnapshot): readonly string[] =>
     skipperRouter

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { smiRouter } from '../../../../src/adapters/routers/smi.ts';
-import type { ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { readSnapshotIntoCache } from '../../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';

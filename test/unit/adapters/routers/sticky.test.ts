@@ -2,11 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
 import { istioRouter } from '../../../../src/adapters/routers/istio/istio.ts';
 import { traefikRouter } from '../../../../src/adapters/routers/traefik/traefik.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { buildStickyCookie } from '../../../../src/base/model/sticky.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
-import { buildTrafficSplitFromWeight, type Traffic } from '../../../../src/base/model/traffic.ts';
+import { type Traffic, toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../src/base/ports/traffic-router.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver } from '../../../conformance/router-fixture.ts';
@@ -27,7 +28,7 @@ import {
 } from './routes.ts';
 import { buildIstioDestination, buildIstioVirtualService, buildVirtualServiceRef } from './virtual-services.ts';
 
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const buildSetCookieValue = (version: string): string =>
   `${TEST_STICKY_COOKIE.name}=${version}; Path=/; Max-Age=90000; HttpOnly`;
 const buildCookiePattern = (value: string): string => `^(.*; *)?${TEST_STICKY_COOKIE.name}=${value}(;.*)?$`;
@@ -130,7 +131,7 @@ describe('sticky sessions on an HTTPRoute', () => {
   test('sets no sticky cookie at weight 0, which would keep all users on stable', () => {
     const { at, spec } = startOnHttpRoute([{ backendRefs: [stable] }]);
 
-    expect(JSON.stringify(spec(at(buildTrafficSplitFromWeight(0))))).not.toContain('Set-Cookie');
+    expect(JSON.stringify(spec(at(toTrafficSplit(0))))).not.toContain('Set-Cookie');
   });
 
   test('sets the cookie again in the cookie-matching rules only on Traefik', () => {
@@ -262,8 +263,8 @@ describe('sticky sessions on a VirtualService', () => {
   test('puts the preview rule before the cookie rules, so that testers always reach the preview', () => {
     const { at, spec, restore, back } = startOnVirtualService({ http }, { preview: PREVIEW });
     const snapshot = at(
-      buildTrafficSplitFromWeight(0),
-      { ...buildTrafficSplitFromWeight(0), headerRouting: HEADER_ROUTING },
+      toTrafficSplit(0),
+      { ...toTrafficSplit(0), headerRouting: HEADER_ROUTING },
       { ...buildStickyTraffic(500), headerRouting: HEADER_ROUTING },
     );
 

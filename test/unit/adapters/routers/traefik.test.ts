@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { traefikRouter } from '../../../../src/adapters/routers/traefik/traefik.ts';
-import { createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject, ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import type { ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import { createRouterDriver, formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import {
@@ -23,7 +24,7 @@ const ref: ObjectRef = {
   name: 'checkout',
 };
 const target = buildRouterTarget([ref], { router: 'traefik' });
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const driver = createRouterDriver({ router: traefikRouter, target, written: [ref] }, guard);
 
 const buildSnapshot = (services: readonly unknown[], weighted: object = {}): ClusterSnapshot =>

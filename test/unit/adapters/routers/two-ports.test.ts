@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { gatewayApiRouter } from '../../../../src/adapters/routers/gateway-api/gateway-api.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { applyRequestsOrThrow, type ClusterSnapshot } from '../../../conformance/world.ts';
 import {
   buildClaimedRouteSnapshot,
@@ -33,7 +33,7 @@ describe('two ports of stable with different weights', () => {
 
     expect(gatewayApiRouter.readTraffic(readGatewayCache(swapped), gatewayTarget, original)).toEqual({
       ok: true,
-      value: buildTrafficSplitFromWeight(1000),
+      value: toTrafficSplit(1000),
     });
     expect(planGatewayRequests(swapped, 1000, original)).toEqual([]);
     expect(restoreBackends(swapped)).toEqual([buildBackendRef(81, 3), buildBackendRef(80, 1)]);

@@ -1,4 +1,5 @@
-import { createObjectRef, type KubeObject, type ObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../../src/base/kube/refs.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../../src/base/util/shape.ts';
 import { type ClusterSnapshot, createClusterSnapshot } from '../../../conformance/world.ts';
 import { buildRouterTarget } from './routes.ts';

@@ -1,7 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { createListRef, createObjectRef, SECRET } from '../../../../src/base/kube/objects/objects.ts';
+import { SECRET } from '../../../../src/base/kube/objects.ts';
+import { createListRef, createObjectRef } from '../../../../src/base/kube/refs.ts';
 import { startTestHttpServer } from '../../../isolated/http/server.ts';
-import { buildTestKubeconfig, createTestClusterClient } from '../../base/kube/kubeconfig/fixtures.ts';
+import { buildTestKubeconfig, createTestClusterClient } from '../../base/kubeconfig/fixtures.ts';
 
 const { signal } = new AbortController();
 

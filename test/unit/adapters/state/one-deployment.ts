@@ -1,4 +1,5 @@
-import { createObjectRef, DEPLOYMENT } from '../../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import { startTestHttpServer, type TestHttpServer } from '../../../isolated/http/server.ts';
 
 export const SERVED_DEPLOYMENT_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { listOpenRollouts } from '../../../../src/adapters/state/open-rollouts.ts';
 import { createStateStore } from '../../../../src/adapters/state/state-store.ts';
-import { CONFIG_MAP, createObjectRef } from '../../../../src/base/kube/objects/objects.ts';
-import { buildStateObjectName } from '../../../../src/base/kube/objects/state-name.ts';
+import { CONFIG_MAP } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
+import { buildStateObjectName } from '../../../../src/base/kube/state-name.ts';
 import { createFakeClock } from '../../../fakes/clock.ts';
 import { createFakeCluster } from '../../../fakes/cluster.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';

@@ -1,11 +1,7 @@
 import { expect, test } from 'vitest';
 import { deserialiseRollout, serialiseRollout } from '../../../../src/adapters/state/saved-rollout.ts';
-import {
-  createObjectRef,
-  HORIZONTAL_POD_AUTOSCALER,
-  SCALED_OBJECT,
-  SERVICE,
-} from '../../../../src/base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, SERVICE } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../../../src/base/model/target.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 

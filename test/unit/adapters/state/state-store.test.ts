@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Cluster } from '../../../../src/base/ports/cluster.ts';
 import type { FakeCluster } from '../../../fakes/cluster.ts';

@@ -1,7 +1,8 @@
 import { expect } from 'vitest';
 import { deserialiseRollout, serialiseRollout } from '../../../../src/adapters/state/saved-rollout.ts';
 import { createStateStore, type StateStoreOptions } from '../../../../src/adapters/state/state-store.ts';
-import { CONFIG_MAP, createObjectRef, LEASE } from '../../../../src/base/kube/objects/objects.ts';
+import { CONFIG_MAP, LEASE } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Cluster } from '../../../../src/base/ports/cluster.ts';
 import type { StateStore } from '../../../../src/base/ports/state-store.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
 import { createJobWatchdog } from '../../../../src/adapters/watchdog/index.ts';
-import type { KubeObject, WriteRequest } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject, WriteRequest } from '../../../../src/base/kube/objects.ts';
 import { asArray, asRecord } from '../../../../src/base/util/shape.ts';
 import {
   buildCacheWithJob,

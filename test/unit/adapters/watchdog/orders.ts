@@ -1,19 +1,8 @@
 import { createJobWatchdog } from '../../../../src/adapters/watchdog/index.ts';
-import { buildFencingTokenPath, createRolloutFencingTokens } from '../../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-} from '../../../../src/base/kube/objects/json-patch.ts';
-import {
-  CONFIG_MAP,
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  type ObjectCache,
-  SERVICE,
-  toCacheKey,
-} from '../../../../src/base/kube/objects/objects.ts';
+import { buildFencingTokenPath, createFencingGuard } from '../../../../src/base/kube/fencing-tokens.ts';
+import { JsonPatch } from '../../../../src/base/kube/json-patch.ts';
+import { CONFIG_MAP, DEPLOYMENT, type KubeObject, ObjectCache, SERVICE } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
 import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { WatchdogSpec } from '../../../../src/base/model/spec.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
@@ -22,7 +11,7 @@ import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../../core/rollout/p
 import { buildGrpcRouteRef, buildHttpRouteRef } from '../routers/routes.ts';
 
 export const STATE_CONFIG_MAP_UID = 'state-uid';
-export const watchdogFencingGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r1');
+export const watchdogFencingGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
 
 /** The watchdog settings from the job's inputs. */
 export const WATCHDOG_INPUTS: WatchdogSpec = {
@@ -43,17 +32,17 @@ export const buildWatchdogPlan = (change: Partial<Plan> = {}): Plan => {
 };
 
 const buildRollbackTokenTest = (kind: string) =>
-  buildTestOperation(
+  JsonPatch.test(
     buildFencingTokenPath(kind, watchdogFencingGuard.rollbackPatch),
     watchdogFencingGuard.rollbackPatch.value,
   );
 
 const buildRouteRollbackPatch = (ref: ReturnType<typeof buildHttpRouteRef>) =>
-  buildJsonPatchRequest(ref, [
+  JsonPatch.request(ref, [
     buildRollbackTokenTest(ref.kind),
-    buildTestOperation('/spec/rules/0/backendRefs/0/name', 'checkout'),
-    buildAddOperation('/spec/rules/0/backendRefs/0/weight', 100),
-    buildAddOperation('/spec/rules/0/backendRefs/1/weight', 0),
+    JsonPatch.test('/spec/rules/0/backendRefs/0/name', 'checkout'),
+    JsonPatch.add('/spec/rules/0/backendRefs/0/weight', 100),
+    JsonPatch.add('/spec/rules/0/backendRefs/1/weight', 0),
   ]);
 
 /** Builds the watchdog's orders as the routers plan them for two routes. */
@@ -64,9 +53,9 @@ export const buildRouteWatchdogOrders = (change: Partial<WatchdogOrders> = {}): 
     buildRouteRollbackPatch(buildHttpRouteRef()),
     buildRouteRollbackPatch(buildGrpcRouteRef('checkout-grpc')),
   ],
-  lastResort: buildJsonPatchRequest(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
+  lastResort: JsonPatch.request(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
     buildRollbackTokenTest('Service'),
-    buildAddOperation('/spec/selector', { app: 'checkout' }),
+    JsonPatch.add('/spec/selector', { app: 'checkout' }),
   ]),
   ...change,
 });
@@ -76,9 +65,9 @@ export const buildReplicaWatchdogOrders = (): WatchdogOrders => ({
   plan: buildWatchdogPlan({ capabilities: POD_SPLIT_CAPABILITIES }),
   guard: watchdogFencingGuard,
   rollbackPatches: [
-    buildJsonPatchRequest(createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [
+    JsonPatch.request(createObjectRef(DEPLOYMENT, 'shop', 'checkout-canary'), [
       buildRollbackTokenTest('Deployment'),
-      buildAddOperation('/spec/replicas', 0),
+      JsonPatch.add('/spec/replicas', 0),
     ]),
   ],
   lastResort: null,
@@ -90,16 +79,14 @@ const STATE_CONFIG_MAP: KubeObject = {
   metadata: { name: 'canary-rollout-checkout', namespace: 'shop', uid: STATE_CONFIG_MAP_UID },
 };
 
-export const buildCacheWithJob = (
-  job: KubeObject | null,
-  state: KubeObject | null = STATE_CONFIG_MAP,
-): ObjectCache => ({
-  objects: new Map([
-    [toCacheKey(jobWatchdog.getJobRef(buildWatchdogPlan().target)), job],
-    [toCacheKey(createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],
-  ]),
-  lists: new Map(),
-});
+export const buildCacheWithJob = (job: KubeObject | null, state: KubeObject | null = STATE_CONFIG_MAP): ObjectCache =>
+  new ObjectCache({
+    objects: new Map([
+      [toCacheKey(jobWatchdog.getJobRef(buildWatchdogPlan().target)), job],
+      [toCacheKey(createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],
+    ]),
+    lists: new Map(),
+  });
 
 /** Builds the watchdog Job as it is sent in the create request. */
 export const buildWatchdogJobManifest = (watchdogOrders = buildRouteWatchdogOrders()): KubeObject => {

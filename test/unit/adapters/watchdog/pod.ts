@@ -1,4 +1,4 @@
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 
 /** The command, arguments and environment with which the kubelet starts a container. */
 export interface ContainerInvocation {

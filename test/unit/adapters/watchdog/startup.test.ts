@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { evaluateWatchdogStartup } from '../../../../src/adapters/watchdog/startup.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { buildRouteWatchdogOrders } from './orders.ts';
 
 const { plan } = buildRouteWatchdogOrders();

@@ -7,19 +7,15 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { releaseRecordSchema as historyRecordSchema } from '../../../../src/adapters/history/release-record.ts';
 import { deserialiseState, serialiseState } from '../../../../src/adapters/state/saved-group.ts';
-import { parseLastReleaseAnnotation } from '../../../../src/base/kube/objects/last-release.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { parseLastReleaseAnnotation } from '../../../../src/base/kube/last-release.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { replacedObjectsSchema } from '../../../../src/base/model/rollback-record.ts';
 import { rolloutSchema } from '../../../../src/base/model/rollout.ts';
 import { generatedDocumentsSchema, releaseRecordSchema } from '../../../../src/base/model/whole-release.ts';
 import { RELEASE_NOTE_KEYS } from '../../../../src/base/stored/keys.ts';
 import { toStoredRolloutPath } from '../../../../src/base/stored/rollout.ts';
 import { toStoredPath } from '../../../../src/base/stored/translate-keys.ts';
-import {
-  buildControllerReleaseNotePatch,
-  noteSchema,
-  readControllerReleaseNote,
-} from '../../../../src/releases/controllers/release-note.ts';
+import { buildNotePatch, noteSchema, readReleaseNote } from '../../../../src/releases/controllers/release-note.ts';
 import { SNAPSHOT_SCHEMA } from '../../../../src/report/page/snapshot.ts';
 import { readReleasedSnapshot } from '../../../released/snapshot.ts';
 
@@ -114,8 +110,8 @@ describe('what a released version stored is written back with the same keys and 
 
   test.each(listAnnotated('release'))("the controller's release of $fixture", ({ object, stored }) => {
     const ref = { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', plural: 'canaries', namespace: 'shop', name: 'a' };
-    const note = readControllerReleaseNote(object);
-    const { body } = buildControllerReleaseNotePatch({ hideSecrets: (value) => value }, ref, object, note);
+    const note = readReleaseNote(object);
+    const { body } = buildNotePatch({ hideSecrets: (value) => value }, ref, object, note);
 
     expect(JSON.parse((body as { value: string }[]).at(-1)?.value ?? '')).toEqual(stored);
   });

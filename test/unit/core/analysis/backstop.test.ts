@@ -4,7 +4,7 @@ import { deserialiseRollout, serialiseRollout } from '../../../../src/adapters/s
 import type { CountedSpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Calibration } from '../../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { estimateCostOfFullyBrokenCanary } from '../../../../src/core/analysis/forecast/forecast.ts';
 import { chooseCaseCount } from '../../../case-sampling.ts';
 import {
@@ -186,7 +186,7 @@ describe('the obvious-failure rule', () => {
       recordCounterTotals(buildCalibratedRollout(INSENSITIVE_CALIBRATION), 2, { canary: [0, 50], stable: [4, 950] }),
       1,
     );
-    const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, desired: buildTrafficSplitFromWeight(10_000) } };
+    const allOnCanary = { ...healthy, traffic: { ...healthy.traffic, desired: toTrafficSplit(10_000) } };
 
     expect(
       getFirstMetricState(recordCounterTotals(allOnCanary, 3, { canary: [10, 60], stable: [4, 950] })).verdict.kind,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { recordObservedContainerInstances } from '../../../../src/core/analysis/counting/counting.ts';
+import { recordContainers } from '../../../../src/core/analysis/counting/counting.ts';
 import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
 import {
   buildPodBucketSample,
@@ -248,7 +248,7 @@ describe('a counter that decreased', () => {
 
 describe('the container instance that a pod’s counters belong to', () => {
   test('records the newest container instance while nothing has been counted for the pod', () => {
-    const metric = recordObservedContainerInstances(buildStateWithInstances({ a: 'uid/0/' }), 'canary', {
+    const metric = recordContainers(buildStateWithInstances({ a: 'uid/0/' }), 'canary', {
       a: 'uid/1/',
     });
 
@@ -266,9 +266,7 @@ describe('the container instance that a pod’s counters belong to', () => {
       restartFingerprints: counted?.restartFingerprints ?? {},
     };
 
-    expect(
-      recordObservedContainerInstances(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).restartFingerprints,
-    ).toEqual({
+    expect(recordContainers(metric, 'canary', { a: 'uid/1/', b: 'uid/0/' }).restartFingerprints).toEqual({
       'canary|a': 'uid/0/',
       'canary|b': 'uid/0/',
     });
@@ -278,7 +276,7 @@ describe('the container instance that a pod’s counters belong to', () => {
     const [counted] = countSamplesInOrder([[buildPodCounterSample({ a: [RISING_POINTS] })]]);
 
     expect(
-      recordObservedContainerInstances({ ...EMPTY_ERROR_METRIC_STATE, cursors: counted?.cursors ?? {} }, 'canary', {
+      recordContainers({ ...EMPTY_ERROR_METRIC_STATE, cursors: counted?.cursors ?? {} }, 'canary', {
         a: 'uid/1/',
       }).restartFingerprints,
     ).toEqual({
@@ -289,8 +287,8 @@ describe('the container instance that a pod’s counters belong to', () => {
   test('records no container instance if the poll read no pods, or for a threshold metric', () => {
     const measured = createMetricState('p99', []);
 
-    expect(recordObservedContainerInstances(EMPTY_ERROR_METRIC_STATE, 'canary', null)).toBe(EMPTY_ERROR_METRIC_STATE);
-    expect(recordObservedContainerInstances(measured, 'canary', { a: 'uid/0/' })).toBe(measured);
+    expect(recordContainers(EMPTY_ERROR_METRIC_STATE, 'canary', null)).toBe(EMPTY_ERROR_METRIC_STATE);
+    expect(recordContainers(measured, 'canary', { a: 'uid/0/' })).toBe(measured);
   });
 });
 

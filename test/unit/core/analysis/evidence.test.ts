@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Evidence } from '../../../../src/base/model/metric.ts';
-import type { RequestCounts } from '../../../../src/base/model/rollout.ts';
+import type { Evidence, RequestCounts } from '../../../../src/base/model/metric.ts';
 import {
   computeEvidenceOfExceedingCeiling,
   computeEvidenceScore,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { BucketSeries, Sample, Series } from '../../../../src/base/model/sample.ts';
-import { listPodCountsPerScrapeInterval } from '../../../../src/core/analysis/service/history.ts';
+import { listPodIntervals } from '../../../../src/core/analysis/service/history.ts';
 
 type Points = Series['points'];
 
@@ -25,7 +25,7 @@ const buildHistogramSample = (...bucketSeries: BucketSeries[]): Sample => ({
   buckets: bucketSeries,
 });
 
-describe('listPodCountsPerScrapeInterval', () => {
+describe('listPodIntervals', () => {
   test('returns each pod’s counter increases between two scrapes', () => {
     const sample = buildCounterSample(
       [
@@ -36,7 +36,7 @@ describe('listPodCountsPerScrapeInterval', () => {
       [buildSeries('500', 'p', [1_000, 2], [6_000, 2], [11_000, 5])],
     );
 
-    expect(listPodCountsPerScrapeInterval(sample, null)).toEqual([
+    expect(listPodIntervals(sample, null)).toEqual([
       { pod: 'p', from: 1_000, to: 6_000, requests: 10, failures: 0 },
       { pod: 'p', from: 6_000, to: 11_000, requests: 33, failures: 3 },
       { pod: 'q', from: 3_000, to: 8_000, requests: 2, failures: 0 },
@@ -49,7 +49,7 @@ describe('listPodCountsPerScrapeInterval', () => {
       [buildSeries('proxy', 'p', [1_040, 0], [5_980, 1], [11_030, 4])],
     );
 
-    expect(listPodCountsPerScrapeInterval(sample, null).map(({ requests, failures }) => [requests, failures])).toEqual([
+    expect(listPodIntervals(sample, null).map(({ requests, failures }) => [requests, failures])).toEqual([
       [10, 1],
       [10, 3],
     ]);
@@ -65,7 +65,7 @@ describe('listPodCountsPerScrapeInterval', () => {
       [],
     );
 
-    const intervals = listPodCountsPerScrapeInterval(sample, null);
+    const intervals = listPodIntervals(sample, null);
 
     expect(intervals.filter(({ pod }) => pod === 'p').map(({ to, requests }) => [to, requests])).toEqual([
       [6_000, 11],
@@ -83,9 +83,7 @@ describe('listPodCountsPerScrapeInterval', () => {
       ],
     );
 
-    expect(listPodCountsPerScrapeInterval(sample, null)).toEqual([
-      { pod: 'p', from: 10_000, to: 15_000, requests: 10, failures: 1 },
-    ]);
+    expect(listPodIntervals(sample, null)).toEqual([{ pod: 'p', from: 10_000, to: 15_000, requests: 10, failures: 1 }]);
   });
 
   test('treats series without a pod label as one unnamed pod', () => {
@@ -94,9 +92,7 @@ describe('listPodCountsPerScrapeInterval', () => {
       [],
     );
 
-    expect(listPodCountsPerScrapeInterval(sample, null)).toEqual([
-      { pod: '', from: 0, to: 5_000, requests: 10, failures: 0 },
-    ]);
+    expect(listPodIntervals(sample, null)).toEqual([{ pod: '', from: 0, to: 5_000, requests: 10, failures: 0 }]);
   });
 
   test('counts requests slower than the bound as failures', () => {
@@ -106,10 +102,8 @@ describe('listPodCountsPerScrapeInterval', () => {
       buildBucketSeries('a', Number.POSITIVE_INFINITY, [0, 30], [5_000, 40]),
     );
 
-    expect([0.1, 0.5, null].map((bound) => listPodCountsPerScrapeInterval(sample, bound)[0]?.failures)).toEqual([
-      5, 3, 0,
-    ]);
-    expect(listPodCountsPerScrapeInterval(sample, 0.5)[0]?.requests).toBe(10);
+    expect([0.1, 0.5, null].map((bound) => listPodIntervals(sample, bound)[0]?.failures)).toEqual([5, 3, 0]);
+    expect(listPodIntervals(sample, 0.5)[0]?.requests).toBe(10);
   });
 
   test('skips a histogram that does not have the bound', () => {
@@ -119,10 +113,8 @@ describe('listPodCountsPerScrapeInterval', () => {
       buildBucketSeries('b', Number.POSITIVE_INFINITY, [0, 0], [5_000, 900]),
     );
 
-    expect(listPodCountsPerScrapeInterval(sample, 0.5)).toEqual([
-      { pod: 'p', from: 0, to: 5_000, requests: 10, failures: 3 },
-    ]);
-    expect(listPodCountsPerScrapeInterval(sample, 0.7)).toEqual([]);
+    expect(listPodIntervals(sample, 0.5)).toEqual([{ pod: 'p', from: 0, to: 5_000, requests: 10, failures: 3 }]);
+    expect(listPodIntervals(sample, 0.7)).toEqual([]);
   });
 
   test.each<[string, Sample]>([
@@ -135,7 +127,7 @@ describe('listPodCountsPerScrapeInterval', () => {
     ['a NaN value', buildCounterSample([buildSeries('a', 'p', [0, Number.NaN], [5_000, 5])], [])],
     ['an infinite value', buildCounterSample([buildSeries('a', 'p', [0, 0], [5_000, Number.POSITIVE_INFINITY])], [])],
   ])('returns no intervals for %s', (_, sample) => {
-    expect(listPodCountsPerScrapeInterval(sample, null)).toEqual([]);
+    expect(listPodIntervals(sample, null)).toEqual([]);
   });
 
   test('keeps an interval’s failures between 0 and its requests', () => {
@@ -148,7 +140,7 @@ describe('listPodCountsPerScrapeInterval', () => {
       buildBucketSeries('a', Number.POSITIVE_INFINITY, [0, 0], [5_000, 7]),
     );
 
-    expect(listPodCountsPerScrapeInterval(sample, null)[0]).toMatchObject({ requests: 3, failures: 3 });
-    expect(listPodCountsPerScrapeInterval(skewed, 0.5)[0]).toMatchObject({ requests: 7, failures: 0 });
+    expect(listPodIntervals(sample, null)[0]).toMatchObject({ requests: 3, failures: 3 });
+    expect(listPodIntervals(skewed, 0.5)[0]).toMatchObject({ requests: 7, failures: 0 });
   });
 });

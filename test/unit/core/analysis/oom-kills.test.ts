@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { readPodHealth } from '../../../../src/base/model/pod-health.ts';
 import { podsStateSchema } from '../../../../src/base/model/pods-state.ts';
 import { findCanaryOnlyOomKill, recordOomKills } from '../../../../src/core/analysis/pods/oom-kills.ts';

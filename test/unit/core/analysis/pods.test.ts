@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { readPodHealth } from '../../../../src/base/model/pod-health.ts';
 import type { PodsState } from '../../../../src/base/model/pods-state.ts';
 import {
   describePodFailures,
-  findPodHealthRollbackReason,
+  findPodFailure,
   INITIAL_PODS_STATE,
   updatePodHealthEvidence,
 } from '../../../../src/core/analysis/pods/pods.ts';
@@ -63,19 +63,19 @@ describe("health of the canary's pods", () => {
     ]);
 
     expect(describePodFailures(state)).toBe('canary pods restarted once (last: OOMKilled), stable pods stayed up');
-    expect(findPodHealthRollbackReason(state, LIMITS)).toBeNull();
+    expect(findPodFailure(state, LIMITS)).toBeNull();
   });
 
   test('rolls back a canary pod that keeps becoming unready, even between two polls', () => {
-    expect(findPodHealthRollbackReason(recordCanaryPodPolls(FLAPPING_POD_POLLS), LIMITS)).toMatch(
+    expect(findPodFailure(recordCanaryPodPolls(FLAPPING_POD_POLLS), LIMITS)).toMatch(
       /became unready 3 times, stable pods stayed up\. Evidence score \d+/,
     );
   });
 
   test('tolerates unready canary pods at a weight of 80%, but not a crash loop', () => {
-    expect(findPodHealthRollbackReason(recordCanaryPodPolls(FLAPPING_POD_POLLS, 0.8), LIMITS)).toBeNull();
-    expect(
-      findPodHealthRollbackReason(recordCanaryPodPolls([buildPod(), buildPod({ restartCount: 3 })], 0.8), LIMITS),
-    ).toContain('c is in a crash loop');
+    expect(findPodFailure(recordCanaryPodPolls(FLAPPING_POD_POLLS, 0.8), LIMITS)).toBeNull();
+    expect(findPodFailure(recordCanaryPodPolls([buildPod(), buildPod({ restartCount: 3 })], 0.8), LIMITS)).toContain(
+      'c is in a crash loop',
+    );
   });
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { collectFindings } from '../../../../src/base/findings/finding.ts';
-import { listPodProbes } from '../../../../src/base/kube/objects/pod-probes.ts';
+import { listPodProbes } from '../../../../src/base/kube/pod-probes.ts';
 import { detectRouteLabels, isProbeRoute } from '../../../../src/base/model/http-routes.ts';
 import type { ScrapeReading } from '../../../../src/base/model/readings.ts';
 import type { Signals } from '../../../../src/base/model/signals.ts';

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { FAILED_KEY, REQUESTS_KEY, toRouteCountKey } from '../../../../src/base/model/readings.ts';
+import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/readings.ts';
 import { findWorstRoute } from '../../../../src/core/analysis/comparison/route-errors.ts';
 
 type Counts = readonly [failures: number, requests: number];
 
 const buildCounts = ([failures, requests]: Counts) => ({
-  [toRouteCountKey(REQUESTS_KEY, '/')]: 1_000,
-  [toRouteCountKey(REQUESTS_KEY, '/pay')]: requests,
-  [toRouteCountKey(FAILED_KEY, '/pay')]: failures,
+  [toCountKey(REQUESTS_KEY, '/')]: 1_000,
+  [toCountKey(REQUESTS_KEY, '/pay')]: requests,
+  [toCountKey(FAILED_KEY, '/pay')]: failures,
 });
 
 const compareRoutes = (canary: Counts, stable: Counts, dispersion = 1) =>

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
   analyseThresholdMetric,
-  checkValueAgainstThresholds,
+  checkThresholds,
   type MeasurementCounts,
 } from '../../../../src/core/analysis/thresholds/threshold.ts';
 import { P99_THRESHOLD_METRIC } from '../rollout/plan.ts';
@@ -28,7 +28,7 @@ describe('a measurement checked against thresholds', () => {
     ['within `max-increase` can still fail `max-decrease`', { maxIncrease: 0.5, maxDecrease: 0.1 }, 0.8, 1, 'failed'],
     ['above `max` fails even if stable has no value', { max: 0.5, maxIncrease: 0.5 }, 1, null, 'failed'],
   ])('a canary value %s', (_, change, canary, stable, kind) => {
-    expect(checkValueAgainstThresholds({ ...limits, ...change }, canary, stable).kind).toBe(kind);
+    expect(checkThresholds({ ...limits, ...change }, canary, stable).kind).toBe(kind);
   });
 
   test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { MetricSpec } from '../../../../src/base/model/metric-spec.ts';
-import type { MetricState } from '../../../../src/base/model/rollout.ts';
 import { findUnansweredEvidence } from '../../../../src/core/analysis/comparison/unanswered.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
 

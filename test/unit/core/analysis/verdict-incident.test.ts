@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Evidence } from '../../../../src/base/model/metric.ts';
-import type { RequestCounts } from '../../../../src/base/model/rollout.ts';
+import type { Evidence, RequestCounts } from '../../../../src/base/model/metric.ts';
 import { NO_EVIDENCE, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';
 import { analyseMetrics, buildEvidenceSettings } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';

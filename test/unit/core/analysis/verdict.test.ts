@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { MetricVerdict } from '../../../../src/base/model/rollout.ts';
+import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
 import type { AnalysisContext } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { formatEvidenceScore, getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';

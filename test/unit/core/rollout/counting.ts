@@ -1,12 +1,13 @@
-import type { MetricState, VersionStatus } from '../../../../src/base/model/rollout.ts';
+import type { MetricState } from '../../../../src/base/model/metric.ts';
+import type { VersionStatus } from '../../../../src/base/model/observation.ts';
 import type { BucketSeries, Sample, Series } from '../../../../src/base/model/sample.ts';
 import type { VersionRole } from '../../../../src/base/util/units.ts';
 import {
   type CountingOptions,
   countVersionRequests,
   type PollCounts,
-  recordObservedContainerInstances,
-  sumScrapedRequestsAndFailures,
+  recordContainers,
+  sumScrapedCounts,
 } from '../../../../src/core/analysis/counting/counting.ts';
 import { createMetricState } from '../../../../src/core/analysis/counting/metric-state.ts';
 
@@ -88,10 +89,8 @@ export const countSamplesInOrder = (
 export const buildStateWithInstances = (
   containerInstances: Readonly<Record<string, string>>,
   version: VersionRole = 'canary',
-): MetricState => recordObservedContainerInstances(EMPTY_ERROR_METRIC_STATE, version, containerInstances);
+): MetricState => recordContainers(EMPTY_ERROR_METRIC_STATE, version, containerInstances);
 
 /** Sums the analysed readings of a poll for each stream. Returns [] if the poll had no new scrape. */
 export const sumAnalysedReadings = (counted: PollCounts | undefined) =>
-  (counted?.readings[0]?.failures ?? []).map((_, stream) =>
-    sumScrapedRequestsAndFailures(counted?.analysed ?? [], stream),
-  );
+  (counted?.readings[0]?.failures ?? []).map((_, stream) => sumScrapedCounts(counted?.analysed ?? [], stream));

@@ -1,7 +1,8 @@
+import type { MetricState } from '../../../../src/base/model/metric.ts';
 import type { Plan } from '../../../../src/base/model/plan.ts';
-import type { MetricState, Rollout } from '../../../../src/base/model/rollout.ts';
+import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../src/base/model/sample.ts';
-import { buildTrafficSplitFromWeight } from '../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { Ms, VersionRole } from '../../../../src/base/util/units.ts';
 import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
@@ -13,7 +14,7 @@ export const ROLLOUT_START: Ms = 1_000_000;
 /** An observation without route or pod data. Tests add the fields that they need. */
 export const EMPTY_OBSERVATION: NonNullable<Rollout['observation']> = {
   at: ROLLOUT_START,
-  desiredTraffic: buildTrafficSplitFromWeight(500),
+  desiredTraffic: toTrafficSplit(500),
   traffic: null,
   trafficProblem: null,
   changedBy: null,
@@ -36,7 +37,7 @@ export const buildRolloutAtFirstWeight = (change: Partial<Plan> = {}): Rollout =
     phase: 'progressing',
     step: 0,
     stage: { ...rollout.stage, name: 'bake', verifiedAt: ROLLOUT_START },
-    traffic: { ...rollout.traffic, desired: buildTrafficSplitFromWeight(500) },
+    traffic: { ...rollout.traffic, desired: toTrafficSplit(500) },
   };
 };
 
@@ -141,5 +142,5 @@ export const withTrafficReturningToStable = (rollout: Rollout, canaryWeight: num
     phase: 'promoting',
     promotion: { committedAt: ROLLOUT_START },
     stage: { ...rollout.stage, name: canaryWeight === 0 ? 'return-all' : 'return-some' },
-    traffic: { desired: buildTrafficSplitFromWeight(canaryWeight) },
+    traffic: { desired: toTrafficSplit(canaryWeight) },
   });

@@ -1,4 +1,4 @@
-import { HORIZONTAL_POD_AUTOSCALER } from '../../../../src/base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER } from '../../../../src/base/kube/objects.ts';
 import type { CountedSpec, MeasuredSpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Plan, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
 import type { RouterCapabilities } from '../../../../src/base/model/traffic.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { findStartFailureReason } from '../../../../src/base/model/pod-health.ts';
 import type { Json } from '../../../../src/base/util/units.ts';
 

@@ -1,6 +1,6 @@
+import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../../src/base/model/metric.ts';
 import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
-import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../../src/base/model/rollout.ts';
 import { getOtherVersion } from '../../../../src/base/util/units.ts';
 import { markStepStartInTotals } from '../../../../src/core/analysis/comparison/counted-requests.ts';
 import { addRequestCounts, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';

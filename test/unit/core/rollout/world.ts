@@ -1,5 +1,6 @@
+import type { Observation, VersionStatus } from '../../../../src/base/model/observation.ts';
 import type { Plan } from '../../../../src/base/model/plan.ts';
-import type { Effect, Observation, VersionStatus, WriteIntent } from '../../../../src/base/model/rollout.ts';
+import type { Effect, WriteIntent } from '../../../../src/base/model/rollout.ts';
 import type { WriteOutcome } from '../../../../src/base/model/rollout-events.ts';
 import { isStableUpdatedInPlace } from '../../../../src/base/model/serving.ts';
 import type { BasisPoints, Ms, VersionRole } from '../../../../src/base/util/units.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { CONFIG_MAP } from '../../../../src/base/kube/objects/objects.ts';
+import { CONFIG_MAP } from '../../../../src/base/kube/objects.ts';
 import { createClusterIdLookup } from '../../../../src/front-ends/bootstrap/cluster-id.ts';
 import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';
 

@@ -1,10 +1,5 @@
-import type { KubeObject, Metadata } from '../../../../src/base/kube/objects/objects.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  type ObjectCache,
-  toCacheKey,
-} from '../../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject, type Metadata, ObjectCache } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
 import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Spec } from '../../../../src/base/model/spec.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
@@ -92,21 +87,22 @@ export const HELM_RELEASE_METADATA: OwnerMetadata = {
   },
 };
 
-export const buildGitopsCache = (...objects: readonly KubeObject[]): ObjectCache => ({
-  objects: new Map(
-    objects.map((item) => {
-      const ref = {
-        apiVersion: item.apiVersion,
-        kind: item.kind,
-        plural: '',
-        namespace: 'shop',
-        name: item.metadata.name,
-      };
-      return [toCacheKey(ref), item];
-    }),
-  ),
-  lists: new Map(),
-});
+export const buildGitopsCache = (...objects: readonly KubeObject[]): ObjectCache =>
+  new ObjectCache({
+    objects: new Map(
+      objects.map((item) => {
+        const ref = {
+          apiVersion: item.apiVersion,
+          kind: item.kind,
+          plural: '',
+          namespace: 'shop',
+          name: item.metadata.name,
+        };
+        return [toCacheKey(ref), item];
+      }),
+    ),
+    lists: new Map(),
+  });
 
 export const WRITTEN_ROUTE_FIELDS = [
   'spec.rules[0].backendRefs[checkout-canary]',

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { downgradeAllowedErrors } from '../../../../src/base/findings/allow.ts';
-import { createObjectRef, HORIZONTAL_POD_AUTOSCALER } from '../../../../src/base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import { gitopsCheck } from '../../../../src/preflight/rules/gitops/ownership.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
 import { buildThreeStepPlan } from '../../core/rollout/plan.ts';

@@ -1,15 +1,8 @@
 import { routers } from '../../../../src/adapters/routers/index.ts';
 import type { Finding } from '../../../../src/base/findings/finding.ts';
 import { collectFindings, type ReportFinding } from '../../../../src/base/findings/finding.ts';
-import {
-  getApiGroup,
-  type KubeObject,
-  type ListRef,
-  mergeCaches,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-} from '../../../../src/base/kube/objects/objects.ts';
+import { getApiGroup, type KubeObject, ObjectCache } from '../../../../src/base/kube/objects.ts';
+import { type ListRef, type ObjectRef, toCacheKey } from '../../../../src/base/kube/refs.ts';
 import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Spec } from '../../../../src/base/model/spec.ts';
 import type { Target } from '../../../../src/base/model/target.ts';
@@ -59,17 +52,18 @@ const buildListCache = (
   refs: readonly ListRef[],
   objects: readonly KubeObject[],
   forbiddenKinds: readonly string[],
-): ObjectCache => ({
-  objects: new Map(),
-  lists: new Map(
-    refs
-      .filter(({ kind }) => !forbiddenKinds.includes(kind))
-      .map((ref) => [
-        toCacheKey(ref),
-        objects.filter((object) => object.kind === ref.kind && getApiGroup(object) === getApiGroup(ref)),
-      ]),
-  ),
-});
+): ObjectCache =>
+  new ObjectCache({
+    objects: new Map(),
+    lists: new Map(
+      refs
+        .filter(({ kind }) => !forbiddenKinds.includes(kind))
+        .map((ref) => [
+          toCacheKey(ref),
+          objects.filter((object) => object.kind === ref.kind && getApiGroup(object) === getApiGroup(ref)),
+        ]),
+    ),
+  });
 
 /**
  * Runs a pre-flight check against a cluster with a healthy stable Deployment, one of its pods, its Service and the
@@ -96,7 +90,9 @@ export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = 
   const cache = buildCacheForTarget(target, objects);
   const { ref, body } = deploymentWorkload.samplePod(cache, target);
   const admitted = admit === null ? null : admit(JSON.parse(JSON.stringify(body)) as KubeObject);
-  const cacheWithSamplePod = mergeCaches(cache, { objects: new Map([[toCacheKey(ref), admitted]]), lists: new Map() });
+  const cacheWithSamplePod = cache.merge(
+    new ObjectCache({ objects: new Map([[toCacheKey(ref), admitted]]), lists: new Map() }),
+  );
   const context = {
     spec: buildTestSpec(setup.spec),
     target,
@@ -108,7 +104,7 @@ export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = 
     ...check.listReads(context, cacheWithSamplePod),
     ...(check.listOptionalReads?.(context, cacheWithSamplePod) ?? []),
   ];
-  return check.find(context, mergeCaches(cacheWithSamplePod, buildListCache(refs, objects, unread)));
+  return check.find(context, cacheWithSamplePod.merge(buildListCache(refs, objects, unread)));
 };
 
 /** Runs one part of a cluster check against these cached objects, without a plan. */

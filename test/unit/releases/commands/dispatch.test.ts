@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { LAST_RELEASE_ANNOTATION } from '../../../../src/base/kube/objects/last-release.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import { LAST_RELEASE_ANNOTATION } from '../../../../src/base/kube/last-release.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import type { RunAttempt } from '../../../../src/base/model/run-order.ts';
 import type { Spec } from '../../../../src/base/model/spec.ts';
 import type { Host, SavedRun } from '../../../../src/base/ports/host.ts';

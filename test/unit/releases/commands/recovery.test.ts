@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hashManifestTemplate } from '../../../../src/base/kube/objects/manifest.ts';
+import { hashManifestTemplate } from '../../../../src/base/kube/manifest.ts';
 import { isRolloutOfSameRelease } from '../../../../src/releases/commands/recovery.ts';
 import { buildTestManifest, MANIFEST_POD_TEMPLATE } from '../../../fakes/manifest.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';

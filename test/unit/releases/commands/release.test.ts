@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createObjectRef, POD } from '../../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import type { MetricsProvider } from '../../../../src/base/ports/metrics-provider.ts';
 import type { AcquireLockResult, SavedRollout, StateStore } from '../../../../src/base/ports/state-store.ts';

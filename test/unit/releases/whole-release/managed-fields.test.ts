@@ -2,8 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { collectFindings } from '../../../../src/base/findings/finding.ts';
-import { giveFieldsToOwners } from '../../../../src/base/kube/objects/field-owners.ts';
-import { CONFIG_MAP, createObjectRef } from '../../../../src/base/kube/objects/objects.ts';
+import { giveFieldsToOwners } from '../../../../src/base/kube/field-owners.ts';
+import { CONFIG_MAP } from '../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { Json } from '../../../../src/base/util/units.ts';
 import { simulateKubectlApply } from '../../../../src/releases/whole-release/objects/apply.ts';
 import { listOwnFieldsAsKubectl } from '../../../../src/releases/whole-release/objects/managed-fields.ts';

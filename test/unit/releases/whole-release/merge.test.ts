@@ -1,11 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import {
-  listReferencedConfigMapsAndSecrets,
-  withReferencesToConfigCopies,
-} from '../../../../src/base/kube/objects/config-names.ts';
-import { LAST_APPLIED_ANNOTATION } from '../../../../src/base/kube/objects/field-managers.ts';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
-import { getWorkloadReadiness } from '../../../../src/base/kube/objects/workloads.ts';
+import { listConfigNames, withConfigCopies } from '../../../../src/base/kube/config-names.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
+import { LAST_APPLIED_ANNOTATION } from '../../../../src/base/kube/objects.ts';
+import { getWorkloadReadiness } from '../../../../src/base/kube/workloads.ts';
 import { withLastAppliedAnnotation } from '../../../../src/releases/whole-release/objects/apply.ts';
 import { parseKubeObjects } from '../../../../src/releases/whole-release/objects/documents.ts';
 import {
@@ -116,8 +113,8 @@ test('rewrites every reference to a copied ConfigMap or Secret, and nothing else
     { kind: 'ConfigMap', name: 'app', copy: 'map' },
     { kind: 'Secret', name: 'app', copy: 'secret' },
   ] as const;
-  expect(withReferencesToConfigCopies(buildPodSpec('app', 'app'), copies)).toEqual(buildPodSpec('map', 'secret'));
-  expect(listReferencedConfigMapsAndSecrets(buildPodSpec('app', 'app'))).toHaveLength(6);
+  expect(withConfigCopies(buildPodSpec('app', 'app'), copies)).toEqual(buildPodSpec('map', 'secret'));
+  expect(listConfigNames(buildPodSpec('app', 'app'))).toHaveLength(6);
 });
 
 describe('manifests', () => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { selectObjectsToKeep, withDataPreserved } from '../../../../src/releases/whole-release/objects/retention.ts';
 
 const buildObject = (apiVersion: string, kind: string, name: string, fields = {}): KubeObject => ({

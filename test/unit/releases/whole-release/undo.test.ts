@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { undoObjectChange } from '../../../../src/releases/whole-release/objects/undo.ts';
 import { withoutAllocatedAddresses } from '../../../../src/releases/whole-release/rollback/replaced.ts';
 

@@ -1,12 +1,9 @@
-import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
-import { createListRef, type KubeObject, type ResourceKind, SERVICE } from '../../../../base/kube/objects/objects.ts';
-import { listPodPorts } from '../../../../base/kube/objects/pod-ports.ts';
-import {
-  matchesLabelSelector,
-  parseKubeLabelSelector,
-  serviceSelectsLabels,
-} from '../../../../base/kube/objects/selecting.ts';
+import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/copied-kinds.ts';
+import { type KubeObject, SERVICE } from '../../../../base/kube/objects.ts';
+import { listPodPorts } from '../../../../base/kube/pod-ports.ts';
+import { createListRef, type ResourceKind } from '../../../../base/kube/refs.ts';
+import { matchesLabelSelector, parseKubeLabelSelector, serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
 import type { Cluster } from '../../../../base/ports/cluster.ts';
 import { asArray, asRecord, asString } from '../../../../base/util/shape.ts';
 import { type PodMetricsEndpoint, resolvePodMetricsEndpoint, type ScrapeEndpointSpec } from '../endpoint.ts';

@@ -1,6 +1,6 @@
 // Decides which metrics can be scraped directly, by comparing a trial scrape of stable with Prometheus.
 
-import { isReadyConditionTrue } from '../../../../base/kube/objects/conditions.ts';
+import { isReadyConditionTrue } from '../../../../base/kube/conditions.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../../base/model/sample.ts';
 import type { Clock } from '../../../../base/ports/clock.ts';
 import type { Cluster } from '../../../../base/ports/cluster.ts';

@@ -1,13 +1,8 @@
 import { reportTo } from '../../../../base/findings/finding.ts';
-import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
-import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
-import {
-  formatObjectRef,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
+import type { FencingGuard } from '../../../../base/kube/fencing-tokens.ts';
+import type { PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../../../base/util/format.ts';

@@ -1,6 +1,7 @@
-import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
-import type { ManagedObjectContent } from '../../../../base/kube/objects/managed.ts';
-import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
+import type { PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { ManagedObjectContent } from '../../../../base/kube/managed.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../../base/kube/refs.ts';
 import type { HeaderPatternType } from '../../../../base/model/header-pattern.ts';
 import type { HeaderRouting, Verification } from '../../../../base/model/traffic.ts';
 import type { PreviewCapability } from '../../../../base/ports/traffic-router.ts';

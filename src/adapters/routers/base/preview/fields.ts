@@ -1,20 +1,9 @@
 import { reportTo } from '../../../../base/findings/finding.ts';
-import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  getValueAtPointer,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import { isCreatedByRollout } from '../../../../base/kube/objects/managed.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
+import type { FencingGuard } from '../../../../base/kube/fencing-tokens.ts';
+import { getValueAtPointer, JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
+import { isCreatedByRollout } from '../../../../base/kube/managed.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
 import type { HeaderPatternType } from '../../../../base/model/header-pattern.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { HeaderRouting } from '../../../../base/model/traffic.ts';
@@ -57,7 +46,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
   ): readonly { readonly ref: ObjectRef; readonly copy: KubeObject | null }[] =>
     target.preview === undefined
       ? []
-      : (router.listCreatedObjects?.(target) ?? []).map((ref) => ({ ref, copy: getCachedObject(cache, ref) }));
+      : (router.listCreatedObjects?.(target) ?? []).map((ref) => ({ ref, copy: cache.get(ref) }));
   const addPreviewRollback = (
     weightRequests: readonly WriteRequest[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
@@ -65,7 +54,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
   ): readonly WriteRequest[] => {
     if (target.preview === undefined) return weightRequests;
     const disabledFields = adapter.listClosedFields(target.preview.headerRouting);
-    const operations = disabledFields.map(([pointer, value]) => buildAddOperation(pointer, value));
+    const operations = disabledFields.map(([pointer, value]) => JsonPatch.add(pointer, value));
     let requests = weightRequests;
     for (const { ref, copy } of listCanaryCopies(cache, target)) {
       if (copy === null || !isCreatedByRollout(copy, guard)) continue;
@@ -121,7 +110,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
         for (const [pointer, value] of desiredFields) {
           const currentValue = copy === null ? null : (getValueAtPointer(copy, pointer) ?? null);
           if (currentValue === value) continue;
-          operations.push(value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value));
+          operations.push(value === null ? JsonPatch.remove(pointer) : JsonPatch.add(pointer, value));
         }
         requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
       }

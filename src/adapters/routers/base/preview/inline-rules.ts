@@ -1,18 +1,9 @@
 import { reportTo } from '../../../../base/findings/finding.ts';
-import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
-import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
-import {
-  formatObjectRef,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import {
-  findServiceForHeaderOrCookieRoute,
-  routesUsersByHeaderOrCookie,
-} from '../../../../base/model/matched-users.ts';
+import type { FencingGuard } from '../../../../base/kube/fencing-tokens.ts';
+import type { PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../../base/kube/refs.ts';
+import { findHeaderRouteService, hasMatchStep } from '../../../../base/model/matched-users.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
@@ -53,11 +44,11 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     adapter.listRules(
       object,
       target.service ?? '',
-      findServiceForHeaderOrCookieRoute(target) ?? '',
+      findHeaderRouteService(target) ?? '',
       target.preview?.headerRouting,
     );
   const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] => {
-    if (findServiceForHeaderOrCookieRoute(target) === null || target.service === null) return [];
+    if (findHeaderRouteService(target) === null || target.service === null) return [];
     return listExistingRoutes(cache, target).map((route) => ({
       ...route,
       rules: readPreviewRules(route.object, target),
@@ -114,7 +105,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     },
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(cache, target, original);
-      const previewService = findServiceForHeaderOrCookieRoute(target);
+      const previewService = findHeaderRouteService(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = readRoutes(cache, target).every((route) => doesPreviewRoutePointAtService(route, previewService));
       return ok({ ...traffic.value, headerRouting: isOpen ? (target.preview?.headerRouting ?? null) : null });
@@ -128,11 +119,11 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
         original,
       );
       const { service } = target;
-      const previewService = findServiceForHeaderOrCookieRoute(target);
+      const previewService = findHeaderRouteService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // When routing by the `match` input ends, its rules are removed instead of being pointed at stable. Otherwise the
       // matching users would be excluded from the weighted split.
-      if (desiredTraffic.headerRouting === null && routesUsersByHeaderOrCookie(target))
+      if (desiredTraffic.headerRouting === null && hasMatchStep(target))
         return ok(addPreviewRuleRemoval(weightRequests.value, cache, target, guard));
       const headerRouting =
         desiredTraffic.headerRouting ??
@@ -173,7 +164,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
     },
     verify: (cache, target, desiredTraffic, original) => {
-      const previewService = findServiceForHeaderOrCookieRoute(target);
+      const previewService = findHeaderRouteService(target);
       const pendingRoute = readRoutes(cache, target).find(
         (route) => previewService !== null && !doesPreviewRoutePointAtService(route, previewService),
       );

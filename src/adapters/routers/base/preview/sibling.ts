@@ -1,41 +1,25 @@
 import { type ReportFinding, reportTo } from '../../../../base/findings/finding.ts';
+import { type FencingGuard, type FencingToken, truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import { buildAnnotationPointer, JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
 import {
-  type FencingGuard,
-  type FencingToken,
-  truncateNameWithHash,
-} from '../../../../base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildAnnotationPointer,
-  buildJsonPatchRequest,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import {
-  buildTemporaryObjectCreateRequest,
-  buildTemporaryObjectDeleteRequest,
+  buildManagedCreate,
+  buildManagedDelete,
   isCreatedByRollout,
   MANAGED_BY_LABEL,
   MANAGED_BY_VALUE,
   type ManagedObjectContent,
-} from '../../../../base/kube/objects/managed.ts';
+} from '../../../../base/kube/managed.ts';
 import {
-  formatObjectRef,
   getApiGroup,
-  getCachedObject,
   type KubeObject,
   type ObjectCache,
-  type ObjectRef,
   type Permission,
-  toCacheKey,
   type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import { buildAnnotationsForCanaryObject } from '../../../../base/kube/objects/tracking.ts';
+} from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../../base/kube/refs.ts';
+import { buildAnnotationsForCanaryObject } from '../../../../base/kube/tracking.ts';
 import { HEADER_PATTERN_TYPES } from '../../../../base/model/header-pattern.ts';
-import {
-  findServiceForHeaderOrCookieRoute,
-  routesUsersByHeaderOrCookie,
-} from '../../../../base/model/matched-users.ts';
+import { findHeaderRouteService, hasMatchStep } from '../../../../base/model/matched-users.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { HeaderRouting, Verification } from '../../../../base/model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../../base/ports/traffic-router.ts';
@@ -77,19 +61,13 @@ const listRoutesWithPreviewRoutes = (
   cache: ObjectCache,
   target: Target,
 ): readonly PreviewPair[] => {
-  if (findServiceForHeaderOrCookieRoute(target) === null) return [];
+  if (findHeaderRouteService(target) === null) return [];
   const pairs: PreviewPair[] = [];
   for (const ref of target.routes) {
     const adapter = findPreviewAdapter(adapters, ref);
     if (adapter === null) continue;
     const copyRef = buildPreviewRouteRef(ref, target.service);
-    pairs.push({
-      adapter,
-      ref,
-      userRoute: getCachedObject(cache, ref),
-      copyRef,
-      copy: getCachedObject(cache, copyRef),
-    });
+    pairs.push({ adapter, ref, userRoute: cache.get(ref), copyRef, copy: cache.get(copyRef) });
   }
   return pairs;
 };
@@ -109,7 +87,7 @@ const buildConditionAnnotationTests = (
 ): readonly PatchOperation[] => {
   const key = adapter.conditionAnnotation;
   if (key === undefined) return [];
-  return [buildTestOperation(buildAnnotationPointer(key), annotations?.[key] ?? 'nothing')];
+  return [JsonPatch.test(buildAnnotationPointer(key), annotations?.[key] ?? 'nothing')];
 };
 
 const hasPreviewCondition = ({ adapter, copy }: PreviewPair): boolean =>
@@ -123,12 +101,12 @@ const buildPatchPointingPreviewAtService = (
   token: FencingToken,
   conditionTests: readonly PatchOperation[] = [],
 ): WriteRequest =>
-  buildJsonPatchRequest(copyRef, [
+  JsonPatch.request(copyRef, [
     buildFencingTokenTest(copyRef, token),
     ...conditionTests,
     ...adapter
       .listServiceFields(copy)
-      .map(([pointer, , naming]) => buildAddOperation(pointer, naming?.(service) ?? service)),
+      .map(([pointer, , naming]) => JsonPatch.add(pointer, naming?.(service) ?? service)),
   ]);
 
 /**
@@ -157,7 +135,7 @@ const planPreviewRoute = (
   const content = adapter.copy(userRoute, service, headerRouting);
   if (!content.ok) return problem(`${formatObjectRef(ref)}: ${content.problem}`);
   // The annotations are copied because they select the controller and configure authentication, such as Kong's plugins.
-  const createRequest = buildTemporaryObjectCreateRequest(
+  const createRequest = buildManagedCreate(
     copyRef,
     { annotations: buildAnnotationsForCanaryObject(userRoute), ...content.value },
     target,
@@ -209,7 +187,7 @@ const checkPreviewSupport = (
       reportPreviewUnsupported(ref, `${ref.kind} cannot match on headers`, headerRouting, report);
       continue;
     }
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     if (object === null || isRouteAnnotatedByThisRollout({ object }, target)) continue;
     const content = adapter.copy(object, target.service ?? '', headerRouting);
     if (!content.ok) {
@@ -226,13 +204,13 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
   const listPairs = (cache: ObjectCache, target: Target): readonly PreviewPair[] =>
     listRoutesWithPreviewRoutes(adapters, cache, target);
   const listPreviewRouteRefs = (target: Target): readonly ObjectRef[] => {
-    if (findServiceForHeaderOrCookieRoute(target) === null) return [];
+    if (findHeaderRouteService(target) === null) return [];
     return target.routes
       .filter((ref) => findPreviewAdapter(adapters, ref) !== null)
       .map((ref) => buildPreviewRouteRef(ref, target.service));
   };
   const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[] =>
-    listPreviewRouteRefs(target).flatMap((ref) => buildTemporaryObjectDeleteRequest(cache, ref, guard) ?? []);
+    listPreviewRouteRefs(target).flatMap((ref) => buildManagedDelete(cache, ref, guard) ?? []);
   /**
    * Builds the patches that point the preview routes back at stable. Like every rollback patch, they test the
    * annotation that allows a rollback.
@@ -281,7 +259,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     },
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(cache, target, original);
-      const previewService = findServiceForHeaderOrCookieRoute(target);
+      const previewService = findHeaderRouteService(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = listPairs(cache, target).every(
         (pair) => doesPreviewRoutePointAtService(pair, previewService) && hasPreviewCondition(pair),
@@ -297,11 +275,11 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
         original,
       );
       const { service } = target;
-      const previewService = findServiceForHeaderOrCookieRoute(target);
+      const previewService = findHeaderRouteService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
       // When routing by the `match` input ends, its route is deleted instead of being pointed at stable. Otherwise the
       // matching users would be excluded from the weighted split.
-      if (desiredTraffic.headerRouting === null && routesUsersByHeaderOrCookie(target))
+      if (desiredTraffic.headerRouting === null && hasMatchStep(target))
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
       if (desiredTraffic.headerRouting === null) {
         const disableRequests: WriteRequest[] = [];
@@ -338,7 +316,7 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     ],
     verify: (cache, target, desiredTraffic, original) => {
       const weightVerification = router.verify(cache, target, { ...desiredTraffic, headerRouting: null }, original);
-      const previewService = findServiceForHeaderOrCookieRoute(target);
+      const previewService = findHeaderRouteService(target);
       if (desiredTraffic.headerRouting === null || previewService === null) return weightVerification;
       const verifications = listPairs(cache, target).flatMap((pair) => verifyPreviewRoute(pair, previewService) ?? []);
       return selectWeakestVerification([...verifications, weightVerification]) ?? weightVerification;

@@ -1,7 +1,8 @@
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import type { ManagedObjectContent } from '../../../../base/kube/objects/managed.ts';
-import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
-import type { ServiceHost } from '../../../../base/kube/objects/service-host.ts';
+import type { ManagedObjectContent } from '../../../../base/kube/managed.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../../base/kube/refs.ts';
+import type { ServiceHost } from '../../../../base/kube/service-host.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { SupportedRouteKind } from '../../../../base/ports/traffic-router.ts';
 import type { BasisPoints, Json, Result } from '../../../../base/util/units.ts';

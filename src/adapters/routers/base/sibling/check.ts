@@ -1,7 +1,8 @@
 // Checks that each route can be split by creating a copy of it for the canary. The checks run before the first write
 // and during the rollout.
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import { formatObjectRef, type ObjectCache } from '../../../../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../../../../base/kube/objects.ts';
+import { formatObjectRef } from '../../../../base/kube/refs.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import { aboutRoute, checkRouteMetadata, isRouteAnnotatedByThisRollout, reportNoStableBackend } from '../findings.ts';

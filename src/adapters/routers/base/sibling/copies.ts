@@ -5,35 +5,22 @@ import {
   type FencingGuard,
   readFencingToken,
   truncateNameWithHash,
-} from '../../../../base/kube/objects/fencing-tokens.ts';
+} from '../../../../base/kube/fencing-tokens.ts';
+import { applyJsonPatch, getValueAtPointer, JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
 import {
-  applyJsonPatch,
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestAbsentOperation,
-  buildTestOperation,
-  getValueAtPointer,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import {
-  buildTemporaryObjectCreateRequest,
+  buildManagedCreate,
   isCreatedByRollout,
   MANAGED_BY_LABEL,
   MANAGED_BY_VALUE,
-} from '../../../../base/kube/objects/managed.ts';
+} from '../../../../base/kube/managed.ts';
+import type { KubeObject, ObjectCache, WriteRequest } from '../../../../base/kube/objects.ts';
 import {
   createListRef,
   formatObjectRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
   type ListRef,
-  type ObjectCache,
   type ObjectRef,
   toCacheKey,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
+} from '../../../../base/kube/refs.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../../base/util/units.ts';
@@ -92,7 +79,7 @@ export const listRoutesWithCanaryCopies = (
   if (targetWithServices === null) return [];
   return target.routes.map((ref) => {
     const copyRef = buildCanaryCopyRef(ref, targetWithServices, adapter);
-    return { ref, userRoute: getCachedObject(cache, ref), copyRef, copy: getCachedObject(cache, copyRef) };
+    return { ref, userRoute: cache.get(ref), copyRef, copy: cache.get(copyRef) };
   });
 };
 
@@ -117,9 +104,9 @@ export const buildSameKindListRef = (ref: ObjectRef): ListRef => createListRef(r
 export const readUserRoute = (cache: ObjectCache, ref: ObjectRef, object: KubeObject): UserRoute => ({
   ref,
   object,
-  siblings: getCachedList(cache, buildSameKindListRef(ref)).filter(
-    ({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE,
-  ),
+  siblings: cache
+    .list(buildSameKindListRef(ref))
+    .filter(({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE),
 });
 
 /** Converts a route's locations to the JSON that is saved in the rollout's `original` state. */
@@ -226,7 +213,7 @@ export const readCanaryCopyWeight = (
 /** Builds a JSON Patch test of a field's current value, or of its absence. */
 const buildPatchTestForCurrentValue = (copy: KubeObject, pointer: string): PatchOperation => {
   const value = getValueAtPointer(copy, pointer);
-  return value === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, value as Json);
+  return value === undefined ? JsonPatch.testAbsent(pointer) : JsonPatch.test(pointer, value as Json);
 };
 
 /**
@@ -240,7 +227,7 @@ const buildSameControllerPatchTests = (
 ): readonly PatchOperation[] =>
   userRoute === null || share === 0
     ? []
-    : adapter.sharedFields(userRoute).map(({ pointer, value }) => buildTestOperation(pointer, value));
+    : adapter.sharedFields(userRoute).map(({ pointer, value }) => JsonPatch.test(pointer, value));
 
 /**
  * Builds the request that creates the canary's copy of a route, always with weight 0. A create request cannot test that
@@ -256,13 +243,13 @@ const buildCanaryRouteCreateRequest = (
   adapter: SiblingRouteAdapter,
   guard: FencingGuard,
 ): WriteRequest => {
-  const request = buildTemporaryObjectCreateRequest(pair.copyRef, adapter.copy(userRoute, target), target, guard);
+  const request = buildManagedCreate(pair.copyRef, adapter.copy(userRoute, target), target, guard);
   const operations = adapter
     .write(0, target)
     .filter(([, value]) => value !== null)
-    .map(([pointer, value]) => buildAddOperation(pointer, value));
+    .map(([pointer, value]) => JsonPatch.add(pointer, value));
   const canRollBack = readFencingToken(userRoute, guard.rollbackPatch) === guard.rollbackPatch.value;
-  if (!canRollBack) operations.push(buildRemoveOperation(buildFencingTokenPath(pair.ref.kind, guard.rollbackPatch)));
+  if (!canRollBack) operations.push(JsonPatch.remove(buildFencingTokenPath(pair.ref.kind, guard.rollbackPatch)));
   return { ...request, body: applyJsonPatch(request.body, operations) };
 };
 
@@ -270,9 +257,7 @@ const isSameJsonValue = (a: unknown, b: unknown): boolean => toCanonicalJson(a ?
 
 /** Builds JSON Patch operations that set each field to its value, or remove the field if the value is null. */
 const buildSetFieldOperations = (changes: readonly RouteFieldValue[]): readonly PatchOperation[] =>
-  changes.map(([pointer, value]) =>
-    value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value),
-  );
+  changes.map(([pointer, value]) => (value === null ? JsonPatch.remove(pointer) : JsonPatch.add(pointer, value)));
 
 /**
  * Sets the canary weight. Creates the canary's copy of the route if it is missing, and otherwise patches its weight.
@@ -292,26 +277,26 @@ export const planCanaryCopyWeight = (
     const initialFields = new Map(adapter.write(0, target));
     const weightOperations = [
       buildFencingTokenTest(copyRef, guard.holder),
-      buildTestOperation(adapter.weightPointer, adapter.zeroWeight),
+      JsonPatch.test(adapter.weightPointer, adapter.zeroWeight),
       ...buildSameControllerPatchTests(userRoute, adapter, share),
       ...buildSetFieldOperations(
         adapter.write(share, target).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
       ),
     ];
-    return ok([createRequest, buildJsonPatchRequest(copyRef, weightOperations)]);
+    return ok([createRequest, JsonPatch.request(copyRef, weightOperations)]);
   }
   const changes = adapter
     .write(share, target)
     .filter(([pointer, value]) => !isSameJsonValue(getValueAtPointer(copy, pointer), value));
   if (changes.length === 0) return ok([]);
   const operations = [
-    buildTestOperation('/metadata/uid', copy.metadata.uid ?? ''),
+    JsonPatch.test('/metadata/uid', copy.metadata.uid ?? ''),
     buildFencingTokenTest(copyRef, guard.holder),
     ...buildSameControllerPatchTests(userRoute, adapter, share),
     ...changes.map(([pointer]) => buildPatchTestForCurrentValue(copy, pointer)),
     ...buildSetFieldOperations(changes),
   ];
-  return ok([buildJsonPatchRequest(copyRef, operations)]);
+  return ok([JsonPatch.request(copyRef, operations)]);
 };
 
 /**
@@ -324,10 +309,10 @@ export const buildCanaryRouteRollbackPatch = (
   adapter: SiblingRouteAdapter,
   { rollbackPatch }: FencingGuard,
 ): WriteRequest =>
-  buildJsonPatchRequest(copyRef, [
+  JsonPatch.request(copyRef, [
     buildFencingTokenTest(copyRef, rollbackPatch),
     ...buildSetFieldOperations(adapter.listRollbackFields?.(target) ?? []),
-    buildAddOperation(adapter.weightPointer, adapter.zeroWeight),
+    JsonPatch.add(adapter.weightPointer, adapter.zeroWeight),
   ]);
 
 export const isCanaryCopyRolledBack = (copy: KubeObject, target: Target, adapter: SiblingRouteAdapter): boolean =>

@@ -1,21 +1,10 @@
 import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
-import {
-  buildTemporaryObjectDeleteRequest,
-  MANAGED_BY_LABEL,
-  MANAGED_BY_VALUE,
-} from '../../../../base/kube/objects/managed.ts';
-import {
-  formatObjectRef,
-  getApiGroup,
-  type KubeObject,
-  type ObjectRef,
-  type Permission,
-  toCacheKey,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import { specMentionsService } from '../../../../base/kube/objects/service-host.ts';
+import { buildManagedDelete, MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/managed.ts';
+import { getApiGroup, type KubeObject, type Permission, type WriteRequest } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../../base/kube/refs.ts';
+import { specMentionsService } from '../../../../base/kube/service-host.ts';
 import type { Target } from '../../../../base/model/target.ts';
-import { buildTrafficSplitFromWeight, type RouterCapabilities, type Traffic } from '../../../../base/model/traffic.ts';
+import { type RouterCapabilities, type Traffic, toTrafficSplit } from '../../../../base/model/traffic.ts';
 import type { DataPlane } from '../../../../base/ports/data-plane.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../../../base/util/format.ts';
@@ -185,7 +174,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
         if (edit !== null) return problem(edit);
       }
       const share = readCommonCanaryWeight(pairs, adapter);
-      return share.ok ? ok(buildTrafficSplitFromWeight(share.value)) : share;
+      return share.ok ? ok(toTrafficSplit(share.value)) : share;
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
       const targetWithServices = toTargetWithServices(target);
@@ -214,7 +203,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
         buildCanaryRouteRollbackPatch(pair, target, adapter, guard),
       ),
     restore: (cache, target, _original, guard) =>
-      listCopyRefs(target).flatMap((ref) => buildTemporaryObjectDeleteRequest(cache, ref, guard) ?? []),
+      listCopyRefs(target).flatMap((ref) => buildManagedDelete(cache, ref, guard) ?? []),
     verify: (cache, target, desiredTraffic) => {
       const pairs = listRoutesWithCanaryCopies(cache, target, adapter);
       for (const pair of pairs) {

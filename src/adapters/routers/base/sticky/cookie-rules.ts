@@ -8,17 +8,13 @@
 // rollout. While they are not needed, they match a value that no client has. Rule indexes therefore never move, which
 // keeps the rollback patch valid that was prepared in advance for the watchdog.
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
 import { buildCookieHeaderRegex } from '../../../../base/model/header-routing.ts';
 import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
-import { cloneJsonWithChanges } from '../weighted/entries.ts';
+import { cloneWith } from '../weighted/entries.ts';
 import { hasStableBackend, listBackendsByRole, pairStableAndCanaryBackends } from '../weighted/rules.ts';
 import {
   getStickyRoundSuffix,
@@ -129,7 +125,7 @@ const withoutCookieRules = (format: CookieRuleFormat, route: StickyRoute): KubeO
   const rules = specRules
     .slice(0, specRules.findLastIndex((_, index) => !cookieRuleIndexes.has(index)) + 1)
     .map((rule, index) => (cookieRuleIndexes.has(index) ? {} : rule));
-  return { ...route.object, spec: cloneJsonWithChanges({ ...spec, [format.rulesField]: rules }) };
+  return { ...route.object, spec: cloneWith({ ...spec, [format.rulesField]: rules }) };
 };
 
 const readWeightedRules = (
@@ -185,9 +181,7 @@ const buildSetCookieOperations = (
   const pointer = `${backend.pointer}/${format.headers}`;
   const desiredHeaders = buildBackendHeaders(format, route, backend, value);
   if (toCanonicalJson(desiredHeaders ?? null) === toCanonicalJson(backend.fields[format.headers] ?? null)) return [];
-  return [
-    desiredHeaders === undefined ? buildRemoveOperation(pointer) : buildAddOperation(pointer, desiredHeaders as Json),
-  ];
+  return [desiredHeaders === undefined ? JsonPatch.remove(pointer) : JsonPatch.add(pointer, desiredHeaders as Json)];
 };
 
 const buildCookieRules = (
@@ -202,9 +196,7 @@ const buildCookieRules = (
       ...split[version].fields,
       [format.headers]: buildBackendHeaders(format, route, split[version], cookie),
     };
-    return cloneJsonWithChanges(
-      format.copy(route, split.fields, buildVersionCookiePattern(route, version, shouldPin), backend),
-    );
+    return cloneWith(format.copy(route, split.fields, buildVersionCookiePattern(route, version, shouldPin), backend));
   });
 
 type IndexedRule = readonly [index: number, rule: Json];
@@ -234,7 +226,7 @@ const buildCookieRulesWithIndexes = (
 const buildRemoveCookieRulesOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] =>
   listCookieRules(format, route)
     .toReversed()
-    .map(({ index }) => buildRemoveOperation(`/spec/${format.rulesField}/${index}`));
+    .map(({ index }) => JsonPatch.remove(`/spec/${format.rulesField}/${index}`));
 
 const buildStickySessionOperations = (
   format: CookieRuleFormat,
@@ -249,9 +241,7 @@ const buildStickySessionOperations = (
   const desiredRules = buildCookieRulesWithIndexes(format, route, shouldPin);
   const existingRules = listCookieRules(format, route).map(({ index, fields }) => [index, fields]);
   if (toCanonicalJson(desiredRules) === toCanonicalJson(existingRules)) return cookieOperations;
-  const addOperations = desiredRules.map(([index, rule]) =>
-    buildAddOperation(`/spec/${format.rulesField}/${index}`, rule),
-  );
+  const addOperations = desiredRules.map(([index, rule]) => JsonPatch.add(`/spec/${format.rulesField}/${index}`, rule));
   return [...cookieOperations, ...buildRemoveCookieRulesOperations(format, route), ...addOperations];
 };
 
@@ -275,7 +265,7 @@ const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute
         .join(buildVersionCookiePattern(route, 'canary', false));
       return [
         ...backends.flatMap(({ identityTests }) => identityTests),
-        buildAddOperation(pointer, JSON.parse(disabledMatches)),
+        JsonPatch.add(pointer, JSON.parse(disabledMatches)),
       ];
     });
 

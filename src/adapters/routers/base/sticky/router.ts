@@ -1,12 +1,8 @@
 import { reportTo } from '../../../../base/findings/finding.ts';
-import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
-import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
-import {
-  formatObjectRef,
-  type ObjectCache,
-  toCacheKey,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
+import type { FencingGuard } from '../../../../base/kube/fencing-tokens.ts';
+import type { PatchOperation } from '../../../../base/kube/json-patch.ts';
+import { ObjectCache, type WriteRequest } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, toCacheKey } from '../../../../base/kube/refs.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { Traffic } from '../../../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
@@ -85,7 +81,7 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
     if (adapter.withoutCookieRules === undefined || routes.length === 0) return cache;
     const objects = new Map(cache.objects);
     for (const route of routes) objects.set(toCacheKey(route.ref), adapter.withoutCookieRules(route));
-    return { ...cache, objects };
+    return new ObjectCache({ ...cache, objects });
   };
   const addUnpinOperations = (
     weightRequests: readonly WriteRequest[],

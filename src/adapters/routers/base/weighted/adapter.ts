@@ -1,6 +1,7 @@
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
-import type { KubeObject, ObjectRef } from '../../../../base/kube/objects/objects.ts';
+import type { PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import type { ObjectRef } from '../../../../base/kube/refs.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { Verification } from '../../../../base/model/traffic.ts';
 import type { SupportedRouteKind } from '../../../../base/ports/traffic-router.ts';

@@ -1,13 +1,10 @@
 import {
   applyJsonPatch,
-  buildAddOperation,
   buildAnnotationPointer,
-  buildRemoveOperation,
-  buildTestAbsentOperation,
-  buildTestOperation,
+  JsonPatch,
   type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+} from '../../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
 import { isRecord, toCanonicalJson } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import type { Backend, OriginalWeight } from './adapter.ts';
@@ -61,8 +58,8 @@ export const buildOriginalWeightOperations = (
   backend: Backend,
   { written }: OriginalWeight,
 ): readonly PatchOperation[] => {
-  if (written !== null) return [buildAddOperation(backend.weightPointer, written)];
-  return backend.writtenWeight === null ? [] : [buildRemoveOperation(backend.weightPointer)];
+  if (written !== null) return [JsonPatch.add(backend.weightPointer, written)];
+  return backend.writtenWeight === null ? [] : [JsonPatch.remove(backend.weightPointer)];
 };
 
 /**
@@ -84,8 +81,8 @@ export const buildRestoreAnnotationOperations = (
     return null;
   const pointer = buildAnnotationPointer(key);
   return [
-    buildTestOperation(pointer, currentText),
-    before === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, before),
+    JsonPatch.test(pointer, currentText),
+    before === null ? JsonPatch.remove(pointer) : JsonPatch.add(pointer, before),
   ];
 };
 
@@ -110,10 +107,10 @@ export const encodeAnnotationOperations = (
   const pointer = buildAnnotationPointer(key);
   const oldTextTests: PatchOperation[] = [];
   if (shouldTestOldText)
-    oldTextTests.push(text === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, text));
+    oldTextTests.push(text === undefined ? JsonPatch.testAbsent(pointer) : JsonPatch.test(pointer, text));
   // There is nothing to remove from an absent annotation.
   if (text === undefined && contentOperations.every(({ op }) => op === 'remove'))
     return [...oldTextTests, ...otherOperations];
   const newText = JSON.stringify(applyJsonPatch(parseAnnotationObject(object, key) ?? {}, contentOperations));
-  return [...oldTextTests, ...otherOperations, buildAddOperation(pointer, newText)];
+  return [...oldTextTests, ...otherOperations, JsonPatch.add(pointer, newText)];
 };

@@ -1,6 +1,7 @@
 // Checks that routes can be split by weight, before the first write and during the rollout.
 import { createFinding, type Finding, type ReportFinding } from '../../../../base/findings/finding.ts';
-import { formatObjectRef, type ObjectCache, type ObjectRef } from '../../../../base/kube/objects/objects.ts';
+import type { ObjectCache } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import { formatNameList } from '../../../../base/util/name-suggestions.ts';
 import type { Json } from '../../../../base/util/units.ts';

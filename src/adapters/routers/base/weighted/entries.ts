@@ -1,11 +1,5 @@
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  buildTestOperation,
-  getValueAtPointer,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import type { ServiceHost } from '../../../../base/kube/objects/service-host.ts';
+import { getValueAtPointer, JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { ServiceHost } from '../../../../base/kube/service-host.ts';
 import { isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../../../base/util/units.ts';
 import type { Backend, BackendRole, RouteAdapter, RouteRule, ServiceNames } from './adapter.ts';
@@ -49,7 +43,7 @@ export interface BackendListFormat {
  * Classifies a backend as stable, canary or foreign by its Service. A backend without an identifiable Service is
  * foreign.
  */
-export const classifyBackendService = (service: ServiceHost | null, serviceNames: ServiceNames): BackendRole => {
+export const classifyBackend = (service: ServiceHost | null, serviceNames: ServiceNames): BackendRole => {
   if (service === null || service.namespace !== serviceNames.namespace) return 'foreign';
   if (service.name === serviceNames.service) return 'stable';
   return service.name === serviceNames.canaryService ? 'canary' : 'foreign';
@@ -63,7 +57,7 @@ export const buildBackendIdentityTests = (
 ): readonly PatchOperation[] =>
   identity.flatMap((pointer) => {
     const value = getValueAtPointer(entry, pointer) ?? '';
-    return value === '' ? [] : [buildTestOperation(`${entryPointer}${pointer}`, value as Json)];
+    return value === '' ? [] : [JsonPatch.test(`${entryPointer}${pointer}`, value as Json)];
   });
 
 /** A list format in which a backend without a weight has weight 1. */
@@ -129,25 +123,23 @@ export const parseRouteRules = <Item>(
 };
 
 /** Makes a deep copy with some fields replaced. Objects from the API server hold only JSON, so nothing is lost. */
-export const cloneJsonWithChanges = (fields: object, changes: Readonly<Record<string, Json>> = {}): Json =>
+export const cloneWith = (fields: object, changes: Readonly<Record<string, Json>> = {}): Json =>
   JSON.parse(JSON.stringify({ ...fields, ...changes }));
 
 /** Builds a JSON Patch operation that inserts a value directly after a list entry. */
-export const buildInsertAfterOperation = ({ pointer }: Pick<Backend, 'pointer'>, value: Json): PatchOperation => {
+export const insertAfterBackend = ({ pointer }: Pick<Backend, 'pointer'>, value: Json): PatchOperation => {
   const lastSlash = pointer.lastIndexOf('/');
-  return buildAddOperation(`${pointer.slice(0, lastSlash)}/${Number(pointer.slice(lastSlash + 1)) + 1}`, value);
+  return JsonPatch.add(`${pointer.slice(0, lastSlash)}/${Number(pointer.slice(lastSlash + 1)) + 1}`, value);
 };
 
 /** Removes a backend from a plain list, which needs only one JSON Patch operation. */
-export const buildRemoveBackendOperations: RouteAdapter['remove'] = (_rule, { pointer }) => [
-  buildRemoveOperation(pointer),
-];
+export const buildBackendRemoval: RouteAdapter['remove'] = (_rule, { pointer }) => [JsonPatch.remove(pointer)];
 
 /**
  * Creates a route adapter's write functions for a plain list of backends that name their Service in one field.
  * `formatListPath` returns the list's path for display.
  */
-export const createBackendListWriters = (
+export const createListWriters = (
   serviceField: string,
   formatListPath: (rule: RouteRule) => string,
 ): Pick<RouteAdapter, 'insert' | 'remove' | 'rename' | 'listWrittenFields'> => {
@@ -155,14 +147,11 @@ export const createBackendListWriters = (
     serviceField === 'name' ? `[${name}]` : `[${serviceField}=${name}]`;
   return {
     insert: (_rule, stable, { canary }, { canaryService }) => [
-      buildInsertAfterOperation(
-        stable,
-        cloneJsonWithChanges(stable.fields, { [serviceField]: canaryService, weight: canary }),
-      ),
+      insertAfterBackend(stable, cloneWith(stable.fields, { [serviceField]: canaryService, weight: canary })),
     ],
-    remove: buildRemoveBackendOperations,
+    remove: buildBackendRemoval,
     rename: ({ pointer }, { service }) =>
-      service === null ? [] : [buildAddOperation(`${pointer}/${serviceField}`, service)],
+      service === null ? [] : [JsonPatch.add(`${pointer}/${serviceField}`, service)],
     listWrittenFields: (rule, { service, canaryService }, isScaled) => {
       const list = formatListPath(rule);
       return [

@@ -1,13 +1,7 @@
 // Builds the JSON Patches that set a route's weights and that roll them back.
-import type { FencingToken } from '../../../../base/kube/objects/fencing-tokens.ts';
-import {
-  applyJsonPatch,
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import type { WriteRequest } from '../../../../base/kube/objects/objects.ts';
+import type { FencingToken } from '../../../../base/kube/fencing-tokens.ts';
+import { applyJsonPatch, JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { WriteRequest } from '../../../../base/kube/objects.ts';
 import { type BasisPoints, ok, problem, type Result } from '../../../../base/util/units.ts';
 import { applyPendingPatches, buildFencingTokenTest } from '../patches.ts';
 import {
@@ -19,7 +13,7 @@ import {
   type ServiceNames,
   type WeightedRoute,
 } from './adapter.ts';
-import { cloneJsonWithChanges } from './entries.ts';
+import { cloneWith } from './entries.ts';
 import {
   classifyOtherBackendWeight,
   computeStableAndCanaryWeights,
@@ -47,7 +41,7 @@ export type SetWeight = (backend: Backend, weight: number) => readonly PatchOper
 
 /** Sets a backend's weight, whatever its value is when the patch arrives. */
 export const setWeightUnconditionally: SetWeight = ({ weightPointer }, weight) => [
-  buildAddOperation(weightPointer, weight),
+  JsonPatch.add(weightPointer, weight),
 ];
 
 /**
@@ -77,7 +71,7 @@ const buildRoutePatch = (
 ): readonly WriteRequest[] => {
   if (operations.every(({ op }) => op === 'test')) return [];
   return [
-    buildJsonPatchRequest(route.ref, [
+    JsonPatch.request(route.ref, [
       ...guards,
       ...(adapter.encode?.(route, operations, shouldTestOldText) ?? operations),
     ]),
@@ -90,8 +84,8 @@ const buildRoutePatch = (
  */
 const buildUnchangedRouteTests = ({ object: { metadata } }: WeightedRoute): readonly PatchOperation[] => {
   const { generation, resourceVersion } = metadata;
-  if (generation !== undefined) return [buildTestOperation('/metadata/generation', generation)];
-  return resourceVersion === undefined ? [] : [buildTestOperation('/metadata/resourceVersion', resourceVersion)];
+  if (generation !== undefined) return [JsonPatch.test('/metadata/generation', generation)];
+  return resourceVersion === undefined ? [] : [JsonPatch.test('/metadata/resourceVersion', resourceVersion)];
 };
 
 /**
@@ -107,7 +101,7 @@ export const buildGuardedRoutePatch = (
 ): readonly WriteRequest[] => {
   const { uid } = route.object.metadata;
   const guards: PatchOperation[] = [];
-  if (uid !== undefined) guards.push(buildTestOperation('/metadata/uid', uid));
+  if (uid !== undefined) guards.push(JsonPatch.test('/metadata/uid', uid));
   guards.push(...buildUnchangedRouteTests(route), buildFencingTokenTest(route.ref, holderToken));
   const needsDefinitions = changes.some(({ hasCanary }) => hasCanary);
   const definitions =
@@ -251,10 +245,10 @@ const buildBackendListTest = (
     path: operation.path.slice(listPointer.length),
   }));
   return [
-    buildTestOperation(
+    JsonPatch.test(
       listPointer,
       applyJsonPatch(
-        backends.map(({ fields }) => cloneJsonWithChanges(fields)),
+        backends.map(({ fields }) => cloneWith(fields)),
         listOperations,
       ),
     ),

@@ -1,5 +1,5 @@
 // Records a route's original weights for the saved state, and reads the canary's current share of traffic.
-import { formatObjectRef, toCacheKey } from '../../../../base/kube/objects/objects.ts';
+import { formatObjectRef, toCacheKey } from '../../../../base/kube/refs.ts';
 import { formatWeight } from '../../../../base/util/format.ts';
 import { asArray, asCount, asRecord, asString } from '../../../../base/util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../../base/util/units.ts';

@@ -1,8 +1,4 @@
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
+import { JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
 import { toCanonicalJson } from '../../../../base/util/shape.ts';
 import {
   type Backend,
@@ -30,8 +26,8 @@ const restoreBackendWeight = (
 ): readonly PatchOperation[] => {
   const isSame = written === null ? !shouldOmitAgain : (backend.writtenWeight ?? written) === written;
   if (backend.weight === counts && isSame) return [];
-  if (written !== null) return [buildAddOperation(backend.weightPointer, written)];
-  return backend.writtenWeight === null ? [] : [buildRemoveOperation(backend.weightPointer)];
+  if (written !== null) return [JsonPatch.add(backend.weightPointer, written)];
+  return backend.writtenWeight === null ? [] : [JsonPatch.remove(backend.weightPointer)];
 };
 
 /**

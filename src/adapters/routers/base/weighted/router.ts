@@ -1,19 +1,15 @@
 import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
 import {
-  formatObjectRef,
   getApiGroup,
-  getCachedObject,
   type KubeObject,
   type ObjectCache,
-  type ObjectRef,
   type Permission,
-  type ReadRef,
-  toCacheKey,
   type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import { specMentionsService } from '../../../../base/kube/objects/service-host.ts';
+} from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef, type ReadRef, toCacheKey } from '../../../../base/kube/refs.ts';
+import { specMentionsService } from '../../../../base/kube/service-host.ts';
 import type { Target } from '../../../../base/model/target.ts';
-import { buildTrafficSplitFromWeight, type RouterCapabilities, type Traffic } from '../../../../base/model/traffic.ts';
+import { type RouterCapabilities, type Traffic, toTrafficSplit } from '../../../../base/model/traffic.ts';
 import type { DataPlane } from '../../../../base/ports/data-plane.ts';
 import type { StableService, TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { formatWeight } from '../../../../base/util/format.ts';
@@ -271,7 +267,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       const routes = parseAllRoutes(findAdapter, cache, target);
       if (!routes.ok) return routes;
       const share = readCurrentCanaryShare(routes.value, target, original);
-      return share.ok ? ok(buildTrafficSplitFromWeight(share.value)) : share;
+      return share.ok ? ok(toTrafficSplit(share.value)) : share;
     },
     planTraffic: (cache, target, desiredTraffic, guard, original) => {
       const unsupportedReason = describeUnsupportedTrafficSetting(desiredTraffic, adapters);
@@ -308,7 +304,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       }),
     listUnreadableRoutes: (cache, target) =>
       target.routes.filter((ref) => {
-        const object = getCachedObject(cache, ref);
+        const object = cache.get(ref);
         return (
           object !== null &&
           mentionsCanaryService(object, target) &&

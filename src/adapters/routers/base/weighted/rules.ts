@@ -1,11 +1,6 @@
-import { ANNOTATION_PREFIX } from '../../../../base/kube/objects/fencing-tokens.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-} from '../../../../base/kube/objects/objects.ts';
+import { ANNOTATION_PREFIX } from '../../../../base/kube/fencing-tokens.ts';
+import type { KubeObject, ObjectCache } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
 import { type BasisPoints, ok, problem, type Result } from '../../../../base/util/units.ts';
 import type {
   Backend,
@@ -29,7 +24,7 @@ export const readWeightedRoute = (
   adapter: RouteAdapter | null,
   serviceNames: ServiceNames,
 ): Result<WeightedRoute, RouteReadError> => {
-  const object = getCachedObject(cache, ref);
+  const object = cache.get(ref);
   if (object === null || adapter === null)
     return problem({ rule: 'route-missing', text: `${formatObjectRef(ref)} does not exist` });
   const rules = adapter.parseRules(object, serviceNames);

@@ -1,19 +1,12 @@
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
+import { isSplitByRouter } from '../../../../base/model/serving.ts';
 import { getWorkloadKind } from '../../../../base/model/workload-kind.ts';
-import {
-  defineStage,
-  describeRouterStatusWait,
-  describeWaitForApiWrite,
-  describeWorkloadWait,
-  findFreshObservation,
-  isTrafficSplitByRouter,
-  type StageDefinition,
-  willCanaryBecomeStable,
-} from './stage-definition.ts';
+import { defineStage, type StageDefinition, willCanaryBecomeStable } from './stage-definition.ts';
+import { describeRouterStatusWait, describeWorkloadWait, describeWriteWait, findFreshObservation } from './waits.ts';
 import { cleanUpWholeReleaseStage, finishWholeReleaseStage, isHandedOverToHelm } from './whole-release.ts';
 
 const describeRouteRestoreWait = (rollout: Rollout): string | null => {
-  const writeWait = describeWaitForApiWrite(rollout);
+  const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
   if (findFreshObservation(rollout)?.isRouteRestored !== true) return 'the route to be restored';
   // A Knative Service holds both the pod template and the traffic split. It counts as restored only once its status
@@ -22,7 +15,7 @@ const describeRouteRestoreWait = (rollout: Rollout): string | null => {
 };
 
 const describeCanaryDeletionWait = (rollout: Rollout): string | null => {
-  const writeWait = describeWaitForApiWrite(rollout);
+  const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
   const observation = findFreshObservation(rollout);
   return observation !== null && observation.canary === null ? null : 'the canary Deployment to be deleted';
@@ -44,7 +37,7 @@ const buildCanaryRestoreStage = ({ phase, promotion }: Rollout): WorkloadStage =
  */
 export const cleanupStages: readonly StageDefinition[] = [
   defineStage('restore-route', 'promote-failed', {
-    applies: (rollout) => isTrafficSplitByRouter(rollout) && !isHandedOverToHelm(rollout),
+    applies: (rollout) => isSplitByRouter(rollout) && !isHandedOverToHelm(rollout),
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: describeRouteRestoreWait,
     onFailure: 'halt',
@@ -66,7 +59,7 @@ export const cleanupStages: readonly StageDefinition[] = [
     intent: (rollout) => ({ kind: 'workload', stage: buildCanaryRestoreStage(rollout) }),
     watchedStage: buildCanaryRestoreStage,
     waitingFor: (rollout) =>
-      describeWaitForApiWrite(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
+      describeWriteWait(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'go-on',
   }),

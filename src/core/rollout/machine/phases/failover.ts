@@ -1,21 +1,13 @@
 // Failover during a promotion: if one version has traffic but no ready pods, all traffic moves to the other version,
 // provided that it has ready pods.
 
-import type { Rollout, VersionStatus } from '../../../../base/model/rollout.ts';
-import {
-  countServingPods,
-  findRouterNeedForReadyStablePod,
-  isStableUpdatedInPlace,
-} from '../../../../base/model/serving.ts';
+import type { VersionStatus } from '../../../../base/model/observation.ts';
+import type { Rollout } from '../../../../base/model/rollout.ts';
+import { countServingPods, findStableRequirement, isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { ALL_TRAFFIC } from '../../../../base/util/units.ts';
-import {
-  buildDesiredTraffic,
-  defineStage,
-  describeWeightVerificationWait,
-  type StageDefinition,
-  willCanaryBecomeStable,
-} from './stage-definition.ts';
+import { buildDesiredTraffic, defineStage, type StageDefinition, willCanaryBecomeStable } from './stage-definition.ts';
+import { describeWeightWait } from './waits.ts';
 
 export type Failover = 'without-canary' | 'without-stable';
 
@@ -59,7 +51,7 @@ export const formatFailoverWarning = (
     failover === 'without-canary' ? (['canary', 'stable'] as const) : (['stable', 'canary'] as const);
   const problem = versions?.[lostVersion]?.problem ?? null;
   const state = `The ${lostVersion} Deployment had no ready pods${problem === null ? '' : ` (${problem})`}`;
-  if (lostVersion === 'stable' && findRouterNeedForReadyStablePod(plan) !== null)
+  if (lostVersion === 'stable' && findStableRequirement(plan) !== null)
     return `${state}. The canary's weight was set to 100%, which takes effect once a stable pod is ready`;
   return `${state}. All traffic was moved to the ${otherVersion} Deployment`;
 };
@@ -68,7 +60,7 @@ const defineFailoverStage = (name: Failover, weight: number): StageDefinition =>
   defineStage(name, 'promote-failed', {
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, weight),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
-    waitingFor: describeWeightVerificationWait,
+    waitingFor: describeWeightWait,
     deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
     onFailure: 'halt',
   });

@@ -20,7 +20,7 @@ export const isStableDeployedByUser = ({ plan, control }: Rollout): boolean =>
   plan.policy.until?.kind === 'promotion' && control.isUntilReached && !control.skipsSteps;
 
 /** Returns the number of canary pods that are needed to serve all traffic. */
-export const getCanaryReplicasForAllTraffic = ({ plan, observation }: Rollout): number =>
+export const getFullCanarySize = ({ plan, observation }: Rollout): number =>
   Math.max(getReplicasForFullLoad(plan), observation?.stable?.ready ?? 0);
 
 const countReadyCanaryPods = ({ observation }: Rollout): number => countServingPods(observation?.canary);
@@ -40,7 +40,7 @@ export const isStableDownWithTraffic = (rollout: Rollout): boolean =>
 /** Returns the highest weight that the canary's ready pods can serve, rounded down to the router's granularity. */
 const computeMaxWeightCanaryCanServe = (rollout: Rollout): BasisPoints => {
   const { granularity } = rollout.plan.capabilities;
-  const share = (countReadyCanaryPods(rollout) / getCanaryReplicasForAllTraffic(rollout)) * ALL_TRAFFIC;
+  const share = (countReadyCanaryPods(rollout) / getFullCanarySize(rollout)) * ALL_TRAFFIC;
   return Math.min(ALL_TRAFFIC, Math.floor(share / granularity) * granularity);
 };
 
@@ -74,5 +74,5 @@ export const isUpdatedStableAtFault = (rollout: Rollout, reason: Reason | null):
 export const needsMoreCanaryPods = (rollout: Rollout): boolean => {
   if (!isStableUpdatedInPlace(rollout.plan)) return false;
   if (rollout.traffic.desired.canary < ALL_TRAFFIC) return isUpdatedStableAtFault(rollout, rollout.reason);
-  return (rollout.observation?.canary?.replicas ?? 0) < getCanaryReplicasForAllTraffic(rollout);
+  return (rollout.observation?.canary?.replicas ?? 0) < getFullCanarySize(rollout);
 };

@@ -1,9 +1,10 @@
-import { describeRoutingHeaderOrCookie } from '../../../../base/model/header-routing.ts';
-import { isCountingMatchedUserTraffic } from '../../../../base/model/matched-users.ts';
+import { describeHeaderRouting } from '../../../../base/model/header-routing.ts';
+import { isCountingMatchStep } from '../../../../base/model/matched-users.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../base/model/traffic.ts';
-import { updateRollout } from '../../../../base/model/update-rollout.ts';
-import { defineStage, describeWeightVerificationWait, type StageDefinition } from './stage-definition.ts';
+import { toTrafficSplit } from '../../../../base/model/traffic.ts';
+import { withWarnings } from '../../../../base/model/update-rollout.ts';
+import { defineStage, type StageDefinition } from './stage-definition.ts';
+import { describeWeightWait } from './waits.ts';
 
 /**
  * The scrapes to wait for after the route rule for the `match` input was removed. Two are needed, because the first may
@@ -32,14 +33,13 @@ const describeWaitForMatchStepMetrics = ({ plan, analysis }: Rollout): string | 
  * has no traffic.
  */
 export const endMatchStage: StageDefinition = defineStage('end-cohort', 'weight-not-confirmed', {
-  applies: (rollout) => isCountingMatchedUserTraffic(rollout) && rollout.step === rollout.record.steps.length,
-  desiredTraffic: () => buildTrafficSplitFromWeight(0),
+  applies: (rollout) => isCountingMatchStep(rollout) && rollout.step === rollout.record.steps.length,
+  desiredTraffic: () => toTrafficSplit(0),
   intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
   waitingFor: (rollout, now) => {
     const isWithinNoDataTimeout = now - (rollout.stage.verifiedAt ?? now) < rollout.plan.timings.noDataTimeoutMs;
     return (
-      describeWeightVerificationWait(rollout, now) ??
-      (isWithinNoDataTimeout ? describeWaitForMatchStepMetrics(rollout) : null)
+      describeWeightWait(rollout, now) ?? (isWithinNoDataTimeout ? describeWaitForMatchStepMetrics(rollout) : null)
     );
   },
   deadlineMs: ({ timings }) => timings.verifyTimeoutMs + timings.noDataTimeoutMs,
@@ -50,10 +50,10 @@ export const endMatchStage: StageDefinition = defineStage('end-cohort', 'weight-
  * upstream proxy, would look like a successful test.
  */
 export const withUnusedMatchWarning = (rollout: Rollout): Rollout => {
-  const { plan, analysis, stage, record } = rollout;
+  const { plan, analysis, stage } = rollout;
   const countedMetrics = analysis.metrics.filter(({ streams }) => streams.length > 0);
   const hadNoRequests = countedMetrics.length > 0 && countedMetrics.every(({ total }) => total.canary.requests === 0);
   if (stage.name !== 'end-cohort' || !hadNoRequests || plan.target.preview === undefined) return rollout;
-  const text = `The canary received no request with ${describeRoutingHeaderOrCookie(plan.target.preview.headerRouting)}, so the \`match\` step tested nothing. Check that requests reach the router with a matching value`;
-  return updateRollout(rollout, { record: { warnings: [...record.warnings, text] } });
+  const text = `The canary received no request with ${describeHeaderRouting(plan.target.preview.headerRouting)}, so the \`match\` step tested nothing. Check that requests reach the router with a matching value`;
+  return withWarnings(rollout, text);
 };

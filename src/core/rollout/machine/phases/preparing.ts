@@ -1,28 +1,25 @@
-import { listCopiedResources } from '../../../../base/kube/objects/managed.ts';
-import { routesUsersByHeaderOrCookie } from '../../../../base/model/matched-users.ts';
+import { listCopiedResources } from '../../../../base/kube/managed.ts';
+import { hasMatchStep } from '../../../../base/model/matched-users.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../base/model/traffic.ts';
+import { isSplitByRouter } from '../../../../base/model/serving.ts';
+import { toTrafficSplit } from '../../../../base/model/traffic.ts';
 import { loadStage } from './load.ts';
 import { smokeStage } from './smoke.ts';
+import { buildDesiredTraffic, defineStage, type StageDefinition, willCanaryBecomeStable } from './stage-definition.ts';
 import {
-  buildDesiredTraffic,
-  defineStage,
   describeCanaryPodsWait,
   describeRouterStatusWait,
-  describeWaitForApiWrite,
-  describeWeightVerificationWait,
+  describeWeightWait,
   describeWorkloadWait,
   describeWriteOrWorkloadWait,
+  describeWriteWait,
   findFreshObservation,
-  isTrafficSplitByRouter,
-  type StageDefinition,
-  willCanaryBecomeStable,
-} from './stage-definition.ts';
+} from './waits.ts';
 import { prepareWholeReleaseStage } from './whole-release.ts';
 import { workflowsStage } from './workflows.ts';
 
 const getInitialCanaryReplicas = (rollout: Rollout): number =>
-  isTrafficSplitByRouter(rollout) ? (rollout.plan.steps[0]?.canaryReplicas ?? 1) : 0;
+  isSplitByRouter(rollout) ? (rollout.plan.steps[0]?.canaryReplicas ?? 1) : 0;
 
 /**
  * Describes the wait for stable to regain its replicas, or returns null. Its autoscaler may have scaled it down after
@@ -48,7 +45,7 @@ export const preparingStages: readonly StageDefinition[] = [
   defineStage('hold-autoscaler', 'autoscaler', {
     applies: ({ plan }) => plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'hold-autoscaler' } }),
-    waitingFor: (rollout) => describeWaitForApiWrite(rollout) ?? describeStableScaleUpWait(rollout),
+    waitingFor: (rollout) => describeWriteWait(rollout) ?? describeStableScaleUpWait(rollout),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('canary-service', 'refused-by-cluster', {
@@ -85,11 +82,11 @@ export const preparingStages: readonly StageDefinition[] = [
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getInitialCanaryReplicas(rollout) } }),
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
     waitingFor: (rollout) =>
-      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getInitialCanaryReplicas(rollout)),
+      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getInitialCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   // With `route: replicas`, the canary has no pod to test before the first step.
-  { ...smokeStage, applies: (rollout) => isTrafficSplitByRouter(rollout) && smokeStage.applies(rollout) },
+  { ...smokeStage, applies: (rollout) => isSplitByRouter(rollout) && smokeStage.applies(rollout) },
   defineStage('preview-ready', 'canary-not-ready', {
     applies: hasPreviewPod,
     watchedStage: () => ({ kind: 'preview' }),
@@ -97,9 +94,9 @@ export const preparingStages: readonly StageDefinition[] = [
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('route-entry', 'weight-not-confirmed', {
-    applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
-    desiredTraffic: () => buildTrafficSplitFromWeight(0),
-    intent: () => ({ kind: 'traffic', desired: buildTrafficSplitFromWeight(0) }),
+    applies: (rollout) => isSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
+    desiredTraffic: () => toTrafficSplit(0),
+    intent: () => ({ kind: 'traffic', desired: toTrafficSplit(0) }),
     // This stage does not wait for the router's proxies to apply the route change, because the next stage waits at
     // least that long.
     waitingFor: describeRouterStatusWait,
@@ -108,7 +105,7 @@ export const preparingStages: readonly StageDefinition[] = [
   // This stage waits to see whether a controller reverts the route change, so that the rollout finds out before any
   // traffic has moved.
   defineStage('settle', 'route-changed', {
-    applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
+    applies: (rollout) => isSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
     waitingFor: (rollout, now) => {
       const settledAt = rollout.stage.since + rollout.plan.timings.revertWaitMs;
       const observation = findFreshObservation(rollout);
@@ -121,11 +118,11 @@ export const preparingStages: readonly StageDefinition[] = [
   // The route rule for `preview` is added after the `settle` stage. The preview pod has been ready throughout that
   // wait, so the router's proxies know its endpoint.
   defineStage('open-preview', 'weight-not-confirmed', {
-    applies: ({ plan }) => plan.target.preview !== undefined && !routesUsersByHeaderOrCookie(plan.target),
+    applies: ({ plan }) => plan.target.preview !== undefined && !hasMatchStep(plan.target),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     // The route rule for `preview` is announced as working only once the router has confirmed it as far as it can.
-    waitingFor: describeWeightVerificationWait,
+    waitingFor: describeWeightWait,
     deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
   }),
   // The load test runs after the route rule for `preview` is added, because `load-url` reaches the canary through that

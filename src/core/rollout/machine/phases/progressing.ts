@@ -1,7 +1,7 @@
-import { routesUsersByHeaderOrCookie } from '../../../../base/model/matched-users.ts';
+import { hasMatchStep } from '../../../../base/model/matched-users.ts';
 import type { PlannedStep } from '../../../../base/model/plan.ts';
 import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
-import { isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
+import { isSplitByRouter, isStableUpdatedInPlace } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
 import { needsFinalPodPoll } from '../pods.ts';
 import {
@@ -12,21 +12,13 @@ import {
   listReasonsStepMustWait,
   wasCanaryAnalysed,
 } from '../step-gate.ts';
-import { getCanaryReplicasForAllTraffic } from './in-place.ts';
+import { getFullCanarySize } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
 import { endMatchStage } from './match.ts';
 import { recheckStage } from './recheck.ts';
 import { smokeStage } from './smoke.ts';
-import {
-  buildDesiredTraffic,
-  defineStage,
-  describeCanaryPodsWait,
-  describeWaitForApiWrite,
-  describeWeightVerificationWait,
-  hasCanaryAutoscaler,
-  isTrafficSplitByRouter,
-  type StageDefinition,
-} from './stage-definition.ts';
+import { buildDesiredTraffic, defineStage, hasCanaryAutoscaler, type StageDefinition } from './stage-definition.ts';
+import { describeCanaryPodsWait, describeWeightWait, describeWriteWait } from './waits.ts';
 import { describePendingWorkflowCheck } from './workflows.ts';
 
 /** Returns the current step, or the first one if none has started. Every plan has at least one step. */
@@ -82,29 +74,24 @@ const isWeightAboutToRise = (rollout: Rollout): boolean => {
  */
 const buildScaleUpForNextWeightIntent = (rollout: Rollout): WriteIntent | null => {
   const { plan, step, observation } = rollout;
-  if (
-    !isTrafficSplitByRouter(rollout) ||
-    !needsMorePodsThanPreviousStep(rollout, step + 1) ||
-    !isWeightAboutToRise(rollout)
-  )
+  if (!isSplitByRouter(rollout) || !needsMorePodsThanPreviousStep(rollout, step + 1) || !isWeightAboutToRise(rollout))
     return null;
   const nextStep = plan.steps[step + 1];
   if (nextStep === undefined && isStableUpdatedInPlace(plan)) return null;
-  const replicas =
-    nextStep === undefined ? getCanaryReplicasForAllTraffic(rollout) : computeStepReplicas(rollout, nextStep);
+  const replicas = nextStep === undefined ? getFullCanarySize(rollout) : computeStepReplicas(rollout, nextStep);
   return (observation?.canary?.replicas ?? replicas) < replicas
     ? { kind: 'workload', stage: { kind: 'canary', replicas } }
     : null;
 };
 
 const describeTrafficShiftWait = (rollout: Rollout, now: Ms): string | null => {
-  if (isTrafficSplitByRouter(rollout)) return describeWeightVerificationWait(rollout, now);
+  if (isSplitByRouter(rollout)) return describeWeightWait(rollout, now);
   // With `route: replicas`, a weight takes effect when the canary's new pods are ready. The wait for those pods is
   // therefore reported first, with the reason why they are not ready.
   return (
-    describeWaitForApiWrite(rollout) ??
+    describeWriteWait(rollout) ??
     describeCanaryPodsWait(rollout, getCurrentPlannedStep(rollout).canaryReplicas) ??
-    describeWeightVerificationWait(rollout, now)
+    describeWeightWait(rollout, now)
   );
 };
 
@@ -128,17 +115,17 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
 export const progressingStages: readonly StageDefinition[] = [
   defineStage('scale', 'canary-not-ready', {
     applies: (rollout) =>
-      isTrafficSplitByRouter(rollout) &&
+      isSplitByRouter(rollout) &&
       (hasCanaryAutoscaler(rollout) ||
         // With `match`, the watchdog may have pointed the canary's Service at stable. This stage therefore always runs,
         // because its write points the Service at the canary again.
-        routesUsersByHeaderOrCookie(rollout.plan.target) ||
+        hasMatchStep(rollout.plan.target) ||
         (rollout.step > 0 && needsMorePodsThanPreviousStep(rollout, rollout.step)) ||
         (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout)),
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getCurrentStepReplicas(rollout) } }),
     watchedStage: (rollout) => ({ kind: 'canary', replicas: getCurrentStepReplicas(rollout) }),
     waitingFor: (rollout) =>
-      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCurrentStepReplicas(rollout)),
+      describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getCurrentStepReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   endMatchStage,
@@ -148,9 +135,7 @@ export const progressingStages: readonly StageDefinition[] = [
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     // With `route: replicas` the pods start here, so a missing image must fail this stage before its deadline.
     watchedStage: (rollout) =>
-      isTrafficSplitByRouter(rollout)
-        ? null
-        : { kind: 'canary', replicas: getCurrentPlannedStep(rollout).canaryReplicas },
+      isSplitByRouter(rollout) ? null : { kind: 'canary', replicas: getCurrentPlannedStep(rollout).canaryReplicas },
     waitingFor: describeTrafficShiftWait,
     // With `route: replicas`, a new pod must become ready before the weight takes effect.
     deadlineMs: ({ capabilities, timings }) =>

@@ -1,5 +1,5 @@
 import type { Plan } from '../../../../base/model/plan.ts';
-import { getMaxMetricsBucketWaitPerStep } from '../../../../base/model/provider-delay.ts';
+import { getStepBucketWaitMs } from '../../../../base/model/provider-delay.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import {
   doesHelmRunLast,
@@ -16,7 +16,7 @@ import { cleanupStages } from './cleaning.ts';
 import { failoverStages } from './failover.ts';
 import {
   computeCanaryWeightAfterFailedPromotion,
-  getCanaryReplicasForAllTraffic,
+  getFullCanarySize,
   isCanaryDownAndStableUp,
   isStableDeployedByUser,
 } from './in-place.ts';
@@ -24,15 +24,12 @@ import { recheckStage } from './recheck.ts';
 import {
   buildDesiredTraffic,
   defineStage,
-  describeCanaryPodsWait,
-  describeWaitForApiWrite,
-  describeWeightVerificationWait,
-  findFreshObservation,
   hasCanaryAutoscaler,
   type StageDefinition,
   willCanaryBecomeStable,
 } from './stage-definition.ts';
 import { verifyStableStage } from './verify-stable.ts';
+import { describeCanaryPodsWait, describeWeightWait, describeWriteWait, findFreshObservation } from './waits.ts';
 import { getWholeReleaseStageTimeoutMs, helmHandoverStages, isHandedOverToHelm } from './whole-release.ts';
 
 /** True if all traffic moves to the canary before stable is updated. */
@@ -95,7 +92,7 @@ const describeAnalysisDuringDrainWait = (rollout: Rollout, now: Ms): string | nu
 const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
   plan.timings.verifyTimeoutMs +
   computeMinStepDuration(plan, 'return') +
-  2 * getMaxMetricsBucketWaitPerStep(plan) +
+  2 * getStepBucketWaitMs(plan) +
   plan.timings.noDataTimeoutMs;
 
 /** True if the user's deploy step reset the route, which removed the canary's backend and its traffic. */
@@ -118,22 +115,18 @@ export const promotingStages: readonly StageDefinition[] = [
     applies: (rollout) =>
       shouldCanaryTakeAllTraffic(rollout) &&
       (hasCanaryAutoscaler(rollout) ||
-        (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getCanaryReplicasForAllTraffic(rollout) ||
-        (rollout.observation?.canary?.replicas ?? 0) < getCanaryReplicasForAllTraffic(rollout)),
-    intent: (rollout) => ({
-      kind: 'workload',
-      stage: { kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) },
-    }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
-    waitingFor: (rollout) =>
-      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
+        (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getFullCanarySize(rollout) ||
+        (rollout.observation?.canary?.replicas ?? 0) < getFullCanarySize(rollout)),
+    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanarySize(rollout) } }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanarySize(rollout) }),
+    waitingFor: (rollout) => describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanarySize(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('all-traffic', 'weight-not-confirmed', {
     applies: shouldCanaryTakeAllTraffic,
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, ALL_TRAFFIC),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
-    waitingFor: describeWeightVerificationWait,
+    waitingFor: describeWeightWait,
     deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
   }),
   defineStage('full-load', 'metric-no-data', {
@@ -194,7 +187,7 @@ export const promotingStages: readonly StageDefinition[] = [
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: (rollout, now) => {
       if (isCanaryDownAndStableUp(rollout)) return null;
-      return describeWeightVerificationWait(rollout, now) ?? describeStableAnalysisWait(rollout, now);
+      return describeWeightWait(rollout, now) ?? describeStableAnalysisWait(rollout, now);
     },
     deadlineMs: getTrafficReturnTimeoutMs,
     onFailure: 'halt',
@@ -205,7 +198,7 @@ export const promotingStages: readonly StageDefinition[] = [
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: (rollout, now) =>
-      describeWeightVerificationWait(rollout, now) ??
+      describeWeightWait(rollout, now) ??
       (shouldReturnTrafficInSteps(rollout) ? describeAnalysisDuringDrainWait(rollout, now) : null),
     deadlineMs: (plan) => getTrafficReturnTimeoutMs(plan) + plan.timings.drainMs,
     onFailure: 'halt',
@@ -231,18 +224,14 @@ export const fallbackToCanaryStages: readonly StageDefinition[] = [
   defineStage('keep-canary', 'promote-failed', {
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, computeCanaryWeightAfterFailedPromotion(rollout)),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
-    waitingFor: describeWeightVerificationWait,
+    waitingFor: describeWeightWait,
     deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
     onFailure: 'halt',
   }),
   defineStage('keep-capacity', 'canary-not-ready', {
-    intent: (rollout) => ({
-      kind: 'workload',
-      stage: { kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) },
-    }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCanaryReplicasForAllTraffic(rollout) }),
-    waitingFor: (rollout) =>
-      describeWaitForApiWrite(rollout) ?? describeCanaryPodsWait(rollout, getCanaryReplicasForAllTraffic(rollout)),
+    intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanarySize(rollout) } }),
+    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanarySize(rollout) }),
+    waitingFor: (rollout) => describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanarySize(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
   }),

@@ -1,21 +1,20 @@
-import type { Observation, Rollout } from '../../../../base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../base/model/traffic.ts';
+import type { Observation } from '../../../../base/model/observation.ts';
+import type { Rollout } from '../../../../base/model/rollout.ts';
+import { isSplitByRouter } from '../../../../base/model/serving.ts';
+import { toTrafficSplit } from '../../../../base/model/traffic.ts';
 import { formatDuration } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { describeDrainWait } from '../drain.ts';
 import { shouldKeepFailedCanary } from '../held-canary.ts';
 import { cleanupStages } from './cleaning.ts';
+import { defineStage, type StageDefinition, willCanaryBecomeStable } from './stage-definition.ts';
 import {
   countLingeringCanaryPods,
-  defineStage,
   describeRouterStatusWait,
-  describeWeightVerificationWait,
+  describeWeightWait,
   describeWriteOrWorkloadWait,
   findFreshObservation,
-  isTrafficSplitByRouter,
-  type StageDefinition,
-  willCanaryBecomeStable,
-} from './stage-definition.ts';
+} from './waits.ts';
 
 /**
  * After this many rejections of the rollback patch, the canary Service is pointed at stable's pods as a last resort.
@@ -24,7 +23,7 @@ export const MAX_ROLLBACK_REJECTIONS = 3;
 
 export const needsRollbackByServiceSelector = (rollout: Rollout): boolean =>
   rollout.traffic.rollbackRejections >= MAX_ROLLBACK_REJECTIONS &&
-  isTrafficSplitByRouter(rollout) &&
+  isSplitByRouter(rollout) &&
   rollout.plan.target.canaryService !== null &&
   rollout.plan.target.selectors === undefined;
 
@@ -65,10 +64,9 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
   if (hasSupersededWriteInFlight(rollout)) return 'an in-flight write';
   if (needsRollbackByServiceSelector(rollout) && rollout.stage.write.kind === 'done') return null;
   const observation = findFreshObservation(rollout);
-  if (observation?.hasDesiredTraffic !== true)
-    return describeWeightVerificationWait(rollout, now) ?? 'the weights to be restored';
+  if (observation?.hasDesiredTraffic !== true) return describeWeightWait(rollout, now) ?? 'the weights to be restored';
   if (countLingeringCanaryPods(rollout) > 0) {
-    if (describeLingeringPodsWarning(rollout) === null) return describeWeightVerificationWait(rollout, now);
+    if (describeLingeringPodsWarning(rollout) === null) return describeWeightWait(rollout, now);
     // The time limit for the canary's pods to terminate has passed, so the rollback only waits for the router's status.
     return describeRouterStatusWait(rollout);
   }
@@ -76,7 +74,7 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
   // routes to the canary then, and no router status will ever confirm the weights.
   const hasSettled = now - rollout.stage.since >= rollout.plan.timings.settleMs;
   if (hasSettled && (observation.trafficProblem !== null || hasRouterProcessedWeights(observation))) return null;
-  return describeWeightVerificationWait(rollout, now);
+  return describeWeightWait(rollout, now);
 };
 
 /**
@@ -85,7 +83,7 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
  */
 export const rollbackStages: readonly StageDefinition[] = [
   defineStage('way-back', 'weight-not-confirmed', {
-    desiredTraffic: () => buildTrafficSplitFromWeight(0),
+    desiredTraffic: () => toTrafficSplit(0),
     intent: (rollout) => ({ kind: needsRollbackByServiceSelector(rollout) ? 'last-resort' : 'way-back' }),
     waitingFor: describeRollbackWait,
     deadlineMs: () => 10 * 60_000,

@@ -3,7 +3,8 @@
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { describeStableWorkload } from '../../../../base/model/workload-kind.ts';
-import { defineStage, findFreshObservation, type StageDefinition, willCanaryBecomeStable } from './stage-definition.ts';
+import { defineStage, type StageDefinition, willCanaryBecomeStable } from './stage-definition.ts';
+import { findFreshObservation } from './waits.ts';
 
 /** Stable was checked when it was updated, but the release's later tasks or another client may have changed it since. */
 export const verifyStableStage: StageDefinition = defineStage('verify-stable', 'promote-failed', {

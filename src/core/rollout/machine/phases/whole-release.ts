@@ -2,18 +2,13 @@
 // `promote` and `revert` tasks have no stages of their own. They run in the stages that update and revert stable.
 
 import type { Plan } from '../../../../base/model/plan.ts';
-import type { Rollout, StageName, WriteIntent } from '../../../../base/model/rollout.ts';
-import { doesHelmRunLast } from '../../../../base/model/serving.ts';
-import { hasStageFlag } from '../../../../base/model/stages.ts';
+import type { Rollout, WriteIntent } from '../../../../base/model/rollout.ts';
+import { doesHelmRunLast, isSplitByRouter } from '../../../../base/model/serving.ts';
+import { hasStageFlag, type StageName } from '../../../../base/model/stages.ts';
 import type { WholeReleaseStep } from '../../../../base/model/whole-release.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import {
-  defineStage,
-  describeWaitForApiWrite,
-  findFreshObservation,
-  isTrafficSplitByRouter,
-  type StageDefinition,
-} from './stage-definition.ts';
+import { defineStage, type StageDefinition } from './stage-definition.ts';
+import { describeWriteWait, findFreshObservation } from './waits.ts';
 
 export const isWholeRelease = ({ plan }: Rollout): boolean => plan.target.wholeRelease !== undefined;
 
@@ -80,10 +75,10 @@ export const isHandedOverToHelm = ({ plan, phase, promotion }: Rollout): boolean
 /** The stages that run Helm once the updated stable has all traffic. The canary stays until Helm has ended. */
 export const helmHandoverStages: readonly StageDefinition[] = [
   defineStage('hand-over-route', 'promote-failed', {
-    applies: (rollout) => isHandedOverToHelm(rollout) && isTrafficSplitByRouter(rollout),
+    applies: (rollout) => isHandedOverToHelm(rollout) && isSplitByRouter(rollout),
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: (rollout) =>
-      describeWaitForApiWrite(rollout) ??
+      describeWriteWait(rollout) ??
       (findFreshObservation(rollout)?.isRouteRestored === true ? null : 'the route to be restored'),
     onFailure: 'halt',
   }),

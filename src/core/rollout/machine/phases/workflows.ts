@@ -7,12 +7,13 @@ import {
 } from '../../../../base/model/checks.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { Effect, Rollout } from '../../../../base/model/rollout.ts';
+import { isSplitByRouter } from '../../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../../base/model/stages.ts';
 import { updateRollout } from '../../../../base/model/update-rollout.ts';
 import { formatDuration } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
 import { isZeroWeightStep } from '../step-gate.ts';
-import { defineStage, isTrafficSplitByRouter, type StageDefinition } from './stage-definition.ts';
+import { defineStage, type StageDefinition } from './stage-definition.ts';
 
 /**
  * Returns the workflow and Job checks that must pass before the canary gets more users: before its first user, or at
@@ -21,11 +22,11 @@ import { defineStage, isTrafficSplitByRouter, type StageDefinition } from './sta
 const listRequiredChecks = (rollout: Rollout): readonly PlannedWorkflow[] => {
   const { plan, phase, step, control } = rollout;
   const plannedChecks = plan.workflows ?? [];
-  if (phase === 'preparing') return isTrafficSplitByRouter(rollout) ? plannedChecks : [];
+  if (phase === 'preparing') return isSplitByRouter(rollout) ? plannedChecks : [];
   // The checks that passed during preparation also cover a first step at weight 0.
   if (phase !== 'progressing' || isZeroWeightStep(rollout)) return [];
   // With `route: replicas`, there is no canary to test before the first step, so all checks run in that step.
-  const isFirst = step === 0 && !isTrafficSplitByRouter(rollout);
+  const isFirst = step === 0 && !isSplitByRouter(rollout);
   return plannedChecks.filter(({ at }) => isFirst || (at === 'weights' && !control.skipsSteps));
 };
 

@@ -1,9 +1,10 @@
-import { ATTACHED_POLICY_KINDS } from '../../../../base/kube/objects/attached-kinds.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
-import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import { createObjectRef, type KubeObject, type ObjectRef } from '../../../../base/kube/objects/objects.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
-import { asStringMap, matchesLabelSelector, parseKubeLabelSelector } from '../../../../base/kube/objects/selecting.ts';
+import { ATTACHED_POLICY_KINDS } from '../../../../base/kube/attached-kinds.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/copied-kinds.ts';
+import { truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
+import type { Labels } from '../../../../base/kube/selecting.ts';
+import { asStringMap, matchesLabelSelector, parseKubeLabelSelector } from '../../../../base/kube/selecting.ts';
 import type { CopiedKind } from '../../../../base/model/spec.ts';
 import {
   asArray,
@@ -13,7 +14,7 @@ import {
   toCanonicalJson,
   type UnknownRecord,
 } from '../../../../base/util/shape.ts';
-import { type Coverage, findVersionsMatchingLabelPredicate, type LabelsByVersion } from './coverage.ts';
+import { type Coverage, findLabelCoverage, type LabelsByVersion } from './coverage.ts';
 import { getDestinationRuleCoverage, type ServiceNamesByVersion } from './destination-rules.ts';
 import {
   buildCanaryCiliumRules,
@@ -83,10 +84,7 @@ const findVersionsCoveredByAttachedPolicy = (
   if (policy.kind === COPIED_RESOURCE_KINDS.CiliumNetworkPolicy.kind) return getCiliumPolicyCoverage(policy, pods);
   const matchLabels = getPolicySelectorLabels(policy);
   if (matchLabels !== null)
-    return findVersionsMatchingLabelPredicate(
-      (labels) => matchesLabelSelector({ matchLabels, matchExpressions: [] }, labels),
-      pods,
-    );
+    return findLabelCoverage((labels) => matchesLabelSelector({ matchLabels, matchExpressions: [] }, labels), pods);
   if (hosts === null) return 'neither';
   const names = listPolicyTargetServices(policy, namespace);
   if (!names.includes(hosts.stable)) return names.includes(hosts.canary) ? 'canary' : 'neither';
@@ -153,7 +151,7 @@ export const buildPolicyCopyRef = (
 };
 
 /** Names the extra NetworkPolicy that allows the canary as a peer wherever the original allows stable. */
-export const buildCanaryPeerNetworkPolicyRef = (original: KubeObject, namespace: string): ObjectRef =>
+export const buildPeerPolicyRef = (original: KubeObject, namespace: string): ObjectRef =>
   createObjectRef(
     COPIED_RESOURCE_KINDS.NetworkPolicy,
     namespace,
@@ -171,7 +169,7 @@ const findVersionsMatchedBySelector = (object: KubeObject, versionLabels: Labels
   const { selector } = asRecord(object['spec']);
   if (versionLabels === null || !isRecord(selector)) return 'neither';
   const labelSelector = parseKubeLabelSelector(selector);
-  return findVersionsMatchingLabelPredicate((labels) => matchesLabelSelector(labelSelector, labels), versionLabels);
+  return findLabelCoverage((labels) => matchesLabelSelector(labelSelector, labels), versionLabels);
 };
 
 const findVersionMatchedByServiceName = (
@@ -183,15 +181,11 @@ const findVersionMatchedByServiceName = (
 };
 
 /** Returns which versions a policy or monitor applies to: stable, the canary, both or neither. */
-export const findVersionsCoveredByPolicy = (
-  kind: CopiedKind,
-  object: KubeObject,
-  targets: CoverageTargets,
-): Coverage => {
+export const findPolicyCoverage = (kind: CopiedKind, object: KubeObject, targets: CoverageTargets): Coverage => {
   const { namespace, pods, services, hosts } = targets;
   switch (kind) {
     case 'NetworkPolicy':
-      return findVersionsMatchingLabelPredicate((labels) => networkPolicySelectsPods(object, labels), pods);
+      return findLabelCoverage((labels) => networkPolicySelectsPods(object, labels), pods);
     case 'PodDisruptionBudget':
     case 'PodMonitoring':
       return findVersionsMatchedBySelector(object, pods);
@@ -224,7 +218,7 @@ const listSingleVersionPolicies = (
   kind: CopiedKind,
   objects: readonly KubeObject[],
   targets: CoverageTargets,
-): readonly KubeObject[] => objects.filter((object) => findVersionsCoveredByPolicy(kind, object, targets) === version);
+): readonly KubeObject[] => objects.filter((object) => findPolicyCoverage(kind, object, targets) === version);
 
 /**
  * Lists the policies or monitors of one kind that cover only stable and need a copy for the canary.
@@ -250,7 +244,7 @@ export const listPoliciesToCopy = (
   if (kind === 'NetworkPolicy' || isAttachedPolicyKind(kind))
     return stableOnly.filter((object) => !hasCanaryEquivalent(object));
   const isCovered =
-    canaryOnly.length > 0 || objects.some((object) => findVersionsCoveredByPolicy(kind, object, targets) === 'both');
+    canaryOnly.length > 0 || objects.some((object) => findPolicyCoverage(kind, object, targets) === 'both');
   return isCovered ? [] : stableOnly;
 };
 

@@ -1,25 +1,23 @@
 // Creates and removes the canary's copies of policies, monitors, Services and autoscalers, as listed in the plan.
-import type { FencingGuard } from '../../../../base/kube/objects/fencing-tokens.ts';
-import { buildTemporaryObjectCreateRequest, isOwnedByThisRun } from '../../../../base/kube/objects/managed.ts';
+import type { FencingGuard } from '../../../../base/kube/fencing-tokens.ts';
+import { buildManagedCreate, isOwnedByThisRun } from '../../../../base/kube/managed.ts';
 import {
-  formatObjectRef,
-  getCachedObject,
   HORIZONTAL_POD_AUTOSCALER,
   type ObjectCache,
-  type ReadRef,
   SERVICE,
   type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import { asStringMap } from '../../../../base/kube/objects/selecting.ts';
-import { keepScrapeAnnotations, withoutTrackingMetadata } from '../../../../base/kube/objects/tracking.ts';
-import type { StageProgress } from '../../../../base/model/rollout.ts';
+} from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ReadRef } from '../../../../base/kube/refs.ts';
+import { asStringMap } from '../../../../base/kube/selecting.ts';
+import { keepScrapeAnnotations, withoutTrackingMetadata } from '../../../../base/kube/tracking.ts';
+import type { StageProgress } from '../../../../base/model/observation.ts';
 import type { CopiedResource, Target } from '../../../../base/model/target.ts';
 import { asRecord, omitKeys, toJson } from '../../../../base/util/shape.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
 import {
   buildNotLockedError,
   combinePlannedRequests,
-  createPendingStageProgress,
+  createPending,
   type PlannedRequests,
   PROGRESS_DONE,
   planObjectDeletion,
@@ -54,10 +52,10 @@ const buildCreateCopiedResourceRequest = (
     annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])),
     fields: Object.fromEntries(content.map(([name, value]) => [name, toJson(value)])),
   };
-  if (ref.kind !== SERVICE.kind) return buildTemporaryObjectCreateRequest(ref, copy, target, guard);
+  if (ref.kind !== SERVICE.kind) return buildManagedCreate(ref, copy, target, guard);
   const spec = asRecord(copy.fields['spec']);
   const fields = { spec: buildClusterIpServiceSpec(spec, asStringMap(spec['selector'])) };
-  return buildTemporaryObjectCreateRequest(
+  return buildManagedCreate(
     ref,
     { labels: copy.labels, annotations: keepScrapeAnnotations(copy.annotations), fields },
     target,
@@ -73,7 +71,7 @@ const planCopiedResourceCreation = (
 ): PlannedRequests => {
   const { ref } = copiedResource;
   if (ref.namespace !== target.namespace) return problem(`${formatObjectRef(ref)} is not in the rollout's namespace.`);
-  const existing = getCachedObject(cache, ref);
+  const existing = cache.get(ref);
   if (existing === null) return ok([buildCreateCopiedResourceRequest(copiedResource, target, guard)]);
   if (existing.metadata.deletionTimestamp !== undefined)
     return problem(`${formatObjectRef(ref)} is still being deleted.`);
@@ -114,10 +112,8 @@ export const getCopiedResourcesProgress = (
   target: Target,
   stage: 'companions' | 'remove-companions',
 ): StageProgress => {
-  const pendingCopy = target.copiedResources.find(
-    ({ ref }) => (getCachedObject(cache, ref) === null) === (stage === 'companions'),
-  );
+  const pendingCopy = target.copiedResources.find(({ ref }) => (cache.get(ref) === null) === (stage === 'companions'));
   if (pendingCopy === undefined) return PROGRESS_DONE;
   const desiredState = stage === 'companions' ? 'created' : 'removed';
-  return createPendingStageProgress(`${formatObjectRef(pendingCopy.ref)} to be ${desiredState}`);
+  return createPending(`${formatObjectRef(pendingCopy.ref)} to be ${desiredState}`);
 };

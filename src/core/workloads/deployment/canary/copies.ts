@@ -1,29 +1,22 @@
 // Builds the canary's copies of the policies and monitors that cover only stable.
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
-import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
-import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getCachedList,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-} from '../../../../base/kube/objects/objects.ts';
-import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
-import { asStringMap } from '../../../../base/kube/objects/selecting.ts';
-import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../../base/kube/objects/tracking.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/copied-kinds.ts';
+import type { Deployment } from '../../../../base/kube/deployment.ts';
+import { truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import type { KubeObject, ObjectCache } from '../../../../base/kube/objects.ts';
+import { withReleasedTemplate } from '../../../../base/kube/pod-template.ts';
+import { createListRef, formatObjectRef, type ObjectRef, toCacheKey } from '../../../../base/kube/refs.ts';
+import { asStringMap } from '../../../../base/kube/selecting.ts';
+import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../../../../base/kube/tracking.ts';
 import type { CopiedKind } from '../../../../base/model/spec.ts';
 import type { CopiedResource, UnroutedTarget } from '../../../../base/model/target.ts';
 import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
 import { asArray, asRecord, omitKeys, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
-import { withPreviewPodNamesInPlaceOfCanary } from '../preview/pod.ts';
+import { asPreviewTarget } from '../preview/pod.ts';
 import { isCreatedByThisRollout } from '../read/discovery.ts';
 import {
   buildAttachedPolicyCopy,
-  buildCanaryPeerNetworkPolicyRef,
+  buildPeerPolicyRef,
   buildPolicyCopyRef,
   type CoverageTargets,
   computeCanaryMaxUnavailable,
@@ -32,9 +25,9 @@ import {
   listPoliciesToCopy,
 } from './copied-policies.ts';
 import { MAX_COPIED_BYTES } from './copied-resources.ts';
-import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
+import { buildCanaryPodLabels, buildCanarySelector, toLabelSelectorJson } from './copy.ts';
 import { buildCanaryDestinationRuleSpec } from './destination-rules.ts';
-import { buildCanaryNetworkPolicySpec, buildCanaryPeerNetworkPolicySpec } from './network-policies.ts';
+import { buildCanaryPeerNetworkPolicySpec, buildCanaryPolicySpec } from './network-policies.ts';
 
 const MAX_COPIES = 50;
 export const MAX_COPY_NAME_LENGTH = 253;
@@ -87,7 +80,7 @@ export const buildCopiedResource = (ref: ObjectRef, original: KubeObject, conten
 /** Returns the canary Deployment's selector, which matches the canary's pods and is known to match no others. */
 const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): UnknownRecord =>
   toLabelSelectorJson(
-    canary?.selector ?? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.labelOverrides),
+    canary?.selector ?? buildCanarySelector(withReleasedTemplate(stable, target), target.labelOverrides),
   );
 
 /**
@@ -136,12 +129,7 @@ const buildCopiedResourceSpec = (
   const spec = asRecord(object['spec']);
   switch (kind) {
     case 'NetworkPolicy':
-      return buildCanaryNetworkPolicySpec(
-        object,
-        targets.pods,
-        buildNetworkPolicyPodSelector(sources),
-        targets.namespace,
-      );
+      return buildCanaryPolicySpec(object, targets.pods, buildNetworkPolicyPodSelector(sources), targets.namespace);
     case 'PodDisruptionBudget':
       return {
         ...omitKeys(spec, new Set(['minAvailable'])),
@@ -175,7 +163,7 @@ const buildCanaryPolicyCopiesOfKind = (
   targets: CoverageTargets,
 ): readonly CopiedResource[] => {
   const { namespace } = targets;
-  const objects = getCachedList(sources.cache, createListRef(COPIED_RESOURCE_KINDS[kind], namespace));
+  const objects = sources.cache.list(createListRef(COPIED_RESOURCE_KINDS[kind], namespace));
   const shouldCopy = ({ metadata }: KubeObject): boolean =>
     !sources.request.uncopiedObjects.includes(`${COPIED_RESOURCE_KINDS[kind].kind}/${metadata.name}`);
   const copies = listPoliciesToCopy(kind, objects, targets)
@@ -192,7 +180,7 @@ const buildCanaryPolicyCopiesOfKind = (
   const peerPolicies = listPoliciesMissingCanaryPeer(objects, targets)
     .filter(({ policy }) => shouldCopy(policy))
     .map(({ policy, missing }) =>
-      buildCopiedResource(buildCanaryPeerNetworkPolicyRef(policy, namespace), policy, {
+      buildCopiedResource(buildPeerPolicyRef(policy, namespace), policy, {
         spec: buildCanaryPeerNetworkPolicySpec(policy, missing, targets.pods, selector, namespace),
       }),
     );
@@ -218,7 +206,7 @@ const buildPreviewPolicyCopies = (
 ): readonly CopiedResource[] => {
   const previewPod = sources.target.preview?.pod ?? null;
   if (previewPod === null) return [];
-  const previewSources = { ...sources, target: withPreviewPodNamesInPlaceOfCanary(sources.target, previewPod) };
+  const previewSources = { ...sources, target: asPreviewTarget(sources.target, previewPod) };
   return sources.request.copiedKinds
     .filter((kind) => isAttachedPolicyKind(kind) || kind === 'DestinationRule')
     .flatMap((kind) =>
@@ -279,7 +267,7 @@ export const findCopyNameConflicts = (
   copies: readonly CopiedResource[],
 ): readonly KubeObject[] =>
   copies.flatMap(({ ref }) =>
-    getCachedList(cache, createListRef(ref, ref.namespace)).filter(
-      (object) => object.metadata.name === ref.name && !isCreatedByThisRollout(object, request),
-    ),
+    cache
+      .list(createListRef(ref, ref.namespace))
+      .filter((object) => object.metadata.name === ref.name && !isCreatedByThisRollout(object, request)),
   );

@@ -1,28 +1,18 @@
 // Builds the canary's Deployment and Service from stable's.
 
-import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
-import { withReferencesToConfigCopies } from '../../../../base/kube/objects/config-names.ts';
-import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
-import {
-  type FencingGuard,
-  getFencingTokenField,
-  truncateNameWithHash,
-} from '../../../../base/kube/objects/fencing-tokens.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  POD,
-  SERVICE,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import { withContainerImages, withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
-import { asStringMap, type LabelSelector, type Labels } from '../../../../base/kube/objects/selecting.ts';
+import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
+import { withConfigCopies } from '../../../../base/kube/config-names.ts';
+import type { Deployment } from '../../../../base/kube/deployment.ts';
+import { type FencingGuard, getFencingTokenField, truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import { DEPLOYMENT, type KubeObject, POD, SERVICE, type WriteRequest } from '../../../../base/kube/objects.ts';
+import { withContainerImages, withReleasedTemplate } from '../../../../base/kube/pod-template.ts';
+import { createObjectRef } from '../../../../base/kube/refs.ts';
+import { asStringMap, type LabelSelector, type Labels } from '../../../../base/kube/selecting.ts';
 import {
   buildAnnotationsForCanaryObject,
   buildLabelsForCanaryObject,
   withoutTrackingMetadata,
-} from '../../../../base/kube/objects/tracking.ts';
+} from '../../../../base/kube/tracking.ts';
 import { listCanaryServicePorts } from '../../../../base/model/service-ports.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import { asArray, asRecord, omitKeys, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
@@ -83,10 +73,7 @@ const buildCanaryPodTemplate = (stable: Deployment, target: Target): UnknownReco
         ? {}
         : { annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])) }),
     },
-    spec: withReferencesToConfigCopies(
-      withContainerImages(asRecord(template['spec']), target.images),
-      target.wholeRelease?.copies,
-    ),
+    spec: withConfigCopies(withContainerImages(asRecord(template['spec']), target.images), target.wholeRelease?.copies),
   };
 };
 
@@ -104,7 +91,7 @@ export const toLabelSelectorJson = ({ matchLabels, matchExpressions }: LabelSele
  * Builds a selector for the canary Deployment that matches no stable pod. `releasedStable` is stable with the new pod
  * template.
  */
-export const buildCanaryDeploymentSelector = (releasedStable: Deployment, relabel: Labels): LabelSelector =>
+export const buildCanarySelector = (releasedStable: Deployment, relabel: Labels): LabelSelector =>
   buildCanaryLabelSelector(releasedStable.selector, buildCanaryPodLabels(releasedStable.labels, relabel), relabel);
 
 /**
@@ -136,9 +123,7 @@ export const buildCreateCanaryDeploymentRequest = (
     spec: toJson({
       ...omitKeys(asRecord(stable.object['spec']), new Set(['paused'])),
       replicas,
-      selector: toLabelSelectorJson(
-        buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.labelOverrides),
-      ),
+      selector: toLabelSelectorJson(buildCanarySelector(withReleasedTemplate(stable, target), target.labelOverrides)),
       template: buildCanaryPodTemplate(stable, target),
     }),
   },
@@ -198,7 +183,7 @@ export const buildCreateCanaryServiceRequest = (
  * Builds the request that creates one Pod from the canary's template. Send it only as a dry run, because no owner would
  * ever delete the Pod.
  */
-export const buildDryRunCanaryPodRequest = (stable: Deployment, target: Target): WriteRequest => {
+export const buildDryRunPod = (stable: Deployment, target: Target): WriteRequest => {
   const template = buildCanaryPodTemplate(stable, target);
   const name = truncateNameWithHash(`${target.canaryDeployment}-sample`, MAX_POD_NAME_LENGTH);
   return {

@@ -1,6 +1,6 @@
-import type { ObjectCache } from '../../../../base/kube/objects/objects.ts';
-import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import type { ObjectCache } from '../../../../base/kube/objects.ts';
+import { withReleasedTemplate } from '../../../../base/kube/pod-template.ts';
+import type { Labels } from '../../../../base/kube/selecting.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import { buildCanaryPodLabels } from './copy.ts';
 import { findVersionDeployment } from './version-objects.ts';
@@ -14,7 +14,7 @@ export interface LabelsByVersion {
 /** The versions that a selector or policy matches. */
 export type Coverage = 'both' | 'stable' | 'canary' | 'neither';
 
-export const findVersionsMatchingLabelPredicate = (
+export const findLabelCoverage = (
   selects: (labels: Labels) => boolean,
   { stable, canary }: LabelsByVersion,
 ): Coverage => {

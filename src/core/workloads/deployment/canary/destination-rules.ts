@@ -1,6 +1,6 @@
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import { asStringMap, type Labels } from '../../../../base/kube/objects/selecting.ts';
-import { parseServiceHost, replaceServiceInHost } from '../../../../base/kube/objects/service-host.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { asStringMap, type Labels } from '../../../../base/kube/selecting.ts';
+import { parseServiceHost, replaceServiceInHost } from '../../../../base/kube/service-host.ts';
 import { asRecord, asRecordArray, asString, omitKeys, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Coverage, LabelsByVersion } from './coverage.ts';
 
@@ -28,7 +28,7 @@ export const getDestinationRuleCoverage = (
 };
 
 /** A DestinationRule with a wildcard host is assumed to match any Service. */
-export const canDestinationRuleHostMatchService = (rule: KubeObject, name: string, namespace: string): boolean => {
+export const canHostMatchService = (rule: KubeObject, name: string, namespace: string): boolean => {
   const service = parseServiceHost(getDestinationRuleHost(rule), namespace);
   return getDestinationRuleHost(rule).startsWith('*') || (service?.name === name && service.namespace === namespace);
 };
@@ -92,7 +92,7 @@ export const listSubsetsLosingPods = (
   rule: KubeObject,
   { service, namespace, currentLabels, newLabels }: PodLabelChange,
 ): readonly string[] => {
-  if (!canDestinationRuleHostMatchService(rule, service, namespace)) return [];
+  if (!canHostMatchService(rule, service, namespace)) return [];
   return asRecordArray(asRecord(rule['spec'])['subsets'])
     .filter(
       ({ labels }) =>

@@ -1,13 +1,14 @@
 // Adapts the copied policies of several canaries to each other. Each set was planned as if its canary were the only
 // one.
 
-import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, type ObjectCache, toCacheKey } from '../../../../base/kube/objects/objects.ts';
-import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
+import { truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import type { KubeObject, ObjectCache } from '../../../../base/kube/objects.ts';
+import { withReleasedTemplate } from '../../../../base/kube/pod-template.ts';
+import { toCacheKey } from '../../../../base/kube/refs.ts';
 import type { CopiedResource, Target } from '../../../../base/model/target.ts';
 import { asRecord, toJson } from '../../../../base/util/shape.ts';
-import { buildCanaryDeploymentSelector, buildCanaryPodLabels, toLabelSelectorJson } from './copy.ts';
-import { buildCanaryNetworkPolicySpec } from './network-policies.ts';
+import { buildCanaryPodLabels, buildCanarySelector, toLabelSelectorJson } from './copy.ts';
+import { buildCanaryPolicySpec } from './network-policies.ts';
 import { findVersionDeployment } from './version-objects.ts';
 
 export interface CanaryInGroup {
@@ -22,10 +23,10 @@ const withCanaryAsPeer = (copy: CopiedResource, { target, cache }: CanaryInGroup
   if (copy.ref.kind !== 'NetworkPolicy' || stable === null) return copy;
   const released = withReleasedTemplate(stable, target);
   const pods = { stable: stable.labels, canary: buildCanaryPodLabels(released.labels, target.labelOverrides) };
-  const selector = toLabelSelectorJson(buildCanaryDeploymentSelector(released, target.labelOverrides));
+  const selector = toLabelSelectorJson(buildCanarySelector(released, target.labelOverrides));
   const policy = asRecord(copy.body) as KubeObject;
   const spec = {
-    ...buildCanaryNetworkPolicySpec(policy, pods, selector, target.namespace),
+    ...buildCanaryPolicySpec(policy, pods, selector, target.namespace),
     podSelector: asRecord(policy['spec'])['podSelector'],
   };
   return { ...copy, body: toJson({ ...policy, spec }) };

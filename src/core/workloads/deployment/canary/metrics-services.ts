@@ -1,27 +1,20 @@
 // Finds the metrics Services through which Prometheus scrapes only stable, and copies them for the canary.
-import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
-import { COPIED_RESOURCE_KINDS, findCopyableKind, MONITOR_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
-import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
-import { truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/objects/managed.ts';
-import {
-  createListRef,
-  createObjectRef,
-  getCachedList,
-  type KubeObject,
-  type ObjectCache,
-  type ObjectRef,
-  SERVICE,
-} from '../../../../base/kube/objects/objects.ts';
-import { withReleasedTemplate } from '../../../../base/kube/objects/pod-template.ts';
+import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
+import { COPIED_RESOURCE_KINDS, findCopyableKind, MONITOR_KINDS } from '../../../../base/kube/copied-kinds.ts';
+import type { Deployment } from '../../../../base/kube/deployment.ts';
+import { truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/managed.ts';
+import { type KubeObject, type ObjectCache, SERVICE } from '../../../../base/kube/objects.ts';
+import { withReleasedTemplate } from '../../../../base/kube/pod-template.ts';
+import { createListRef, createObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
 import {
   asStringMap,
   type Labels,
   matchesLabelSelector,
   parseKubeLabelSelector,
   serviceSelectsLabels,
-} from '../../../../base/kube/objects/selecting.ts';
-import { buildLabelsForCanaryObject, keepScrapeAnnotations } from '../../../../base/kube/objects/tracking.ts';
+} from '../../../../base/kube/selecting.ts';
+import { buildLabelsForCanaryObject, keepScrapeAnnotations } from '../../../../base/kube/tracking.ts';
 import type { CopiedKind } from '../../../../base/model/spec.ts';
 import type { CopiedResource, Target } from '../../../../base/model/target.ts';
 import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
@@ -37,14 +30,9 @@ import {
 import { buildExistingCanarySelector } from '../pair/pair-plan.ts';
 import { readNamespaceObjectsFromCache } from '../read/discovery.ts';
 import { buildCanaryServiceName } from '../read/labels.ts';
-import { findVersionsCoveredByPolicy } from './copied-policies.ts';
+import { findPolicyCoverage } from './copied-policies.ts';
 import { buildCopiedResource, canCopiedResourcesFitInSavedState, MAX_COPY_NAME_LENGTH } from './copies.ts';
-import {
-  buildCanaryDeploymentSelector,
-  buildCanaryPodLabels,
-  buildClusterIpServiceSpec,
-  toLabelSelectorJson,
-} from './copy.ts';
+import { buildCanaryPodLabels, buildCanarySelector, buildClusterIpServiceSpec, toLabelSelectorJson } from './copy.ts';
 import type { LabelsByVersion } from './coverage.ts';
 
 interface Monitor {
@@ -75,7 +63,7 @@ const monitorCoversEitherVersion = (
   namespace: string,
   pods: LabelsByVersion,
   services: LabelsByVersion | null,
-): boolean => findVersionsCoveredByPolicy(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
+): boolean => findPolicyCoverage(kind, object, { namespace, pods, services, hosts: null }) !== 'neither';
 
 const NO_POD_LABELS: LabelsByVersion = { stable: {}, canary: {} };
 
@@ -128,10 +116,10 @@ export const findStableOnlyMetricsServices = (
   const canary = getCanaryLabelsAndTemplate(target, stable, existingCanary);
   const pods = { stable: stable.labels, canary: canary.labels };
   const allMonitors = MONITOR_KINDS.flatMap((kind) =>
-    getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS[kind], namespace)).map((object) => ({ kind, object })),
+    cache.list(createListRef(COPIED_RESOURCE_KINDS[kind], namespace)).map((object) => ({ kind, object })),
   );
   if (allMonitors.some((monitor) => monitorCoversEitherVersion(monitor, namespace, pods, null))) return [];
-  const services = getCachedList(cache, createListRef(SERVICE, namespace)).map((service) => ({
+  const services = cache.list(createListRef(SERVICE, namespace)).map((service) => ({
     service,
     monitors: allMonitors.filter(
       (monitor) =>
@@ -158,7 +146,7 @@ export const buildMetricsServiceCopyRef = ({ metadata }: KubeObject, namespace: 
   createObjectRef(SERVICE, namespace, buildCanaryServiceName(metadata.name));
 
 export const isObjectNameTaken = (cache: ObjectCache, ref: ObjectRef): boolean =>
-  getCachedList(cache, createListRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
+  cache.list(createListRef(ref, ref.namespace)).some(({ metadata }) => metadata.name === ref.name);
 
 const buildMetricsServiceCopy = (service: KubeObject, namespace: string, selector: Labels): CopiedResource => ({
   ref: buildMetricsServiceCopyRef(service, namespace),
@@ -243,7 +231,7 @@ export const buildMetricsServiceCopies = (
   // new version lacks.
   const selector =
     existingCanary === null
-      ? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), labelOverrides).matchLabels
+      ? buildCanarySelector(withReleasedTemplate(stable, target), labelOverrides).matchLabels
       : buildExistingCanarySelector(existingCanary, labelOverrides);
   if (matchesLabelSelector({ matchLabels: selector, matchExpressions: [] }, stable.labels)) return [];
   const canCopyMonitor = ({ kind, object }: Monitor): boolean =>

@@ -1,11 +1,11 @@
-import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
 import {
   type LabelSelector,
   type Labels,
   matchesLabelSelector,
   parseKubeLabelSelector,
-} from '../../../../base/kube/objects/selecting.ts';
+} from '../../../../base/kube/selecting.ts';
 import {
   asArray,
   asRecord,
@@ -14,7 +14,7 @@ import {
   toCanonicalJson,
   type UnknownRecord,
 } from '../../../../base/util/shape.ts';
-import { type Coverage, findVersionsMatchingLabelPredicate, type LabelsByVersion } from './coverage.ts';
+import { type Coverage, findLabelCoverage, type LabelsByVersion } from './coverage.ts';
 
 const stripCiliumSourcePrefix = (key: string): string => key.replace(/^(?:k8s|any)[:.]/, '');
 /** Cilium derives these labels from the namespace, node and ServiceAccount, so they are the same for both versions. */
@@ -39,7 +39,7 @@ const getCiliumRuleCoverage = (rule: unknown, pods: LabelsByVersion): Coverage =
   const { endpointSelector } = asRecord(rule);
   if (!isRecord(endpointSelector)) return 'neither';
   const selector = parseCiliumSelector(endpointSelector);
-  return findVersionsMatchingLabelPredicate((labels) => matchesLabelSelector(selector, labels), pods);
+  return findLabelCoverage((labels) => matchesLabelSelector(selector, labels), pods);
 };
 
 const listCiliumRules = (policy: KubeObject): readonly unknown[] => [policy['spec'], ...asArray(policy['specs'])];
@@ -202,7 +202,7 @@ const retargetNetworkPolicyPeersToCanary = (
  * Builds the spec of the canary's copy of a NetworkPolicy. Every peer is kept, and the canary is added wherever stable
  * is a peer.
  */
-export const buildCanaryNetworkPolicySpec = (
+export const buildCanaryPolicySpec = (
   policy: KubeObject,
   pods: LabelsByVersion,
   selector: UnknownRecord,

@@ -1,30 +1,30 @@
 // Looks up the Kubernetes objects of stable and of the canary in the object cache.
-import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
-import { type Deployment, parseDeployment } from '../../../../base/kube/objects/deployment.ts';
+import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
+import { type Deployment, parseDeployment } from '../../../../base/kube/deployment.ts';
 import {
-  createListRef,
-  createObjectRef,
   DEPLOYMENT,
   ENDPOINT_SLICE,
-  getCachedList,
-  getCachedObject,
   type KubeObject,
-  type ListRef,
   type ObjectCache,
-  type ObjectRef,
   POD,
   REPLICA_SET,
-  type ReadRef,
   SERVICE,
-  toCacheKey,
-} from '../../../../base/kube/objects/objects.ts';
-import { listDeploymentPods, listOwnedReplicaSets } from '../../../../base/kube/objects/owned.ts';
+} from '../../../../base/kube/objects.ts';
+import { listDeploymentPods, listOwnedReplicaSets } from '../../../../base/kube/owned.ts';
 import {
   arePodTemplatesEqual,
   hasReleasedVersion,
   readReplicaSetTemplate,
-} from '../../../../base/kube/objects/pod-template.ts';
-import { listPreviewObjectRefs } from '../../../../base/kube/objects/preview-objects.ts';
+} from '../../../../base/kube/pod-template.ts';
+import { listPreviewObjectRefs } from '../../../../base/kube/preview-objects.ts';
+import {
+  createListRef,
+  createObjectRef,
+  type ListRef,
+  type ObjectRef,
+  type ReadRef,
+  toCacheKey,
+} from '../../../../base/kube/refs.ts';
 import type { Target } from '../../../../base/model/target.ts';
 import type { VersionRole } from '../../../../base/util/units.ts';
 import { MAX_CANARY_DEPLOYMENT_NAME_LENGTH } from '../read/labels.ts';
@@ -104,7 +104,7 @@ export const listWorkloadReads = (target: Target, includePods: boolean): readonl
 };
 
 export const findVersionDeployment = (cache: ObjectCache, target: Target, version: VersionRole): Deployment | null => {
-  const object = getCachedObject(cache, getDeploymentRef(target, version));
+  const object = cache.get(getDeploymentRef(target, version));
   return object === null ? null : parseDeployment(object);
 };
 
@@ -129,7 +129,7 @@ export const listVersionReplicaSets = (
 ): readonly KubeObject[] => {
   const deployment = findVersionDeployment(cache, target, version);
   if (deployment === null) return [];
-  const replicaSets = listOwnedReplicaSets(deployment, getCachedList(cache, buildReplicaSetListRef(target)));
+  const replicaSets = listOwnedReplicaSets(deployment, cache.list(buildReplicaSetListRef(target)));
   if (version === 'stable' || target.existingCanary === null) return replicaSets;
   if (!hasReleasedVersion(deployment, target)) return [];
   return replicaSets.filter((replicaSet) =>
@@ -139,7 +139,7 @@ export const listVersionReplicaSets = (
 
 /** Lists every pod that was read, including the pods of other workloads. */
 export const listAllCachedPods = (cache: ObjectCache, target: Target): readonly KubeObject[] =>
-  getCachedList(cache, buildPodListRef(target));
+  cache.list(buildPodListRef(target));
 
 /**
  * True if this poll listed the pods. Otherwise an empty pod list means that the pods are unknown, not that there are

@@ -1,17 +1,14 @@
 // Plans the patches that update a user-owned canary Deployment to the new version, and that restore it afterwards.
 
-import {
-  type ContainerEntry,
-  type Deployment,
-  isDeploymentRolledOut,
-} from '../../../../base/kube/objects/deployment.ts';
-import { type FencingGuard, readFencingToken } from '../../../../base/kube/objects/fencing-tokens.ts';
-import { isSameImage } from '../../../../base/kube/objects/image-name.ts';
-import type { PatchOperation } from '../../../../base/kube/objects/json-patch.ts';
-import { formatObjectRef, type ObjectCache, type ObjectRef } from '../../../../base/kube/objects/objects.ts';
-import type { Labels } from '../../../../base/kube/objects/selecting.ts';
+import { type ContainerEntry, type Deployment, isDeploymentRolledOut } from '../../../../base/kube/deployment.ts';
+import { type FencingGuard, readFencingToken } from '../../../../base/kube/fencing-tokens.ts';
+import { isSameImage } from '../../../../base/kube/image-name.ts';
+import type { PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { ObjectCache } from '../../../../base/kube/objects.ts';
+import { formatObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
+import type { Labels } from '../../../../base/kube/selecting.ts';
+import type { StageProgress } from '../../../../base/model/observation.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
-import type { StageProgress } from '../../../../base/model/rollout.ts';
 import type { ExistingCanary, Target } from '../../../../base/model/target.ts';
 import { ok, problem, type Result } from '../../../../base/util/units.ts';
 import {
@@ -20,7 +17,7 @@ import {
   buildSetImageOperations,
   buildSetReplicasOperations,
   combinePlannedRequests,
-  createPendingStageProgress,
+  createPending,
   type PlannedRequests,
   PROGRESS_DONE,
 } from '../../base/requests.ts';
@@ -142,13 +139,11 @@ export const getCanaryRestoreProgress = (
   const canary = findVersionDeployment(cache, target, 'canary');
   if (existingCanary === null || canary === null) return PROGRESS_DONE;
   if (canary.replicas !== existingCanary.replicas)
-    return createPendingStageProgress(
-      `${formatObjectRef(ref)} to be scaled back to ${existingCanary.replicas} replicas`,
-    );
+    return createPending(`${formatObjectRef(ref)} to be scaled back to ${existingCanary.replicas} replicas`);
   if (images === 'found' && listContainersToRestore(canary, target, existingCanary).length > 0)
-    return createPendingStageProgress(`${formatObjectRef(ref)} to be restored to its original image`);
+    return createPending(`${formatObjectRef(ref)} to be restored to its original image`);
   if (isDeploymentRolledOut(canary)) return PROGRESS_DONE;
-  return createPendingStageProgress(
+  return createPending(
     `${formatObjectRef(ref)} to be restored: ${canary.status.ready} of ${existingCanary.replicas} pods ready`,
   );
 };

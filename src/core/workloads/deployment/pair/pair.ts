@@ -2,19 +2,15 @@
 // `existingCanary`.
 
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
-import { type Deployment, isDeploymentRolledOut } from '../../../../base/kube/objects/deployment.ts';
-import {
-  ANNOTATION_PREFIX,
-  createRolloutFencingTokens,
-  truncateNameWithHash,
-} from '../../../../base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/objects/managed.ts';
-import { findControllerOwnerRef, type KubeObject } from '../../../../base/kube/objects/objects.ts';
-import { listDeploymentPods } from '../../../../base/kube/objects/owned.ts';
-import { containersRunImages } from '../../../../base/kube/objects/pair.ts';
-import { type Labels, matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
-import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
+import { listChangedPaths } from '../../../../base/kube/changed-paths.ts';
+import { type Deployment, isDeploymentRolledOut } from '../../../../base/kube/deployment.ts';
+import { ANNOTATION_PREFIX, createFencingGuard, truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/managed.ts';
+import { findControllerOwnerRef, type KubeObject } from '../../../../base/kube/objects.ts';
+import { listDeploymentPods } from '../../../../base/kube/owned.ts';
+import { containersRunImages } from '../../../../base/kube/pair.ts';
+import { type Labels, matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
+import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ExistingCanary } from '../../../../base/model/target.ts';
 import { findClosestName, formatNameList } from '../../../../base/util/name-suggestions.ts';
 import { asRecord, omitKeys } from '../../../../base/util/shape.ts';
@@ -53,7 +49,7 @@ const reportCanaryMissing = (discovery: Discovery, name: string, report: ReportF
  * their stable.
  */
 const listLockLabelsOfOtherRollouts = (discovery: Discovery, canary: Deployment): readonly string[] => {
-  const { holder, rollbackPatch } = createRolloutFencingTokens(
+  const { holder, rollbackPatch } = createFencingGuard(
     discovery.request.namespace,
     discovery.request.deployment,
     '',

@@ -1,25 +1,18 @@
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
-import { type FencingGuard, truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import { isOwnedByThisRun } from '../../../../base/kube/objects/managed.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-  SERVICE,
-} from '../../../../base/kube/objects/objects.ts';
-import { listPreviewObjectRefs } from '../../../../base/kube/objects/preview-objects.ts';
-import { type Labels, matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
-import type { StageProgress } from '../../../../base/model/rollout.ts';
+import type { Deployment } from '../../../../base/kube/deployment.ts';
+import { type FencingGuard, truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import { isOwnedByThisRun } from '../../../../base/kube/managed.ts';
+import { DEPLOYMENT, type KubeObject, type ObjectCache, SERVICE } from '../../../../base/kube/objects.ts';
+import { listPreviewObjectRefs } from '../../../../base/kube/preview-objects.ts';
+import { createObjectRef, formatObjectRef } from '../../../../base/kube/refs.ts';
+import { type Labels, matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
+import type { StageProgress } from '../../../../base/model/observation.ts';
 import type { PreviewPod, Target } from '../../../../base/model/target.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
 import {
   buildNotLockedError,
   combinePlannedRequests,
-  createPendingStageProgress,
+  createPending,
   type PlannedRequests,
   PROGRESS_DONE,
   planObjectDeletion,
@@ -64,7 +57,7 @@ export const buildPreviewPodNamesAndLabels = (
  * Returns the rollout's settings with the preview pod's names and labels in place of the canary's. The functions that
  * build the canary's Deployment and Service then build the preview's.
  */
-export const withPreviewPodNamesInPlaceOfCanary = <TargetType extends Partial<Target>>(
+export const asPreviewTarget = <TargetType extends Partial<Target>>(
   target: TargetType,
   preview: PreviewPod,
 ): TargetType => ({
@@ -122,21 +115,21 @@ export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: F
   const preview = target.preview?.pod ?? null;
   if (preview === null || target.service === null) return ok([]);
   const foreignRef = listPreviewObjectRefs(target).find((ref) => {
-    const object = getCachedObject(cache, ref);
+    const object = cache.get(ref);
     return object !== null && !isOwnedByThisRun(object, guard);
   });
   if (foreignRef !== undefined) return buildNotLockedError(foreignRef);
   const stable = findVersionDeployment(cache, target, 'stable');
-  const service = getCachedObject(cache, getServiceRef(target, target.service));
+  const service = cache.get(getServiceRef(target, target.service));
   if (stable === null) return problem(`Deployment ${target.deployment} does not exist.`);
   if (service === null) return problem(`Service ${target.service} does not exist.`);
-  const previewTarget = withPreviewPodNamesInPlaceOfCanary(target, preview);
+  const previewTarget = asPreviewTarget(target, preview);
   const selector = buildCanaryServiceSelector(service, preview.labelOverrides);
   const requests = [
     buildCreateCanaryServiceRequest(service, { name: preview.service, selector }, previewTarget, guard),
     buildCreateCanaryDeploymentRequest(stable, previewTarget, 1, guard),
   ];
-  return ok(requests.filter(({ ref }) => getCachedObject(cache, ref) === null));
+  return ok(requests.filter(({ ref }) => cache.get(ref) === null));
 };
 
 export const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests =>
@@ -147,9 +140,9 @@ export const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: Fe
 export const getPreviewPodReadinessProgress = (cache: ObjectCache, target: Target): StageProgress => {
   const preview = target.preview?.pod ?? null;
   if (preview === null) return PROGRESS_DONE;
-  const status = readVersionStatus(cache, withPreviewPodNamesInPlaceOfCanary(target, preview), 'canary');
+  const status = readVersionStatus(cache, asPreviewTarget(target, preview), 'canary');
   const where = formatObjectRef(createObjectRef(DEPLOYMENT, target.namespace, preview.deployment));
-  if (status === null) return createPendingStageProgress(`${where} to be created`);
+  if (status === null) return createPending(`${where} to be created`);
   const problemText = status.problem === null ? '' : `: ${status.problem}`;
-  return status.ready > 0 ? PROGRESS_DONE : createPendingStageProgress(`the pod of ${where} to be ready${problemText}`);
+  return status.ready > 0 ? PROGRESS_DONE : createPending(`the pod of ${where} to be ready${problemText}`);
 };

@@ -1,26 +1,26 @@
-import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/objects/copied-kinds.ts';
-import { type Deployment, parseDeployment } from '../../../../base/kube/objects/deployment.ts';
-import { createRolloutFencingTokens } from '../../../../base/kube/objects/fencing-tokens.ts';
-import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/objects/managed.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../base/kube/copied-kinds.ts';
+import { type Deployment, parseDeployment } from '../../../../base/kube/deployment.ts';
+import { createFencingGuard } from '../../../../base/kube/fencing-tokens.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/managed.ts';
 import {
-  createListRef,
-  createObjectRef,
   DEPLOYMENT,
   findControllerOwnerRef,
-  getCachedList,
-  getCachedObject,
   HORIZONTAL_POD_AUTOSCALER,
   type KubeObject,
-  type ListRef,
   type ObjectCache,
   POD,
   REPLICA_SET,
-  type ReadRef,
-  type ResourceKind,
   SCALED_OBJECT,
   SERVICE,
-} from '../../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
+} from '../../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../../base/kube/owned.ts';
+import {
+  createListRef,
+  createObjectRef,
+  type ListRef,
+  type ReadRef,
+  type ResourceKind,
+} from '../../../../base/kube/refs.ts';
 import type { WorkloadRequest } from '../../../../base/ports/workload.ts';
 import { buildCanaryDeploymentName } from './labels.ts';
 
@@ -48,9 +48,8 @@ export const listNamespaceReadsForPreflight = (request: WorkloadRequest): readon
 ];
 
 export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: WorkloadRequest): Discovery => {
-  const listCached = (type: ResourceKind): readonly KubeObject[] =>
-    getCachedList(cache, buildNamespaceListRef(type, request));
-  const stable = getCachedObject(cache, createObjectRef(DEPLOYMENT, request.namespace, request.deployment));
+  const listCached = (type: ResourceKind): readonly KubeObject[] => cache.list(buildNamespaceListRef(type, request));
+  const stable = cache.get(createObjectRef(DEPLOYMENT, request.namespace, request.deployment));
   return {
     request,
     stable: stable === null ? null : parseDeployment(stable),
@@ -69,7 +68,7 @@ export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: Workl
  * rollout does not count.
  */
 export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
-  const { rollbackPatch } = createRolloutFencingTokens(request.namespace, request.deployment, '', request.rolloutId);
+  const { rollbackPatch } = createFencingGuard(request.namespace, request.deployment, '', request.rolloutId);
   const { labels, annotations } = object.metadata;
   return (
     labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&

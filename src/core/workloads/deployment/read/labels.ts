@@ -1,7 +1,7 @@
-import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../../../base/kube/objects/fencing-tokens.ts';
-import type { LabelSelector, Labels } from '../../../../base/kube/objects/selecting.ts';
-import { listSelectorKeys, matchesLabelSelector } from '../../../../base/kube/objects/selecting.ts';
-import { INSTANCE_LABEL, withoutTrackingMetadata } from '../../../../base/kube/objects/tracking.ts';
+import { ANNOTATION_PREFIX, truncateNameWithHash } from '../../../../base/kube/fencing-tokens.ts';
+import type { LabelSelector, Labels } from '../../../../base/kube/selecting.ts';
+import { listSelectorKeys, matchesLabelSelector } from '../../../../base/kube/selecting.ts';
+import { INSTANCE_LABEL, withoutTrackingMetadata } from '../../../../base/kube/tracking.ts';
 
 /** The maximum length of a label value, and also of a Service name. */
 export const MAX_LABEL_VALUE_LENGTH = 63;

@@ -1,14 +1,9 @@
 // Warns about likely mistakes in the released images.
 
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import type { ContainerEntry, Deployment } from '../../../../base/kube/objects/deployment.ts';
-import {
-  getImageRepository,
-  hasMovingTag,
-  isSameImage,
-  withoutImageDigest,
-} from '../../../../base/kube/objects/image-name.ts';
-import { serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
+import type { ContainerEntry, Deployment } from '../../../../base/kube/deployment.ts';
+import { getImageRepository, hasMovingTag, isSameImage, withoutImageDigest } from '../../../../base/kube/image-name.ts';
+import { serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import { formatNameList } from '../../../../base/util/name-suggestions.ts';
 import type { Discovery } from '../read/discovery.ts';

@@ -2,8 +2,8 @@
 // new image.
 
 import { type Finding, type ReportFinding, reportTo } from '../../../../base/findings/finding.ts';
-import type { ContainerEntry, Deployment } from '../../../../base/kube/objects/deployment.ts';
-import { getImageRepository, hasMovingTag, isSameImage } from '../../../../base/kube/objects/image-name.ts';
+import type { ContainerEntry, Deployment } from '../../../../base/kube/deployment.ts';
+import { getImageRepository, hasMovingTag, isSameImage } from '../../../../base/kube/image-name.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import type { ImageChange } from '../../../../base/model/spec.ts';
 import { findClosestName } from '../../../../base/util/name-suggestions.ts';

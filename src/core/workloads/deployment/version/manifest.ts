@@ -1,22 +1,14 @@
 // Reads the new version from a manifest, and reports fields that conflict with the cluster or are not released.
 import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
-import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import { getManifestPodTemplate } from '../../../../base/kube/objects/manifest.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  type ObjectCache,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import { POD_FIELDS_BY_PARENT } from '../../../../base/kube/objects/pod-fields.ts';
-import { withLiveRestartMarkers } from '../../../../base/kube/objects/restarts.ts';
-import { asStringMap } from '../../../../base/kube/objects/selecting.ts';
-import { listPathsDifferingFromManifest } from '../../../../base/kube/objects/written-paths.ts';
+import type { Deployment } from '../../../../base/kube/deployment.ts';
+import { JsonPatch } from '../../../../base/kube/json-patch.ts';
+import { getManifestPodTemplate } from '../../../../base/kube/manifest.ts';
+import { DEPLOYMENT, type ObjectCache, type WriteRequest } from '../../../../base/kube/objects.ts';
+import { POD_FIELDS_BY_PARENT } from '../../../../base/kube/pod-fields.ts';
+import { createObjectRef } from '../../../../base/kube/refs.ts';
+import { withLiveRestartMarkers } from '../../../../base/kube/restarts.ts';
+import { asStringMap } from '../../../../base/kube/selecting.ts';
+import { listPathsDifferingFromManifest } from '../../../../base/kube/written-paths.ts';
 import type { FilePosition, Manifest } from '../../../../base/model/spec.ts';
 import type { RequestedVersion, Workload, WorkloadRequest } from '../../../../base/ports/workload.ts';
 import { asRecord, omitKeys, toCanonicalJson, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
@@ -172,10 +164,10 @@ export const planManifestWrite = (cache: ObjectCache, request: WorkloadRequest):
     checkManifestAgainstCluster(manifest, stable, request.namespace, report),
   );
   const template: Json = toJson(withStableRestartMarkers(getManifestPodTemplate(manifest), stable));
-  const write = buildJsonPatchRequest(createObjectRef(DEPLOYMENT, request.namespace, request.deployment), [
-    buildTestOperation('/metadata/uid', stable.uid),
-    buildTestOperation('/spec/template', toJson(stable.template)),
-    buildAddOperation('/spec/template', template),
+  const write = JsonPatch.request(createObjectRef(DEPLOYMENT, request.namespace, request.deployment), [
+    JsonPatch.test('/metadata/uid', stable.uid),
+    JsonPatch.test('/spec/template', toJson(stable.template)),
+    JsonPatch.add('/spec/template', template),
   ]);
   return { write, findings };
 };

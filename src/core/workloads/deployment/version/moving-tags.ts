@@ -1,12 +1,8 @@
 // Finds released images whose mutable tag, such as `latest`, stable already uses, and pins them to digests.
 
-import {
-  type ContainerEntry,
-  type Deployment,
-  listPodSpecContainers,
-} from '../../../../base/kube/objects/deployment.ts';
-import { hasMovingTag, isSameImage, withoutImageDigest } from '../../../../base/kube/objects/image-name.ts';
-import { getManifestPodTemplate } from '../../../../base/kube/objects/manifest.ts';
+import { type ContainerEntry, type Deployment, listPodSpecContainers } from '../../../../base/kube/deployment.ts';
+import { hasMovingTag, isSameImage, withoutImageDigest } from '../../../../base/kube/image-name.ts';
+import { getManifestPodTemplate } from '../../../../base/kube/manifest.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import type { Manifest, Spec } from '../../../../base/model/spec.ts';
 import { asRecord, asRecordArray, toJson } from '../../../../base/util/shape.ts';

@@ -1,11 +1,11 @@
 // Reports the ports and fields that stable's pods have and the new pod template lacks.
 
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import { serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
-import { canPodReceiveServiceTraffic, listRemovedTargetPorts } from '../../../../base/kube/objects/service-ports.ts';
-import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
+import type { Deployment } from '../../../../base/kube/deployment.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
+import { canPodReceiveServiceTraffic, listRemovedTargetPorts } from '../../../../base/kube/service-ports.ts';
+import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import { formatNameList } from '../../../../base/util/name-suggestions.ts';
 import { asRecord, asRecordArray, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Discovery } from '../read/discovery.ts';

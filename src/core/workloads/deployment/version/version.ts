@@ -1,18 +1,18 @@
 import type { ReportFinding } from '../../../../base/findings/finding.ts';
-import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
-import { listChangedPaths } from '../../../../base/kube/objects/changed-paths.ts';
-import type { Deployment } from '../../../../base/kube/objects/deployment.ts';
-import { parseLastReleaseAnnotation } from '../../../../base/kube/objects/last-release.ts';
-import { hashManifestTemplate } from '../../../../base/kube/objects/manifest.ts';
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
+import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
+import { listChangedPaths } from '../../../../base/kube/changed-paths.ts';
+import type { Deployment } from '../../../../base/kube/deployment.ts';
+import { parseLastReleaseAnnotation } from '../../../../base/kube/last-release.ts';
+import { hashManifestTemplate } from '../../../../base/kube/manifest.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../../base/kube/owned.ts';
 import {
   areTemplatesSameVersion,
   readReplicaSetTemplate,
   withPodTemplate,
-} from '../../../../base/kube/objects/pod-template.ts';
-import { withoutConfigVersion, withoutRestartMarkers } from '../../../../base/kube/objects/restarts.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/objects/selecting.ts';
+} from '../../../../base/kube/pod-template.ts';
+import { withoutConfigVersion, withoutRestartMarkers } from '../../../../base/kube/restarts.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../base/kube/selecting.ts';
 import type { ContainerImage } from '../../../../base/model/plan.ts';
 import { asRecord, toJson } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';

@@ -1,11 +1,12 @@
 // Reads the results of an Argo Rollout's AnalysisRuns. The logic follows argoproj/argo-rollouts 1.9.1,
 // analysis/analysis.go and rollout/sync.go.
 
-import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
-import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
-import { createListRef, getCachedList, type KubeObject, type ListRef } from '../../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
-import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
+import { findStatusCondition } from '../../../../base/kube/conditions.ts';
+import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../../base/kube/owned.ts';
+import { createListRef, type ListRef } from '../../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ControllerCheck } from '../../../../base/model/controller.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
@@ -63,7 +64,8 @@ const summariseAnalysisRunMetric = (run: KubeObject, result: UnknownRecord): Con
 
 /** Returns each metric's result from the newest AnalysisRun that has it. */
 export const listLatestAnalysisRunResults = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
-  const checks = getCachedList(snapshot.cache, getAnalysisRunListRef(snapshot))
+  const checks = snapshot.cache
+    .list(getAnalysisRunListRef(snapshot))
     .filter((run) => getControllerUid(run) === snapshot.object.metadata.uid)
     .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
     .flatMap((run) =>

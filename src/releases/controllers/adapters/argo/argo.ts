@@ -1,22 +1,11 @@
 // The adapter for Argo Rollouts. Its commands mirror argoproj/argo-rollouts 1.9, pkg/kubectl-argo-rollouts/cmd.
 
 import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
-import { parseDeployment } from '../../../../base/kube/objects/deployment.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildRemoveOperation,
-  buildTestOperation,
-  getValueAtPointer,
-  type PatchOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import {
-  formatObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type WriteRequest,
-} from '../../../../base/kube/objects/objects.ts';
-import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
+import { parseDeployment } from '../../../../base/kube/deployment.ts';
+import { getValueAtPointer, JsonPatch, type PatchOperation } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject, WriteRequest } from '../../../../base/kube/objects.ts';
+import { formatObjectRef } from '../../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type {
   ControllerSnapshot,
   ControllerVersion,
@@ -50,10 +39,7 @@ export const buildRolloutStatusPatch = (
   { ref, object }: ControllerSnapshot,
   ...operations: readonly PatchOperation[]
 ): WriteRequest => ({
-  ...buildJsonPatchRequest(ref, [
-    buildTestOperation('/status/currentPodHash', getCurrentPodHash(object)),
-    ...operations,
-  ]),
+  ...JsonPatch.request(ref, [JsonPatch.test('/status/currentPodHash', getCurrentPodHash(object)), ...operations]),
   subresource: 'status',
 });
 
@@ -67,13 +53,13 @@ const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalC
     if (!isTrueAtPointer(object, '/spec/paused')) return problem('the release is not paused');
     return ok(buildBooleanSpecFieldPatch(snapshot, 'paused', false));
   }
-  const operations = [buildRemoveOperation('/status/pauseConditions')];
+  const operations = [JsonPatch.remove('/status/pauseConditions')];
   const isInconclusive =
     getStringAtPointer(object, '/status/canary/currentStepAnalysisRunStatus/status') === 'Inconclusive';
   if (isInconclusive)
     operations.push(
-      buildAddOperation('/status/controllerPause', false),
-      buildAddOperation('/status/currentStepIndex', getCurrentStepIndex(object) + 1),
+      JsonPatch.add('/status/controllerPause', false),
+      JsonPatch.add('/status/currentStepIndex', getCurrentStepIndex(object) + 1),
     );
   return ok([
     buildRolloutStatusPatch(snapshot, ...operations),
@@ -100,8 +86,7 @@ const createCommandRequestBuilder =
     if (command === 'pause') return ok(buildBooleanSpecFieldPatch(snapshot, 'paused', true));
     const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
     const requests: WriteRequest[] = [];
-    if (!isTrueAtPointer(object, field))
-      requests.push(buildRolloutStatusPatch(snapshot, buildAddOperation(field, true)));
+    if (!isTrueAtPointer(object, field)) requests.push(buildRolloutStatusPatch(snapshot, JsonPatch.add(field, true)));
     requests.push(...buildBooleanSpecFieldPatch(snapshot, 'paused', false));
     return ok(requests);
   };
@@ -115,7 +100,7 @@ const checkWorkloadRef = (snapshot: ControllerSnapshot, report: ReportFinding): 
     report('controller-target-kind', { where, message, advice: 'Release it without this action' });
     return;
   }
-  const workload = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
+  const workload = snapshot.cache.get(getArgoPodTemplateRef(snapshot));
   if (workload === null || parseDeployment(workload).replicas === 0) return;
   const message = `Deployment ${workload.metadata.name} in its \`workloadRef\` still has pods, which would all get the new image at once`;
   const advice = 'Scale the Deployment to 0, or set `workloadRef.scaleDown`';

@@ -2,13 +2,9 @@
 // manifests/yamls/rollout.yaml (image rollout:v0.6.2). Its commands follow the upstream version, argoproj/argo-rollouts
 // 0.6.0, pkg/kubectl-argo-rollouts/cmd and rollout/canary.go.
 
-import { parseDeployment } from '../../../../base/kube/objects/deployment.ts';
-import {
-  buildAddOperation,
-  buildRemoveOperation,
-  getValueAtPointer,
-} from '../../../../base/kube/objects/json-patch.ts';
-import type { KubeObject, WriteRequest } from '../../../../base/kube/objects/objects.ts';
+import { parseDeployment } from '../../../../base/kube/deployment.ts';
+import { getValueAtPointer, JsonPatch } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject, WriteRequest } from '../../../../base/kube/objects.ts';
 import type { ExternalController } from '../../../../base/ports/external-controller.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
 import { buildBooleanSpecFieldPatch, getCountAtPointer, getStringAtPointer } from '../shared.ts';
@@ -64,8 +60,8 @@ const buildDevtronCommandRequests: ExternalController['planCommand'] = (snapshot
     );
   if (command !== 'promote') return ok(baseRequests.value.map(withoutStatusSubresource));
   // Devtron's controller has no `promoteFull`, so a promotion moves the step index past the last step.
-  const operations = [buildAddOperation('/status/currentStepIndex', listArgoSpecSteps(object).length)];
-  if (listPauseReasons(object).length > 0) operations.push(buildRemoveOperation('/status/pauseConditions'));
+  const operations = [JsonPatch.add('/status/currentStepIndex', listArgoSpecSteps(object).length)];
+  if (listPauseReasons(object).length > 0) operations.push(JsonPatch.remove('/status/pauseConditions'));
   return ok([
     withoutStatusSubresource(buildRolloutStatusPatch(snapshot, ...operations)),
     ...buildBooleanSpecFieldPatch(snapshot, 'paused', false),

@@ -1,20 +1,11 @@
 // Finds the ReplicaSets and the rollback window of an Argo Rollout. The logic follows argoproj/argo-rollouts
 // 1.10.0-rc1, rollout/sync.go (`isRollbackWithinWindow`) and rollout/canary.go.
 
-import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-  type ObjectRef,
-  REPLICA_SET,
-} from '../../../../base/kube/objects/objects.ts';
-import { getControllerUid } from '../../../../base/kube/objects/owned.ts';
-import { parseKubeLabelSelector, toLabelSelectorQuery } from '../../../../base/kube/objects/selecting.ts';
+import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
+import { DEPLOYMENT, type KubeObject, REPLICA_SET } from '../../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../../base/kube/owned.ts';
+import { createListRef, createObjectRef, type ListRef, type ObjectRef } from '../../../../base/kube/refs.ts';
+import { parseKubeLabelSelector, toLabelSelectorQuery } from '../../../../base/kube/selecting.ts';
 import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
 import { isRecord } from '../../../../base/util/shape.ts';
@@ -36,7 +27,7 @@ export const getArgoPodTemplateRef = ({ ref, object }: ControllerSnapshot): Obje
 export const buildArgoReplicaSetListRequests = (snapshot: ControllerSnapshot): readonly ListRef[] => {
   const selector =
     getValueAtPointer(snapshot.object, '/spec/selector') ??
-    getValueAtPointer(getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
+    getValueAtPointer(snapshot.cache.get(getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
   return isRecord(selector)
     ? [createListRef(REPLICA_SET, snapshot.ref.namespace, toLabelSelectorQuery(parseKubeLabelSelector(selector)))]
     : [];
@@ -48,7 +39,7 @@ const getCreationTime = (replicaSet: KubeObject | null): number =>
 
 const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
   buildArgoReplicaSetListRequests(snapshot)
-    .flatMap((list) => getCachedList(snapshot.cache, list))
+    .flatMap((list) => snapshot.cache.list(list))
     .filter((replicaSet) => getControllerUid(replicaSet) === snapshot.object.metadata.uid);
 
 export const findReplicaSetByHash = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
@@ -88,10 +79,7 @@ export const chooseRevisionAnnotation = (
   id: string,
 ): string | null => {
   const replicaSets = listOwnedReplicaSets(snapshot);
-  const liveObjects = [
-    findReplicaSetByHash(snapshot, stableHash),
-    getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)),
-  ];
+  const liveObjects = [findReplicaSetByHash(snapshot, stableHash), snapshot.cache.get(getArgoPodTemplateRef(snapshot))];
   const [formerStable] = replicaSets
     .filter((replicaSet) =>
       replicaSets.some((later) => getRevisionAnnotation(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)),

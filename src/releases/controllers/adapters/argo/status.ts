@@ -1,10 +1,10 @@
 // Reads a release's status from an Argo Rollout. The logic follows argoproj/argo-rollouts 1.9,
 // utils/rollout/rolloututil.go and rollout/canary.go.
 
-import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
-import { parseDeployment } from '../../../../base/kube/objects/deployment.ts';
-import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
-import { getCachedObject, type KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { findStatusCondition } from '../../../../base/kube/conditions.ts';
+import { parseDeployment } from '../../../../base/kube/deployment.ts';
+import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
 import { type ControllerStatus, UNNOTICED_STATUS } from '../../../../base/model/controller.ts';
 import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
@@ -168,8 +168,7 @@ const isObservedGenerationStale = (snapshot: ControllerSnapshot): boolean => {
   );
   return (
     /^\d+$/.test(observedGeneration) &&
-    Number(observedGeneration) <
-      (getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot))?.metadata.generation ?? 0)
+    Number(observedGeneration) < (snapshot.cache.get(getArgoPodTemplateRef(snapshot))?.metadata.generation ?? 0)
   );
 };
 
@@ -179,7 +178,7 @@ const readArgoStatusIgnoringSpecPaused = (
   variant: ArgoVariant,
 ): ControllerStatus => {
   const { object } = snapshot;
-  const templateObject = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
+  const templateObject = snapshot.cache.get(getArgoPodTemplateRef(snapshot));
   const canary = findReplicaSetByHash(snapshot, getCurrentPodHash(object));
   const stable = findReplicaSetByHash(snapshot, variant.stableHash(object));
   // The Rollout's pod template no longer matches this release. The release counts as promoted only if the stable

@@ -1,8 +1,8 @@
 // Reads the steps of an Argo Rollout. The logic follows argoproj/argo-rollouts 1.9, rollout/canary.go and
 // utils/replicaset/canary.go.
 
-import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
+import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
 import type { ControllerStep } from '../../../../base/model/controller.ts';
 import { asCount, asRecord, asRecordArray, isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../../base/util/units.ts';

@@ -1,9 +1,9 @@
 // Reads the analysis settings of a Flagger Canary. The logic follows fluxcd/flagger 1.44,
 // pkg/apis/flagger/v1beta1/canary.go and pkg/controller/scheduler*.go.
 
-import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
-import type { KubeObject } from '../../../../base/kube/objects/objects.ts';
-import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
+import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ControllerStep } from '../../../../base/model/controller.ts';
 import {
   asArray,

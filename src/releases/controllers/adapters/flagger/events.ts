@@ -1,8 +1,9 @@
 // Reads Flagger's warning Events, to report which check failed and why a release was rolled back.
 
-import { asBuiltInKind } from '../../../../base/kube/objects/built-in.ts';
-import { createListRef, getCachedList, type KubeObject, type ListRef } from '../../../../base/kube/objects/objects.ts';
-import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
+import { asBuiltInKind } from '../../../../base/kube/built-in.ts';
+import type { KubeObject } from '../../../../base/kube/objects.ts';
+import { createListRef, type ListRef } from '../../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ControllerCheck } from '../../../../base/model/controller.ts';
 import type { Reason } from '../../../../base/model/reason.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
@@ -24,7 +25,8 @@ const GENERIC_ROLLBACK_EVENT = /^(?:Canary failed!|Rolling back \S+ failed check
  * source for the cause of a failure. They can be lost, so they are used only in reports.
  */
 export const findLatestWarningSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
-  const latestEvent = getCachedList(snapshot.cache, getWarningEventListRef(snapshot))
+  const latestEvent = snapshot.cache
+    .list(getWarningEventListRef(snapshot))
     .map((event) => asBuiltInKind('Event', event))
     .map(({ lastTimestamp, message = '' }) => ({
       at: Date.parse(lastTimestamp ?? ''),

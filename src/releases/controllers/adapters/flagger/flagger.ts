@@ -2,13 +2,10 @@
 // and deployment_controller.go.
 
 import { collectFindings, type ReportFinding } from '../../../../base/findings/finding.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-} from '../../../../base/kube/objects/json-patch.ts';
-import { formatObjectRef, getCachedObject, type WriteRequest } from '../../../../base/kube/objects/objects.ts';
-import { toSanitizedLine } from '../../../../base/kube/objects/untrusted-text.ts';
+import { JsonPatch } from '../../../../base/kube/json-patch.ts';
+import type { WriteRequest } from '../../../../base/kube/objects.ts';
+import { formatObjectRef } from '../../../../base/kube/refs.ts';
+import { toSanitizedLine } from '../../../../base/kube/untrusted-text.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../../base/ports/external-controller.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
 import { buildBooleanSpecFieldPatch, getCountAtPointer, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
@@ -22,7 +19,7 @@ import {
 import { getWarningEventListRef } from './events.ts';
 import {
   ANALYSIS_PHASES,
-  describePendingApprovalWebhook,
+  describeApprovalWait,
   doesTargetPodSpecDifferFromPrimary,
   getCanaryPhase,
   getPrimaryDeploymentRef,
@@ -46,9 +43,9 @@ const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalCo
   const requests: WriteRequest[] = [];
   const threshold = getFailedChecksThreshold(object);
   if (getCountAtPointer(object, '/status/failedChecks') < threshold) {
-    const failedChecksPatch = buildJsonPatchRequest(ref, [
-      buildTestOperation('/status/lastAppliedSpec', readFlaggerRevisionMarkers(snapshot).hash),
-      buildAddOperation('/status/failedChecks', threshold),
+    const failedChecksPatch = JsonPatch.request(ref, [
+      JsonPatch.test('/status/lastAppliedSpec', readFlaggerRevisionMarkers(snapshot).hash),
+      JsonPatch.add('/status/failedChecks', threshold),
     ]);
     requests.push({ ...failedChecksPatch, subresource: 'status' });
   }
@@ -57,7 +54,7 @@ const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalCo
 };
 
 const buildFlaggerCommandRequests: ExternalController['planCommand'] = (snapshot, command) => {
-  const gate = describePendingApprovalWebhook(snapshot);
+  const gate = describeApprovalWait(snapshot);
   const gateProblem = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
   if (command === 'abort') return buildAbortRequests(snapshot);
   if (command === 'resume') {
@@ -143,12 +140,12 @@ export const flaggerController: ExternalController = {
   minPollIntervalMs: ({ object }) => getAnalysisIntervalMs(object),
   readVersions: (snapshot) => ({
     stable: {
-      owner: getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)),
+      owner: snapshot.cache.get(getPrimaryDeploymentRef(snapshot)),
       deployment: getPrimaryDeploymentRef(snapshot).name,
       service: `${getApexServiceName(snapshot)}-primary`,
     },
     canary: {
-      owner: getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot)),
+      owner: snapshot.cache.get(getTargetDeploymentRef(snapshot)),
       deployment: getTargetDeploymentRef(snapshot).name,
       service: `${getApexServiceName(snapshot)}-canary`,
     },

@@ -1,11 +1,12 @@
 // Reads a release's status from a Flagger Canary, and determines which revision it describes. The logic follows
 // fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go, spec.go and util.go.
 
-import { findStatusCondition } from '../../../../base/kube/objects/conditions.ts';
-import { isDeploymentRolledOut, parseDeployment } from '../../../../base/kube/objects/deployment.ts';
-import { listFieldManagers, toManagedFieldPath } from '../../../../base/kube/objects/field-managers.ts';
-import { getValueAtPointer } from '../../../../base/kube/objects/json-patch.ts';
-import { createObjectRef, DEPLOYMENT, getCachedObject, type ObjectRef } from '../../../../base/kube/objects/objects.ts';
+import { findStatusCondition } from '../../../../base/kube/conditions.ts';
+import { isDeploymentRolledOut, parseDeployment } from '../../../../base/kube/deployment.ts';
+import { listFieldManagers, toManagedFieldPath } from '../../../../base/kube/field-managers.ts';
+import { getValueAtPointer } from '../../../../base/kube/json-patch.ts';
+import { DEPLOYMENT } from '../../../../base/kube/objects.ts';
+import { createObjectRef, type ObjectRef } from '../../../../base/kube/refs.ts';
 import { type ControllerStatus, UNNOTICED_STATUS } from '../../../../base/model/controller.ts';
 import type { ControllerRevision } from '../../../../base/model/controller-note.ts';
 import type { ControllerSnapshot } from '../../../../base/ports/external-controller.ts';
@@ -44,7 +45,7 @@ export const isPromotionInProgress = (snapshot: ControllerSnapshot): boolean =>
 const getPromotionId = (snapshot: ControllerSnapshot): string =>
   asString(
     getValueAtPointer(
-      getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)) ?? {},
+      snapshot.cache.get(getPrimaryDeploymentRef(snapshot)) ?? {},
       '/spec/template/metadata/annotations/flagger-id',
     ),
   ) ?? '';
@@ -109,7 +110,7 @@ const isTemplateReverted = (
   )
     return false;
   if (Object.keys(asRecord(getValueAtPointer(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
-  const target = getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot));
+  const target = snapshot.cache.get(getTargetDeploymentRef(snapshot));
   const writers = target === null ? [] : listFieldManagers(target);
   return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(toManagedFieldPath('spec.template')));
 };
@@ -123,9 +124,10 @@ const isTemplateReverted = (
  */
 export const doesTargetPodSpecDifferFromPrimary = (snapshot: ControllerSnapshot): boolean => {
   const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
-    toCanonicalJson(
-      getValueAtPointer(getCachedObject(snapshot.cache, ref) ?? {}, '/spec/template/spec') ?? null,
-    ).replaceAll('-primary"', '"'),
+    toCanonicalJson(getValueAtPointer(snapshot.cache.get(ref) ?? {}, '/spec/template/spec') ?? null).replaceAll(
+      '-primary"',
+      '"',
+    ),
   );
   return target !== primary;
 };
@@ -156,7 +158,7 @@ const buildRolledBackStatus = (snapshot: ControllerSnapshot): ControllerStatus =
  * because with `skipAnalysis` Flagger reports Succeeded before the primary has rolled out.
  */
 const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ControllerStatus => {
-  const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
+  const primary = snapshot.cache.get(getPrimaryDeploymentRef(snapshot));
   const base = {
     ...UNNOTICED_STATUS,
     weight: null,
@@ -179,7 +181,7 @@ const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: bo
   return { ...base, phase: isFinished ? 'promoted' : 'promoting' };
 };
 
-export const describePendingApprovalWebhook = (snapshot: ControllerSnapshot): string | null => {
+export const describeApprovalWait = (snapshot: ControllerSnapshot): string | null => {
   const type = GATE_WEBHOOK_BY_PHASE.get(getCanaryPhase(snapshot));
   return type === undefined ? null : `its ${type} webhook (${listWebhookNames(snapshot.object, type).join(', ')})`;
 };
@@ -205,7 +207,7 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => 
   const completedIterations = getCountAtPointer(object, '/status/iterations');
   const warning = findLatestWarningSince(snapshot, Date.parse(readFlaggerRevisionMarkers(snapshot).tick) - 1_000);
   const iterations = getIterationCount(object);
-  const gate = describePendingApprovalWebhook(snapshot);
+  const gate = describeApprovalWait(snapshot);
 
   const activities: string[] = [];
   if (gate !== null) activities.push(gate);
@@ -232,8 +234,8 @@ export const readFlaggerReleaseStatus = (
   snapshot: ControllerSnapshot,
   revision: ControllerRevision,
 ): ControllerStatus => {
-  const target = getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot));
-  const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
+  const target = snapshot.cache.get(getTargetDeploymentRef(snapshot));
+  const primary = snapshot.cache.get(getPrimaryDeploymentRef(snapshot));
   const phase = getCanaryPhase(snapshot);
   // Flagger also reports Succeeded after the template is reverted, so only the primary shows which version was
   // promoted.
@@ -247,7 +249,7 @@ export const readFlaggerReleaseStatus = (
       ...UNNOTICED_STATUS,
       phase: 'starting',
       wait: 'approval',
-      activity: describePendingApprovalWebhook(snapshot),
+      activity: describeApprovalWait(snapshot),
     };
   if (ANALYSIS_PHASES.includes(phase)) {
     const isRevisionDetected =

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { PrometheusQueryResult } from '../../../../../src/adapters/providers/prometheus/response.ts';
 import { sampleExpressionCounters } from '../../../../../src/adapters/providers/prometheus/sample-expression.ts';
-import { createListRef, POD } from '../../../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../../../src/base/kube/refs.ts';
 
 const { signal } = new AbortController();
 const span = { from: 0, to: 10_000, signal };

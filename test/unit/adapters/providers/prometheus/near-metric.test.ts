@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { explainEmptySelector } from '../../../../../src/adapters/providers/prometheus/findings.ts';
 import type { RunQuery } from '../../../../../src/adapters/providers/prometheus/response.ts';
-import { createListRef, POD } from '../../../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../../../src/base/kube/refs.ts';
 
 const QUERY = {
   version: 'stable',

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createPrometheusProvider } from '../../../../../src/adapters/providers/prometheus/index.ts';
-import { createListRef, POD } from '../../../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../../../src/base/kube/refs.ts';
 import type { BoundQuery } from '../../../../../src/base/model/sample.ts';
 import { formatMatrixResponse, formatVectorResponse } from './server.ts';
 

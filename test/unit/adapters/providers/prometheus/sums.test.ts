@@ -2,10 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { createProviderFromQueryRunner } from '../../../../../src/adapters/providers/prometheus/index.ts';
 import {
   createInvalidQueryProblem,
-  createMetricsUnreachableProblem,
+  createUnreachable,
   type PrometheusQueryResult,
   type RunQuery,
 } from '../../../../../src/adapters/providers/prometheus/response.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import { parseSeriesLabels } from '../../../../../src/base/model/sample.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
 import { validateMetrics } from '../../../../../src/preflight/validate-metrics.ts';
@@ -121,7 +122,7 @@ describe('a large service', () => {
 
   test('has no sample if one shard fails', async () => {
     const { createProvider } = createSandboxPrometheus(COUNTER_SERIES, (query) =>
-      query.includes('pod!~') ? createMetricsUnreachableProblem('no response within 10s') : null,
+      query.includes('pod!~') ? createUnreachable('no response within 10s') : null,
     );
 
     expect(await createProvider(FEW_SERIES).sample([ERRORS_QUERY], NOW - 75_000, NOW, signal)).toMatchObject([
@@ -177,7 +178,7 @@ describe('a large service', () => {
 
   test('passes pre-flight with warnings if its history times out', async () => {
     const { createProvider } = createSandboxPrometheus(SERVICE_SERIES, (query) =>
-      query.endsWith(':60000ms]') ? createMetricsUnreachableProblem('no response within 10s') : null,
+      query.endsWith(':60000ms]') ? createUnreachable('no response within 10s') : null,
     );
     const metrics = [
       { ...COUNTED_ERROR_METRIC, requests: ERRORS_QUERY.requests, failures: ERRORS_QUERY.failures },
@@ -187,7 +188,7 @@ describe('a large service', () => {
     const { findings, calibrations } = await validateMetrics(
       { spec: buildTestSpec({ metrics }), provider, presets: [], workload: mockWorkload, now: NOW, signal },
       buildThreeStepPlan().target,
-      { objects: new Map(), lists: new Map() },
+      new ObjectCache({ objects: new Map(), lists: new Map() }),
     );
 
     expect(findings).toMatchObject(metrics.map(() => ({ rule: 'metrics-no-history', severity: 'warning' })));

@@ -1,10 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createAppPodScraper } from '../../../../../src/adapters/providers/scrape/index.ts';
-import { createListRef, POD } from '../../../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../../../src/base/kube/refs.ts';
 import type { Http } from '../../../../../src/base/ports/http.ts';
 import { type Sandbox, startSandbox } from '../../../../sandbox/index.ts';
 import { buildShopObjects } from '../../../../sandbox/shop.ts';
-import { createTestClusterClient } from '../../../base/kube/kubeconfig/fixtures.ts';
+import { createTestClusterClient } from '../../../base/kubeconfig/fixtures.ts';
 import { buildPodCounterQuery } from '../pods.ts';
 
 const context = {} as { sandbox: Sandbox };

@@ -4,7 +4,7 @@ import { findMetricsEndpointCandidates } from '../../../../../src/adapters/provi
 import { createSampleMerger } from '../../../../../src/adapters/providers/scrape/direct/merge.ts';
 import { chooseDirectScrapeMetrics } from '../../../../../src/adapters/providers/scrape/direct/probe.ts';
 import type { CounterSample } from '../../../../../src/adapters/providers/scrape/direct/series-pairing.ts';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import type { Series } from '../../../../../src/base/model/sample.ts';
 import type { MetricsProvider } from '../../../../../src/base/ports/metrics-provider.ts';
 import { countScrapesPerPod } from '../../../../../src/core/analysis/counting/direct-scrape.ts';

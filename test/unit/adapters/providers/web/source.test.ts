@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { createEndpointMetricsProvider } from '../../../../../src/adapters/providers/web/provider.ts';
-import { createListRef, POD } from '../../../../../src/base/kube/objects/objects.ts';
+import { POD } from '../../../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../../../src/base/kube/refs.ts';
 import {
   bindEndpointQueryPlaceholders,
   bindUrlPlaceholders,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Sample } from '../../../../../src/base/model/sample.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import type { RolloutChanges } from '../../../../../src/base/model/update-rollout.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { Ms } from '../../../../../src/base/util/units.ts';
@@ -30,8 +30,8 @@ const buildRolloutUpdatingStable = (change: RolloutChanges = {}): Rollout =>
       stage: createStageState('stable-ready', STAGE_START),
       traffic: {
         ...createInitialRollout(buildThreeStepPlan(), 0).traffic,
-        desired: buildTrafficSplitFromWeight(10_000),
-        verified: buildTrafficSplitFromWeight(10_000),
+        desired: toTrafficSplit(10_000),
+        verified: toTrafficSplit(10_000),
       },
     },
     change,
@@ -106,8 +106,8 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
     expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable())).toEqual(['errors']);
     const shared = {
       ...buildRolloutUpdatingStable().traffic,
-      desired: buildTrafficSplitFromWeight(5_000),
-      verified: buildTrafficSplitFromWeight(5_000),
+      desired: toTrafficSplit(5_000),
+      verified: toTrafficSplit(5_000),
     };
     expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
     expect(

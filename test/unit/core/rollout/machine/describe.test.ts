@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { buildHeartbeatEntry } from '../../../../../src/core/rollout/machine/describe.ts';
 import { buildTestRollout } from '../../../../fakes/rollout.ts';
 
@@ -7,8 +7,8 @@ const describeHeartbeat = (wanted: number, verified: number | null): string => {
   const rollout = buildTestRollout();
   const traffic = {
     ...rollout.traffic,
-    desired: buildTrafficSplitFromWeight(wanted),
-    verified: verified === null ? null : buildTrafficSplitFromWeight(verified),
+    desired: toTrafficSplit(wanted),
+    verified: verified === null ? null : toTrafficSplit(verified),
   };
   return buildHeartbeatEntry({ ...rollout, traffic }, rollout.record.startedAt).text;
 };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../../src/base/model/sample.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { describeDrainWait } from '../../../../../src/core/rollout/machine/drain.ts';
 import {
   getDrainQueryDueTime,
@@ -20,7 +20,7 @@ const buildDrainingRollout = (change: Parameters<typeof buildThreeStepPlan>[0] =
     ...rollout,
     phase: 'promoting',
     stage: { ...rollout.stage, name: 'drain', since: TRAFFIC_REMOVED_AT + 1_000, verifiedAt: TRAFFIC_REMOVED_AT },
-    traffic: { ...rollout.traffic, desired: buildTrafficSplitFromWeight(0) },
+    traffic: { ...rollout.traffic, desired: toTrafficSplit(0) },
   };
 };
 

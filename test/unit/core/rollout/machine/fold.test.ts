@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';
 import { buildStatusWithInstances } from '../counting.ts';
@@ -144,7 +144,7 @@ describe('analysis while one version has weight 0', () => {
   ];
   const withAllTrafficOnCanary = (rollout: Rollout): Rollout => ({
     ...withCurrentStep(rollout, 1),
-    traffic: { ...rollout.traffic, desired: buildTrafficSplitFromWeight(10_000) },
+    traffic: { ...rollout.traffic, desired: toTrafficSplit(10_000) },
   });
 
   test('compares a canary that has all traffic with stable’s earlier counts', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Effect, Rollout } from '../../../../../src/base/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
-import { findFreshObservation } from '../../../../../src/core/rollout/machine/phases/stage-definition.ts';
+import { findFreshObservation } from '../../../../../src/core/rollout/machine/phases/waits.ts';
 import { buildThreeStepPlan } from '../plan.ts';
 import { runSimulatedRollout } from '../walk.ts';
 import { NO_SIMULATED_FAULTS } from '../world.ts';

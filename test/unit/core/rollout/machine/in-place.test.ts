@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Rollout, VersionStatus } from '../../../../../src/base/model/rollout.ts';
+import type { VersionStatus } from '../../../../../src/base/model/observation.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { reopenSavedRollout } from '../../../../../src/core/rollout/machine/reopen.ts';
 import { buildThreeStepPlan } from '../plan.ts';

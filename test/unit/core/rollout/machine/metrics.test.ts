@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { MetricState, Rollout } from '../../../../../src/base/model/rollout.ts';
+import type { MetricState } from '../../../../../src/base/model/metric.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Sample, Series } from '../../../../../src/base/model/sample.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { recordMetricSamples } from '../../../../../src/core/rollout/machine/metrics.ts';

@@ -1,4 +1,5 @@
-import type { Observation, Rollout } from '../../../../../src/base/model/rollout.ts';
+import type { Observation } from '../../../../../src/base/model/observation.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { buildThreeStepPlan } from '../plan.ts';
 import { runSimulatedRollout } from '../walk.ts';

@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { MetricState } from '../../../../../src/base/model/metric.ts';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
-import type { MetricState, Rollout, StageName } from '../../../../../src/base/model/rollout.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { RolloutEvent } from '../../../../../src/base/model/rollout-events.ts';
+import type { StageName } from '../../../../../src/base/model/stages.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';
 import { describeDrainWait, isDrainConfirmed } from '../../../../../src/core/rollout/machine/drain.ts';

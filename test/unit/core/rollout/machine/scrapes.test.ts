@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import type { MetricState } from '../../../../../src/base/model/metric.ts';
 import type { MeasuredSpec } from '../../../../../src/base/model/metric-spec.ts';
-import type { MetricState, Rollout } from '../../../../../src/base/model/rollout.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Series } from '../../../../../src/base/model/sample.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
 import {
   getMeasurementDueTime,
-  getScrapeTimeQueryDueTime,
+  getScrapeQueryTime,
   recordScrapeTimes,
 } from '../../../../../src/core/rollout/machine/scrapes.ts';
 import {
@@ -71,7 +72,7 @@ const getQueryDueSeconds = (
   metric: MetricState,
 ): readonly [value: number, points: number] => [
   toSecondsSinceStart(getMeasurementDueTime(rollout, spec, metric, ROLLOUT_START)),
-  toSecondsSinceStart(getScrapeTimeQueryDueTime(rollout, spec, metric, ROLLOUT_START)),
+  toSecondsSinceStart(getScrapeQueryTime(rollout, spec, metric, ROLLOUT_START)),
 ];
 
 describe('the time of the first query at a new weight', () => {

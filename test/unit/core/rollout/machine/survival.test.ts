@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Effect, Observation, Rollout, VersionStatus } from '../../../../../src/base/model/rollout.ts';
+import type { Observation, VersionStatus } from '../../../../../src/base/model/observation.ts';
+import type { Effect, Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import { applyRolloutEvent } from '../../../../../src/core/rollout/machine/decide.ts';

@@ -1,22 +1,9 @@
-import {
-  buildFencingTokenPath,
-  createRolloutFencingTokens,
-} from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-} from '../../../../../src/base/kube/objects/json-patch.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedObject,
-  type KubeObject,
-  POD,
-  SERVICE,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { buildFencingTokenPath, createFencingGuard } from '../../../../../src/base/kube/fencing-tokens.ts';
+import { JsonPatch } from '../../../../../src/base/kube/json-patch.ts';
+import { DEPLOYMENT, type KubeObject, POD, SERVICE } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import type { StateStore } from '../../../../../src/base/ports/state-store.ts';
 import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
 import type { Workload } from '../../../../../src/base/ports/workload.ts';
@@ -34,7 +21,7 @@ export const SPLIT_ROUTE_REF = createObjectRef(
 );
 export const CANARY_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout-canary');
 export const STABLE_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout');
-export const reconcilerFencingGuard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r1');
+export const reconcilerFencingGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
 export const OWN_FENCING_ANNOTATIONS = {
   [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
   [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value,
@@ -81,31 +68,31 @@ export const mockSplitRouter: TrafficRouter = {
   listReads: ({ routes }) => routes,
   check: () => [],
   recordOriginal: () => null,
-  readTraffic: (cache) => ok(buildTrafficSplitFromWeight(readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)))),
+  readTraffic: (cache) => ok(toTrafficSplit(readRouteWeight(cache.get(SPLIT_ROUTE_REF)))),
   planTraffic: (cache, _target, desiredTraffic, { holder }) =>
     ok(
-      readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === desiredTraffic.canary
+      readRouteWeight(cache.get(SPLIT_ROUTE_REF)) === desiredTraffic.canary
         ? []
         : [
-            buildJsonPatchRequest(SPLIT_ROUTE_REF, [
-              buildTestOperation(buildFencingTokenPath('Split', holder), holder.value),
-              buildAddOperation('/spec/weight', desiredTraffic.canary),
+            JsonPatch.request(SPLIT_ROUTE_REF, [
+              JsonPatch.test(buildFencingTokenPath('Split', holder), holder.value),
+              JsonPatch.add('/spec/weight', desiredTraffic.canary),
             ]),
           ],
     ),
   planRollback: (cache, _target, { rollbackPatch }) =>
-    readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === 0
+    readRouteWeight(cache.get(SPLIT_ROUTE_REF)) === 0
       ? []
       : [
-          buildJsonPatchRequest(SPLIT_ROUTE_REF, [
-            buildTestOperation(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
-            buildAddOperation('/spec/weight', 0),
+          JsonPatch.request(SPLIT_ROUTE_REF, [
+            JsonPatch.test(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
+            JsonPatch.add('/spec/weight', 0),
           ]),
         ],
   planDeferredRollback: (_cache, _target, { rollbackPatch }) => [
-    buildJsonPatchRequest(SPLIT_ROUTE_REF, [
-      buildTestOperation(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
-      buildAddOperation('/spec/weight', 0),
+    JsonPatch.request(SPLIT_ROUTE_REF, [
+      JsonPatch.test(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
+      JsonPatch.add('/spec/weight', 0),
     ]),
   ],
   restore: () => [],

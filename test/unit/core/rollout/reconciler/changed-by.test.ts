@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject, Metadata } from '../../../../../src/base/kube/objects/objects.ts';
-import { toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { type KubeObject, type Metadata, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../../src/base/kube/refs.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import type { Json } from '../../../../../src/base/util/units.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
 import { findLastForeignWriter, findWhoChangedRoute } from '../../../../../src/core/rollout/reconciler/changed-by.ts';
@@ -110,7 +110,7 @@ describe('identifying the client that changed the route', () => {
 
   test('names the newest field manager across all routes', () => {
     const second = { ...SPLIT_ROUTE_REF, name: 'second' };
-    const cache = {
+    const cache = new ObjectCache({
       objects: new Map<string, KubeObject | null>([
         [
           toCacheKey(SPLIT_ROUTE_REF),
@@ -123,7 +123,7 @@ describe('identifying the client that changed the route', () => {
         ['gone', null],
       ]),
       lists: new Map(),
-    };
+    });
     const fields = () => ({
       [toCacheKey(SPLIT_ROUTE_REF)]: BACKEND_FIELD_PATHS,
       [toCacheKey(second)]: BACKEND_FIELD_PATHS,
@@ -147,11 +147,11 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      desired: buildTrafficSplitFromWeight(500),
+      desired: toTrafficSplit(500),
       stage: null,
       depth: 'light',
     } as const;
-    const cache = { objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), route]]), lists: new Map() };
+    const cache = new ObjectCache({ objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), route]]), lists: new Map() });
     return buildClusterPollResult(
       {
         router: { ...mockSplitRouter, listWrittenFields: fields },
@@ -175,11 +175,14 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      desired: buildTrafficSplitFromWeight(0),
+      desired: toTrafficSplit(0),
       stage: null,
       depth: 'light',
     } as const;
-    const cache = { objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(0)]]), lists: new Map() };
+    const cache = new ObjectCache({
+      objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(0)]]),
+      lists: new Map(),
+    });
     const observeWithUnreadableRoutes = (unread: readonly (typeof SPLIT_ROUTE_REF)[]) =>
       buildClusterPollResult(
         {

@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createFinding } from '../../../../../src/base/findings/finding.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedObject,
-  type KubeObject,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
 import type { FirstRelease } from '../../../../../src/base/model/outcome.ts';
 import type { StateWriteResult } from '../../../../../src/base/ports/state-store.ts';
 import type { Workload } from '../../../../../src/base/ports/workload.ts';
@@ -53,7 +49,7 @@ const PREPARED_RELEASE: PreparedFirstRelease = {
 const statusWatchingWorkload: Workload = {
   ...mockWorkload,
   discoveryReads: () => [DEPLOYMENT_REF],
-  isUnchanged: (cache) => getCachedObject(cache, DEPLOYMENT_REF)?.['status'] === 'ready',
+  isUnchanged: (cache) => cache.get(DEPLOYMENT_REF)?.['status'] === 'ready',
   resolve: () => ({
     target: null,
     findings: [createFinding('stable-not-ready', { where: '', message: '0 of 1 pods ready (it crashes)' })],

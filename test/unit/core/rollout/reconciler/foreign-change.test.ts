@@ -1,13 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { buildAddOperation, buildJsonPatchRequest } from '../../../../../src/base/kube/objects/json-patch.ts';
-import {
-  getCachedObject,
-  type ObjectCache,
-  type ObjectRef,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { JsonPatch } from '../../../../../src/base/kube/json-patch.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { type ObjectRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { Rollout, WriteIntent } from '../../../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
 import { asRecord } from '../../../../../src/base/util/shape.ts';
@@ -36,8 +32,8 @@ const twoRouteRouter: TrafficRouter = {
   planTraffic: (cache, _target, desiredTraffic) =>
     ok(
       [SPLIT_ROUTE_REF, SECOND_ROUTE_REF]
-        .filter((ref) => asRecord(getCachedObject(cache, ref)?.['spec'])['weight'] !== desiredTraffic.canary)
-        .map((ref) => buildJsonPatchRequest(ref, [buildAddOperation('/spec/weight', desiredTraffic.canary)])),
+        .filter((ref) => asRecord(cache.get(ref)?.['spec'])['weight'] !== desiredTraffic.canary)
+        .map((ref) => JsonPatch.request(ref, [JsonPatch.add('/spec/weight', desiredTraffic.canary)])),
     ),
 };
 
@@ -45,21 +41,22 @@ const buildCacheWithWeights = (
   first: number,
   second = first,
   annotations: Readonly<Record<string, string>> = OWN_FENCING_ANNOTATIONS,
-): ObjectCache => ({
-  objects: new Map([
-    [toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(first, annotations)],
-    [toCacheKey(SECOND_ROUTE_REF), buildSplitRoute(second, annotations)],
-  ]),
-  lists: new Map(),
-});
+): ObjectCache =>
+  new ObjectCache({
+    objects: new Map([
+      [toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(first, annotations)],
+      [toCacheKey(SECOND_ROUTE_REF), buildSplitRoute(second, annotations)],
+    ]),
+    lists: new Map(),
+  });
 
 const initialRollout = createInitialRollout(buildSplitRoutePlan(), 0);
 const progressingRollout: Rollout = { ...initialRollout, phase: 'progressing' };
 const buildTrafficIntent = (canary: number): WriteIntent => ({
   kind: 'traffic',
-  desired: buildTrafficSplitFromWeight(canary),
+  desired: toTrafficSplit(canary),
 });
-const buildWrittenSplits = (...weights: readonly number[]): WrittenSplits => weights.map(buildTrafficSplitFromWeight);
+const buildWrittenSplits = (...weights: readonly number[]): WrittenSplits => weights.map(toTrafficSplit);
 
 const detectForeignChange = (
   cache: ObjectCache,
@@ -70,7 +67,7 @@ const detectForeignChange = (
   const planned = trafficRouter.planTraffic(
     cache,
     rollout.plan.target,
-    buildTrafficSplitFromWeight(2_000),
+    toTrafficSplit(2_000),
     reconcilerFencingGuard,
     null,
   );

@@ -1,13 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  EMPTY_CACHE,
-  type KubeObject,
-} from '../../../../../src/base/kube/objects/objects.ts';
-import type { StageName, VersionStatus, WorkloadStage, WriteIntent } from '../../../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { createFencingGuard } from '../../../../../src/base/kube/fencing-tokens.ts';
+import { DEPLOYMENT, type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
+import type { VersionStatus } from '../../../../../src/base/model/observation.ts';
+import type { WorkloadStage, WriteIntent } from '../../../../../src/base/model/rollout.ts';
+import type { StageName } from '../../../../../src/base/model/stages.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { StateWriteResult } from '../../../../../src/base/ports/state-store.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
@@ -37,7 +35,7 @@ import {
 // In these tests, a run that lost its lock had sent a create request. It arrives after the next run (token-1) has
 // claimed all objects.
 
-const previousRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-0', 'r1');
+const previousRunGuard = createFencingGuard('shop', 'checkout', 'token-0', 'r1');
 const PREVIOUS_RUN_ANNOTATIONS = { ...OWN_FENCING_ANNOTATIONS, [previousRunGuard.holder.key]: 'token-0' };
 
 const createClusterWithRoute = (...objects: readonly KubeObject[]): FakeCluster =>
@@ -67,13 +65,13 @@ const runWriteIntent = (
     }),
     updateRollout(createInitialRollout(buildSiblingRoutePlan(), 0), { promotion: { committedAt } }),
     intent,
-    EMPTY_CACHE,
+    ObjectCache.EMPTY,
     { signal: createUnabortedSignal(), updateCache: () => undefined },
   );
 
 const listSentWrites = (cluster: FakeCluster) =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: buildTrafficSplitFromWeight(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: toTrafficSplit(500) };
 
 describe('a route object that a lost run creates late', () => {
   test('deletes a late-created route object when the route is restored', async () => {
@@ -192,7 +190,7 @@ test('claims a late-created canary Deployment and Service before planning worklo
   const rollout = createInitialRollout(buildSiblingRoutePlan(), 0);
   const context = createMockReconcileContext(cluster, { router: mockSiblingRouter, workload: recordingWorkload });
 
-  await executeWriteIntent(context, rollout, { kind: 'workload', stage }, EMPTY_CACHE, {
+  await executeWriteIntent(context, rollout, { kind: 'workload', stage }, ObjectCache.EMPTY, {
     signal: createUnabortedSignal(),
     updateCache: () => undefined,
   });
@@ -252,7 +250,7 @@ describe('a run that takes over after the previous run sent a create request', (
 
     expect(
       await runWriteIntent(cluster, SHIFT_INTENT, {
-        by: createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r2'),
+        by: createFencingGuard('shop', 'checkout', 'token-2', 'r2'),
       }),
     ).toMatchObject({
       kind: 'refused',

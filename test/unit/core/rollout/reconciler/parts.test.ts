@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { readObjectsIntoCache } from '../../../../../src/base/calls/read-objects.ts';
+import { readObjects } from '../../../../../src/base/calls/read-objects.ts';
 import { hasErrors } from '../../../../../src/base/findings/finding.ts';
-import { mergeCaches } from '../../../../../src/base/kube/objects/objects.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import type { LatencySpec } from '../../../../../src/base/model/metric-spec.ts';
 import { createMailbox } from '../../../../../src/base/util/mailbox.ts';
 import {
@@ -11,11 +11,7 @@ import {
   isRollbackDisabled,
 } from '../../../../../src/core/rollout/reconciler/fencing.ts';
 import { bindMetricQueries } from '../../../../../src/core/rollout/reconciler/sampling.ts';
-import {
-  checkMissingRoutes,
-  chooseRoute,
-  findRouterNamedByRouteInput,
-} from '../../../../../src/preflight/choose-route.ts';
+import { checkMissingRoutes, chooseRoute, findNamedRouter } from '../../../../../src/preflight/choose-route.ts';
 import { dryRunPlannedWrites, listWrittenFields } from '../../../../../src/preflight/dry-run.ts';
 import { toApiErrorFinding } from '../../../../../src/preflight/rules/cluster/api-errors.ts';
 import { createFakeCluster, type FakeCluster } from '../../../../fakes/cluster.ts';
@@ -55,7 +51,7 @@ describe('createMailbox', () => {
 
 const readRouteWithAnnotations = async (annotations: Readonly<Record<string, string>>) => {
   const cluster = createFakeCluster({ objects: [buildSplitRoute(0, annotations)] });
-  const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF, CANARY_SERVICE_REF], createUnabortedSignal());
+  const read = await readObjects(cluster, [SPLIT_ROUTE_REF, CANARY_SERVICE_REF], createUnabortedSignal());
   if (read.kind === 'failed') throw new Error(read.what);
   return read.cache;
 };
@@ -84,7 +80,7 @@ describe('claiming objects with fencing tokens', () => {
     ['no token', { [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value }],
   ])('a late claim that was planned against %s does not overwrite a later run’s token', async (_what, before) => {
     const cluster = createFakeCluster({ objects: [buildSplitRoute(0, before)] });
-    const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
+    const read = await readObjects(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
     const lateClaim =
       read.kind === 'failed' ? null : buildTakeOwnershipPatch(read.cache, SPLIT_ROUTE_REF, fencingTokens);
     const laterRunAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-2' };
@@ -101,7 +97,7 @@ describe('claiming objects with fencing tokens', () => {
     const cluster = createFakeCluster({
       objects: [buildSplitRoute(0, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' })],
     });
-    const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
+    const read = await readObjects(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
     const request = read.kind === 'failed' ? null : buildTakeOwnershipPatch(read.cache, SPLIT_ROUTE_REF, fencingTokens);
     cluster.put(
       SPLIT_ROUTE_REF,
@@ -175,7 +171,7 @@ describe('reading objects into the cache', () => {
       namespace: 'shop',
       labelSelector: '',
     };
-    const read = await readObjectsIntoCache(
+    const read = await readObjects(
       createFakeCluster({ absent: [list] }),
       [SPLIT_ROUTE_REF, list],
       createUnabortedSignal(),
@@ -192,9 +188,7 @@ describe('reading objects into the cache', () => {
       ref.kind === 'Service' ? { kind: 'unreachable', message: 'no route to host' } : undefined,
     );
 
-    expect(
-      await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF, STABLE_SERVICE_REF], createUnabortedSignal()),
-    ).toMatchObject({
+    expect(await readObjects(cluster, [SPLIT_ROUTE_REF, STABLE_SERVICE_REF], createUnabortedSignal())).toMatchObject({
       kind: 'failed',
       what: 'Service shop/checkout',
     });
@@ -204,14 +198,14 @@ describe('reading objects into the cache', () => {
     const older = await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS);
     const newer = await readRouteWithAnnotations({});
 
-    const merged = mergeCaches(older, { objects: newer.objects, lists: new Map() });
+    const merged = older.merge(new ObjectCache({ objects: newer.objects, lists: new Map() }));
 
     expect([...merged.objects.values()][0]?.metadata.annotations).toEqual({});
   });
 });
 
 describe('bindMetricQueries', () => {
-  const cache = { objects: new Map(), lists: new Map() };
+  const cache = new ObjectCache({ objects: new Map(), lists: new Map() });
 
   test('binds each query to both versions, with a pattern that matches no pod for a version without pods', () => {
     const spec = { ...COUNTED_ERROR_METRIC, requests: 'r{pod=~"{{pods}}"}', failures: 'f{d="{{deployment}}"}' };
@@ -323,7 +317,7 @@ describe('chooseRoute', () => {
 
   test('finds no router for an unknown kind', () => {
     expect(
-      findRouterNamedByRouteInput([mockSplitRouter], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] }),
+      findNamedRouter([mockSplitRouter], { kind: 'objects', routes: [{ kind: 'ingress', name: 'a' }] }),
     ).toBeNull();
   });
 
@@ -347,7 +341,7 @@ describe('chooseRoute', () => {
 
 describe('dryRunPlannedWrites', () => {
   const runDryRun = async (cluster: FakeCluster) => {
-    const read = await readObjectsIntoCache(
+    const read = await readObjects(
       cluster,
       [SPLIT_ROUTE_REF, STABLE_SERVICE_REF, CANARY_SERVICE_REF],
       createUnabortedSignal(),
@@ -410,7 +404,10 @@ describe('dryRunPlannedWrites', () => {
 
 const buildRollbackRequest = () => {
   const planned = mockSplitRouter.planRollback(
-    { objects: new Map([['example.com/v1/Split/shop/checkout', buildSplitRoute(5)]]), lists: new Map() },
+    new ObjectCache({
+      objects: new Map([['example.com/v1/Split/shop/checkout', buildSplitRoute(5)]]),
+      lists: new Map(),
+    }),
     buildSplitRoutePlan().target,
     reconcilerFencingGuard,
     null,

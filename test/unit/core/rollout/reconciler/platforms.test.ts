@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest';
-import {
-  createListRef,
-  EMPTY_CACHE,
-  type KubeObject,
-  NODE,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, NODE, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { readNodesIfDigestsDiffer } from '../../../../../src/core/rollout/reconciler/observe.ts';
 import { createFakeCluster } from '../../../../fakes/cluster.ts';
 import { buildTestObservation, buildTestRollout } from '../../../../fakes/rollout.ts';
@@ -47,7 +42,7 @@ const listNodeNamesRead = async (
     buildTestRollout({ promotion: { committedAt: 1 } }),
     observation,
     buildObserveEffect(stage),
-    EMPTY_CACHE,
+    ObjectCache.EMPTY,
     createUnabortedSignal(),
   );
   return cache?.lists.get(toCacheKey(createListRef(NODE, '')))?.map(({ metadata }) => metadata.name) ?? null;

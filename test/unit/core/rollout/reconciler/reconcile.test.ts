@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { JournalEntry } from '../../../../../src/base/model/journal.ts';
+import type { VersionStatus } from '../../../../../src/base/model/observation.ts';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
-import type { Rollout, VersionStatus } from '../../../../../src/base/model/rollout.ts';
+import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
 import type { Workload } from '../../../../../src/base/ports/workload.ts';
 import { asRecord } from '../../../../../src/base/util/shape.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { formatWatchdogRole } from '../../../../../src/adapters/watchdog/role.ts';
-import { readObjectsIntoCache } from '../../../../../src/base/calls/read-objects.ts';
-import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import { EMPTY_CACHE, getCachedObject, type KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import { readObjects } from '../../../../../src/base/calls/read-objects.ts';
+import { createFencingGuard } from '../../../../../src/base/kube/fencing-tokens.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import type { WriteIntent } from '../../../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
 import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
 import { asRecord } from '../../../../../src/base/util/shape.ts';
@@ -53,11 +53,11 @@ const runWriteIntent = (
     createMockReconcileContext(cluster, { router: mockSiblingRouter, guard: fencingGuard }),
     updateRollout(createInitialRollout(buildSiblingRoutePlan(), 0), { promotion: { committedAt } }),
     intent,
-    EMPTY_CACHE,
+    ObjectCache.EMPTY,
     { signal: createUnabortedSignal(), updateCache: () => undefined },
   );
 
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: buildTrafficSplitFromWeight(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: toTrafficSplit(500) };
 const listSentWrites = (cluster: FakeCluster) =>
   cluster.writes.map(({ request, result }) => `${request.verb} ${result}`);
 const buildUnmanagedSibling = (): KubeObject => {
@@ -133,7 +133,7 @@ describe('a sibling route that a router creates', () => {
 });
 
 describe('fencing tokens on a sibling route', () => {
-  const nextRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
+  const nextRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
   const getSiblingAnnotations = (cluster: FakeCluster) => cluster.get(SIBLING_ROUTE_REF)?.metadata.annotations;
 
   test('the next run takes over the sibling route’s fencing token', async () => {
@@ -184,14 +184,14 @@ const withDefaultClassName = (cluster: FakeCluster, className: string | undefine
 });
 
 const readTrafficUnlessClassIsSet: TrafficRouter['readTraffic'] = (cache) =>
-  asRecord(getCachedObject(cache, SIBLING_ROUTE_REF)?.['spec'])['className'] === undefined
-    ? ok(buildTrafficSplitFromWeight(0))
+  asRecord(cache.get(SIBLING_ROUTE_REF)?.['spec'])['className'] === undefined
+    ? ok(toTrafficSplit(0))
     : problem('the copy has class other');
 
 describe('pre-flight checks of a sibling route', () => {
   const createClusterAndCache = async (...siblingRoutes: readonly KubeObject[]) => {
     const cluster = createClusterWithRoute(...siblingRoutes);
-    const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF, SIBLING_ROUTE_REF], createUnabortedSignal());
+    const read = await readObjects(cluster, [SPLIT_ROUTE_REF, SIBLING_ROUTE_REF], createUnabortedSignal());
     if (read.kind === 'failed') throw new Error(read.what);
     return { cluster, seen: read.cache };
   };

@@ -1,21 +1,10 @@
-import { buildFencingTokenPath } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-} from '../../../../../src/base/kube/objects/json-patch.ts';
-import {
-  buildTemporaryObjectCreateRequest,
-  buildTemporaryObjectDeleteRequest,
-} from '../../../../../src/base/kube/objects/managed.ts';
-import {
-  createObjectRef,
-  getCachedObject,
-  type KubeObject,
-  type ObjectCache,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { buildFencingTokenPath } from '../../../../../src/base/kube/fencing-tokens.ts';
+import { JsonPatch } from '../../../../../src/base/kube/json-patch.ts';
+import { buildManagedCreate, buildManagedDelete } from '../../../../../src/base/kube/managed.ts';
+import type { KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../../src/base/ports/traffic-router.ts';
 import { asRecord } from '../../../../../src/base/util/shape.ts';
 import { ok } from '../../../../../src/base/util/units.ts';
@@ -43,40 +32,35 @@ export const buildSiblingSplitRoute = (
 });
 
 const readSiblingWeight = (cache: ObjectCache): number =>
-  Number(asRecord(getCachedObject(cache, SIBLING_ROUTE_REF)?.['spec'])['weight'] ?? 0);
+  Number(asRecord(cache.get(SIBLING_ROUTE_REF)?.['spec'])['weight'] ?? 0);
 
 /** A mock router that only annotates the user's route, and keeps the weight in a sibling route that it creates. */
 export const mockSiblingRouter: TrafficRouter = {
   ...mockSplitRouter,
   listCreatedObjects: () => [SIBLING_ROUTE_REF],
   listReads: ({ routes }) => [...routes, SIBLING_ROUTE_REF],
-  readTraffic: (cache) => ok(buildTrafficSplitFromWeight(readSiblingWeight(cache))),
+  readTraffic: (cache) => ok(toTrafficSplit(readSiblingWeight(cache))),
   planTraffic: (cache, target, desiredTraffic, guard) => {
-    const weightPatch = buildJsonPatchRequest(SIBLING_ROUTE_REF, [
-      buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, guard.holder), guard.holder.value),
-      buildAddOperation('/spec/weight', desiredTraffic.canary),
+    const weightPatch = JsonPatch.request(SIBLING_ROUTE_REF, [
+      JsonPatch.test(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, guard.holder), guard.holder.value),
+      JsonPatch.add('/spec/weight', desiredTraffic.canary),
     ]);
-    if (getCachedObject(cache, SIBLING_ROUTE_REF) !== null)
+    if (cache.get(SIBLING_ROUTE_REF) !== null)
       return ok(readSiblingWeight(cache) === desiredTraffic.canary ? [] : [weightPatch]);
-    const creation = buildTemporaryObjectCreateRequest(
-      SIBLING_ROUTE_REF,
-      { fields: { spec: { weight: 0 } } },
-      target,
-      guard,
-    );
+    const creation = buildManagedCreate(SIBLING_ROUTE_REF, { fields: { spec: { weight: 0 } } }, target, guard);
     return ok(desiredTraffic.canary === 0 ? [creation] : [creation, weightPatch]);
   },
   planRollback: (cache, _target, { rollbackPatch }) =>
     readSiblingWeight(cache) === 0
       ? []
       : [
-          buildJsonPatchRequest(SIBLING_ROUTE_REF, [
-            buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, rollbackPatch), rollbackPatch.value),
-            buildAddOperation('/spec/weight', 0),
+          JsonPatch.request(SIBLING_ROUTE_REF, [
+            JsonPatch.test(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, rollbackPatch), rollbackPatch.value),
+            JsonPatch.add('/spec/weight', 0),
           ]),
         ],
   restore: (cache, _target, _original, guard) => {
-    const request = buildTemporaryObjectDeleteRequest(cache, SIBLING_ROUTE_REF, guard);
+    const request = buildManagedDelete(cache, SIBLING_ROUTE_REF, guard);
     return request === null ? [] : [request];
   },
 };

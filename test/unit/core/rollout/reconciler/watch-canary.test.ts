@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
 import type { Cluster } from '../../../../../src/base/ports/cluster.ts';
 import { watchCanaryReadyPods } from '../../../../../src/core/rollout/reconciler/watch-canary.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/deployment/index.ts';

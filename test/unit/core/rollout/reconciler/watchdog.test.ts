@@ -1,12 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createJobWatchdog } from '../../../../../src/adapters/watchdog/index.ts';
-import {
-  CONFIG_MAP,
-  createObjectRef,
-  EMPTY_CACHE,
-  type KubeObject,
-  SERVICE,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { CONFIG_MAP, type KubeObject, ObjectCache, SERVICE } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
 import type { Rollout } from '../../../../../src/base/model/rollout.ts';
 import type { RolloutChanges } from '../../../../../src/base/model/update-rollout.ts';
 import { updateRollout } from '../../../../../src/base/model/update-rollout.ts';
@@ -61,7 +56,7 @@ const startWatchdog = (cluster: FakeCluster) =>
     createMockReconcileContext(cluster, { watchdog: jobWatchdog }),
     buildRolloutInPhase('preparing'),
     { kind: 'watchdog' },
-    EMPTY_CACHE,
+    ObjectCache.EMPTY,
     {
       signal: createUnabortedSignal(),
       updateCache: () => undefined,
@@ -151,7 +146,7 @@ describe('waiting for the watchdog to start', () => {
     readWatchdogStartupProgress(
       createMockReconcileContext(cluster, { watchdog }),
       PLAN,
-      EMPTY_CACHE,
+      ObjectCache.EMPTY,
       createUnabortedSignal(),
     );
 

@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { readObjectsIntoCache } from '../../../../../src/base/calls/read-objects.ts';
-import type { ObjectCache } from '../../../../../src/base/kube/objects/objects.ts';
-import { EMPTY_CACHE } from '../../../../../src/base/kube/objects/objects.ts';
+import { readObjects } from '../../../../../src/base/calls/read-objects.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import type { WriteIntent } from '../../../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../src/base/model/traffic.ts';
 import { createInitialRollout } from '../../../../../src/core/rollout/machine/start.ts';
 import { withoutFencingTokenTests } from '../../../../../src/core/rollout/reconciler/fencing.ts';
 import { executeWriteIntent } from '../../../../../src/core/rollout/reconciler/write.ts';
@@ -31,10 +30,10 @@ const createClusterAtWeight = (weight: number, annotations = OWN_FENCING_ANNOTAT
     ],
   });
 
-const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: buildTrafficSplitFromWeight(500) };
+const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: toTrafficSplit(500) };
 const ROLLBACK_INTENT: WriteIntent = { kind: 'way-back' };
 
-const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: ObjectCache = EMPTY_CACHE) =>
+const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: ObjectCache = ObjectCache.EMPTY) =>
   executeWriteIntent(
     createMockReconcileContext(cluster),
     createInitialRollout(buildSplitRoutePlan(), 0),
@@ -47,7 +46,7 @@ const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: Object
   );
 
 const readCurrentCache = async (cluster: FakeCluster): Promise<ObjectCache> => {
-  const read = await readObjectsIntoCache(
+  const read = await readObjects(
     cluster,
     [SPLIT_ROUTE_REF, CANARY_SERVICE_REF, STABLE_SERVICE_REF],
     createUnabortedSignal(),
@@ -70,7 +69,7 @@ test('reports the rollback as rejected while a route is unreadable, so that the 
     context,
     createInitialRollout(buildSplitRoutePlan(), 0),
     ROLLBACK_INTENT,
-    EMPTY_CACHE,
+    ObjectCache.EMPTY,
     options,
   );
 
@@ -108,7 +107,7 @@ describe('a forward write', () => {
       createMockReconcileContext(cluster),
       createInitialRollout(buildSplitRoutePlan(), 0),
       SHIFT_INTENT,
-      EMPTY_CACHE,
+      ObjectCache.EMPTY,
       {
         signal: createUnabortedSignal(),
         updateCache: () => undefined,
@@ -308,9 +307,9 @@ describe('fencing tokens', () => {
 
   test('drops the fencing token tests from a dry run, because the tokens do not exist yet', () => {
     const planned = mockSplitRouter.planTraffic(
-      { objects: new Map(), lists: new Map() },
+      new ObjectCache({ objects: new Map(), lists: new Map() }),
       buildSplitRoutePlan().target,
-      buildTrafficSplitFromWeight(500),
+      toTrafficSplit(500),
       reconcilerFencingGuard,
       null,
     );

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseDeployment } from '../../../../../src/base/kube/objects/deployment.ts';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../src/base/kube/objects/selecting.ts';
+import { parseDeployment } from '../../../../../src/base/kube/deployment.ts';
+import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../src/base/kube/selecting.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import { chooseCaseCount } from '../../../../case-sampling.ts';
 import { parseLabelSelector } from '../../../../sandbox/cluster/selectors.ts';

@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  createListRef,
-  type KubeObject,
-  mergeCaches,
-  NODE,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, NODE, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import {
@@ -153,7 +148,9 @@ describe('counting ready endpoints', () => {
     const { objects } = buildCacheForTarget(TARGET, [STABLE, SERVICE]);
 
     expect(observeVersions([STABLE], worker).stable?.endpoints).toBeNull();
-    expect(deploymentWorkload.observe({ objects, lists: new Map() }, TARGET).stable?.endpoints).toBeNull();
+    expect(
+      deploymentWorkload.observe(new ObjectCache({ objects, lists: new Map() }), TARGET).stable?.endpoints,
+    ).toBeNull();
   });
 });
 
@@ -232,7 +229,10 @@ describe('the digests that nodes have for one image', () => {
       buildRunningPod(CANARY_SET, '2'),
     ]);
     const lists = new Map([[toCacheKey(createListRef(NODE, '')), nodes]]);
-    const { stable, canary } = deploymentWorkload.observe(mergeCaches(cache, { objects: new Map(), lists }), TARGET);
+    const { stable, canary } = deploymentWorkload.observe(
+      cache.merge(new ObjectCache({ objects: new Map(), lists })),
+      TARGET,
+    );
 
     expect(stable?.imageIds).toEqual(['mirror/app@sha256:1']);
     expect(canary?.imageIds).toEqual(['ghcr.io/acme/app@sha256:1', 'mirror/app@sha256:2']);
@@ -253,7 +253,8 @@ describe('the platform of an image', () => {
   const observePlatforms = (objects: readonly KubeObject[], cachedNodes: readonly KubeObject[] | null) => {
     const cache = buildCacheForTarget(TARGET, [STABLE, STABLE_SET, ...objects, ...SERVICES]);
     const lists = new Map(cachedNodes === null ? [] : [[toCacheKey(createListRef(NODE, '')), cachedNodes]]);
-    return deploymentWorkload.observe(mergeCaches(cache, { objects: new Map(), lists }), TARGET).stable?.platforms;
+    return deploymentWorkload.observe(cache.merge(new ObjectCache({ objects: new Map(), lists })), TARGET).stable
+      ?.platforms;
   };
   const pods = [
     buildRunningPod('app@sha256:2', { nodeName: 'node-1' }, 'aaaaa'),

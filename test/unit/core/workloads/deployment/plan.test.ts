@@ -1,7 +1,7 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import type { WorkloadStage } from '../../../../../src/base/model/rollout.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import {
@@ -213,7 +213,7 @@ describe('removing the canary', () => {
   });
 
   test('refuses to delete a canary that another run holds, or that lacks the managed-by label', () => {
-    const otherRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
+    const otherRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
     const unlabelled = withMetadata(CANARY, { labels: { [workloadGuard.holder.key]: workloadGuard.holder.value } });
 
     expect(planStage(allObjects, { kind: 'remove-canary' }, otherRunGuard).ok).toBe(false);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { isListRef, type KubeObject, REPLICA_SET } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, REPLICA_SET } from '../../../../../src/base/kube/objects.ts';
+import { isListRef } from '../../../../../src/base/kube/refs.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
 import type { VersionRole } from '../../../../../src/base/util/units.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';

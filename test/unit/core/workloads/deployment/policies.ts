@@ -1,5 +1,5 @@
-import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/objects/copied-kinds.ts';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/copied-kinds.ts';
+import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import type { CopiedKind } from '../../../../../src/base/model/spec.ts';
 import { buildShopObject } from './world.ts';
 

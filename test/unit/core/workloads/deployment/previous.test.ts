@@ -1,6 +1,6 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, REPLICA_SET } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, REPLICA_SET } from '../../../../../src/base/kube/objects.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import {
   buildCacheForTarget,

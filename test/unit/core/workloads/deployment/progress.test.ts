@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import type { WorkloadStage } from '../../../../../src/base/model/rollout.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import {
@@ -215,7 +215,7 @@ describe('progress of creating the canary Service and removing the canary', () =
   });
 
   test('does not finish a create or remove stage if the objects were not read', () => {
-    const emptyCache = { objects: new Map(), lists: new Map() };
+    const emptyCache = new ObjectCache({ objects: new Map(), lists: new Map() });
 
     for (const kind of ['canary-service', 'remove-canary', 'remove-service'] as const) {
       expect(deploymentWorkload.readProgress(emptyCache, TARGET, { kind })).toMatchObject({ kind: 'pending' });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { DEPLOYMENT, type KubeObject, mergeCaches, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { DEPLOYMENT, type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import {
   buildCacheFromObjects,
@@ -198,7 +199,7 @@ describe("another kind of workload with the Deployment's name", () => {
           ] as const,
       );
     return deploymentWorkload.resolve(
-      mergeCaches(cache, { objects: new Map(objects), lists: new Map() }),
+      cache.merge(new ObjectCache({ objects: new Map(objects), lists: new Map() })),
       workloadRequest,
     ).findings;
   };

@@ -1,24 +1,21 @@
 import { expect } from 'vitest';
 import type { RuleId } from '../../../../../src/base/findings/catalog/index.ts';
-import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/objects/copied-kinds.ts';
-import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/copied-kinds.ts';
+import { createFencingGuard } from '../../../../../src/base/kube/fencing-tokens.ts';
 import {
   DEPLOYMENT,
   ENDPOINT_SLICE,
   getApiGroup,
   HORIZONTAL_POD_AUTOSCALER,
-  isListRef,
   type KubeObject,
   type Metadata,
-  type ObjectCache,
+  ObjectCache,
   POD,
   REPLICA_SET,
-  type ReadRef,
-  type ResourceKind,
   SCALED_OBJECT,
   SERVICE,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+} from '../../../../../src/base/kube/objects.ts';
+import { isListRef, type ReadRef, type ResourceKind, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { ImageChange } from '../../../../../src/base/model/spec.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
 import type { WorkloadRequest } from '../../../../../src/base/ports/workload.ts';
@@ -48,7 +45,7 @@ export const buildCheckoutWorkloadRequest = ({
   ...changes,
 });
 
-export const workloadGuard = createRolloutFencingTokens(WORKLOAD_NAMESPACE, 'checkout', 'token-1', 'r1');
+export const workloadGuard = createFencingGuard(WORKLOAD_NAMESPACE, 'checkout', 'token-1', 'r1');
 
 export const buildShopObject = (type: ResourceKind, name: string, rest: Record<string, unknown> = {}): KubeObject => {
   const { metadata, ...fields } = rest;
@@ -226,7 +223,7 @@ export const buildCacheFromObjects = (refs: readonly ReadRef[], objects: readonl
         getApiGroup(candidate) === getApiGroup(ref) &&
         READABLE_KINDS.some(({ kind }) => kind === ref.kind && kind === candidate.kind),
     );
-  return {
+  return new ObjectCache({
     objects: new Map(
       refs
         .filter((ref) => !isListRef(ref))
@@ -245,7 +242,7 @@ export const buildCacheFromObjects = (refs: readonly ReadRef[], objects: readonl
           ),
         ]),
     ),
-  };
+  });
 };
 
 export const resolveWorkloadFromObjects = (objects: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) => {

@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { createRolloutFencingTokens } from '../../../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  createListRef,
-  type KubeObject,
-  type ObjectCache,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../../src/base/kube/fencing-tokens.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { WorkloadStage } from '../../../../../src/base/model/rollout.ts';
 import type { WorkloadRequest } from '../../../../../src/base/ports/workload.ts';
 import { knativeWorkload } from '../../../../../src/core/workloads/knative/knative.ts';
@@ -27,7 +23,7 @@ import {
 } from '../../../adapters/routers/knative-services.ts';
 import { buildRuleMatcher, stringWithWordsInOrder } from '../deployment/world.ts';
 
-const guard = createRolloutFencingTokens('shop', 'checkout', 'token-1', 'r-1');
+const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const FENCED_METADATA = { annotations: { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' } };
 
 const request: WorkloadRequest = {
@@ -43,13 +39,14 @@ const request: WorkloadRequest = {
   annotations: {},
 };
 
-const buildKnativeCache = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache => ({
-  objects: new Map([
-    [toCacheKey(knativeServiceRef), service],
-    ...revisions.map((revision) => [toCacheKey(buildRevisionRef(revision.metadata.name)), revision] as const),
-  ]),
-  lists: new Map(),
-});
+const buildKnativeCache = (service: KubeObject | null, ...revisions: readonly KubeObject[]): ObjectCache =>
+  new ObjectCache({
+    objects: new Map([
+      [toCacheKey(knativeServiceRef), service],
+      ...revisions.map((revision) => [toCacheKey(buildRevisionRef(revision.metadata.name)), revision] as const),
+    ]),
+    lists: new Map(),
+  });
 
 const resolveKnativeService = (service: KubeObject | null, version: WorkloadRequest['version'] = request.version) =>
   knativeWorkload.resolve(buildKnativeCache(service), { ...request, version });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { collectFindings } from '../../../../../src/base/findings/finding.ts';
 import {
-  checkClusterCredentialsExpiry,
+  checkCredentialExpiry,
   checkMetricsCredentialsExpiry,
 } from '../../../../../src/preflight/rules/cluster/credentials-expiry.ts';
 import { buildSplitRoutePlan } from '../../../core/rollout/reconciler/adapters.ts';
@@ -16,7 +16,7 @@ const MINUTE = 60_000;
 const SHORTEST_ROLLOUT_MS = 90_000 + 2_000 + 15_000 + 120_000;
 
 const checkWithTimeLeft = (remainingMs: number) =>
-  collectFindings((report) => checkClusterCredentialsExpiry(NOW + remainingMs, NOW, buildSplitRoutePlan(), report)).map(
+  collectFindings((report) => checkCredentialExpiry(NOW + remainingMs, NOW, buildSplitRoutePlan(), report)).map(
     ({ rule, severity, message }) => [rule, severity, message],
   );
 
@@ -44,15 +44,11 @@ describe('expiry of the cluster credentials', () => {
 
   test('accepts credentials that outlast the timeout or have no known expiry', () => {
     expect(checkWithTimeLeft(60 * MINUTE)).toEqual([]);
-    expect(
-      collectFindings((report) => checkClusterCredentialsExpiry(null, NOW, buildSplitRoutePlan(), report)),
-    ).toEqual([]);
+    expect(collectFindings((report) => checkCredentialExpiry(null, NOW, buildSplitRoutePlan(), report))).toEqual([]);
   });
 
   test('suggests ways to get longer-lived credentials', () => {
-    const [finding] = collectFindings((report) =>
-      checkClusterCredentialsExpiry(NOW, NOW, buildSplitRoutePlan(), report),
-    );
+    const [finding] = collectFindings((report) => checkCredentialExpiry(NOW, NOW, buildSplitRoutePlan(), report));
 
     expect(finding?.advice).toMatch(/--duration.*exec.*tokenFile/);
   });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/objects/copied-kinds.ts';
-import { createListRef, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/copied-kinds.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { Json } from '../../../../../src/base/util/units.ts';
 import { checkDestinationRules } from '../../../../../src/preflight/rules/policies/destination-rules.ts';
 import { formatRouteFindingLine } from '../../../../conformance/router-fixture.ts';
@@ -35,7 +36,11 @@ const checkWithPodLabels = (labels: Readonly<Record<string, string>> | null) => 
     [SUBSET_RULE],
   ] as const;
   const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
-  return runCheckPart(checkDestinationRules, { ...cache, lists: new Map([...cache.lists, rules]) }, target);
+  return runCheckPart(
+    checkDestinationRules,
+    new ObjectCache({ ...cache, lists: new Map([...cache.lists, rules]) }),
+    target,
+  );
 };
 
 describe("a DestinationRule subset that selects stable's pods", () => {
@@ -67,7 +72,11 @@ describe('consistentHash in a DestinationRule', () => {
     const rule = buildTrackedPolicy('DestinationRule', 'held', { host: 'checkout', ...spec });
     const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [rule]] as const;
     const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
-    return runCheckPart(checkDestinationRules, { ...cache, lists: new Map([...cache.lists, rules]) }, target)
+    return runCheckPart(
+      checkDestinationRules,
+      new ObjectCache({ ...cache, lists: new Map([...cache.lists, rules]) }),
+      target,
+    )
       .filter(({ severity }) => severity === 'warning')
       .map(formatRouteFindingLine);
   };

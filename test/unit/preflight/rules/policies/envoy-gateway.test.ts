@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createListRef, type KubeObject, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { gatewayPoliciesCheck } from '../../../../../src/preflight/rules/policies/services.ts';
 import { buildTestSpec } from '../../../../fakes/spec.ts';
 import {
@@ -47,10 +48,10 @@ const runCheck = (
     { name: 'search', backendRefs: [buildBackendRef('search')] },
   ];
   const route = buildGatewayRoute(ref, rules, { parentRefs: [{ name: 'public', namespace: 'shop', ...parent }] });
-  const cache = {
+  const cache = new ObjectCache({
     objects: new Map([[toCacheKey(ref), route]]),
     lists: new Map([[toCacheKey(POLICY_LIST_REF), policies]]),
-  };
+  });
   return gatewayPoliciesCheck.find(
     { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] },
     cache,

@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-  SERVICE,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache, SERVICE } from '../../../../../src/base/kube/objects.ts';
+import { type ListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
 import { gatewayPoliciesCheck } from '../../../../../src/preflight/rules/policies/services.ts';
 import { buildTestSpec } from '../../../../fakes/spec.ts';
@@ -40,13 +35,14 @@ const buildCache = (
   destination: Parameters<typeof buildSingleDestinationRoute>[0],
   service: KubeObject,
   lists: ObjectCache['lists'] | [],
-): ObjectCache => ({
-  objects: new Map([
-    [toCacheKey(glooRouteTableRef), buildGlooObject([buildSingleDestinationRoute(destination)])],
-    [toCacheKey({ ...SERVICE, namespace: 'shop', name: 'checkout' }), service],
-  ]),
-  lists: new Map(lists),
-});
+): ObjectCache =>
+  new ObjectCache({
+    objects: new Map([
+      [toCacheKey(glooRouteTableRef), buildGlooObject([buildSingleDestinationRoute(destination)])],
+      [toCacheKey({ ...SERVICE, namespace: 'shop', name: 'checkout' }), service],
+    ]),
+    lists: new Map(lists),
+  });
 const checkUpstream = (spec: object, service = plainService) => {
   const object = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', metadata: { name: 'shop-checkout-80' }, spec };
   const lists = new Map(

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/objects/copied-kinds.ts';
-import { createListRef, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../../src/base/kube/copied-kinds.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { MeasuredSpec } from '../../../../../src/base/model/metric-spec.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import { monitorsCheck } from '../../../../../src/preflight/rules/policies/monitors.ts';
@@ -39,7 +40,10 @@ const listSeverities = (
   ]);
   const spec = { ...buildTestSpec(), metrics: [{ ...METRIC, query, ...metricOverrides }] };
   return monitorsCheck
-    .find({ spec, target, plan: null, writtenFields: {}, routeKinds: [] }, { objects: workloadCache.objects, lists })
+    .find(
+      { spec, target, plan: null, writtenFields: {}, routeKinds: [] },
+      new ObjectCache({ objects: workloadCache.objects, lists }),
+    )
     .map(({ severity }) => severity);
 };
 

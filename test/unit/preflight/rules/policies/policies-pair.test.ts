@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, type ObjectCache, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import { disruptionBudgetsCheck } from '../../../../../src/preflight/rules/policies/copied.ts';
 import { buildTestSpec } from '../../../../fakes/spec.ts';
@@ -32,7 +33,7 @@ const listAllowValues = (pdb: KubeObject): readonly string[] => {
   const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), DEPLOYMENT_PAIR);
   const [list] = disruptionBudgetsCheck.listReads(context, workloadCache);
   const lists = new Map([...workloadCache.lists, [list === undefined ? '' : toCacheKey(list), [pdb]]]);
-  const cache: ObjectCache = { objects: workloadCache.objects, lists };
+  const cache: ObjectCache = new ObjectCache({ objects: workloadCache.objects, lists });
   return disruptionBudgetsCheck.find(context, cache).map(({ allow }) => allow ?? '');
 };
 

@@ -1,13 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { downgradeAllowedErrors } from '../../../../../src/base/findings/allow.ts';
 import type { Finding } from '../../../../../src/base/findings/finding.ts';
-import {
-  type KubeObject,
-  type ObjectCache,
-  type ReadRef,
-  type ResourceKind,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { type ReadRef, type ResourceKind, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../../../src/base/model/spec.ts';
 import type { Target } from '../../../../../src/base/model/target.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
@@ -62,7 +57,7 @@ const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCach
       candidate.kind === ref.kind && getGroup(candidate.apiVersion) === getGroup(ref.apiVersion);
     return [toCacheKey(ref), policies.filter(isOfKind)] as const;
   });
-  return { objects: workloadCache.objects, lists: new Map([...workloadCache.lists, ...lists]) };
+  return new ObjectCache({ objects: workloadCache.objects, lists: new Map([...workloadCache.lists, ...lists]) });
 };
 const runPolicyChecks = (policies: readonly KubeObject[], target = TARGET): readonly Finding[] => {
   const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
@@ -451,7 +446,7 @@ describe('a Cilium or Calico network policy', () => {
 test('reports no policy findings if the stable Deployment does not exist', () => {
   const context = { spec: buildTestSpec(), target: TARGET, plan: null, writtenFields: {}, routeKinds: [] };
   const stablePolicy = buildTrackedPolicy('NetworkPolicy', 'guard', { podSelector: CHECKOUT_POD_SELECTOR });
-  const cache = { objects: new Map(), lists: buildCache(TARGET, [stablePolicy]).lists };
+  const cache = new ObjectCache({ objects: new Map(), lists: buildCache(TARGET, [stablePolicy]).lists });
 
   expect(POLICY_CHECKS.flatMap((check) => check.find(context, cache))).toEqual([]);
 });

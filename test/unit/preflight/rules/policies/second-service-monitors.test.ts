@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Finding } from '../../../../../src/base/findings/finding.ts';
-import { createObjectRef, type KubeObject, SERVICE } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, SERVICE } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
 import { deploymentWorkload } from '../../../../../src/core/workloads/index.ts';
 import { monitorsCheck } from '../../../../../src/preflight/rules/policies/monitors.ts';
 import { buildTestSpec } from '../../../../fakes/spec.ts';

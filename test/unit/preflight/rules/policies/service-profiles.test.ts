@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { type KubeObject, type ObjectCache, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { meshPoliciesCheck } from '../../../../../src/preflight/rules/policies/mesh.ts';
 import { SERVICE_PROFILE } from '../../../../../src/preflight/rules/policies/unapplied-routes.ts';
 import { buildTestSpec } from '../../../../fakes/spec.ts';
@@ -22,9 +23,12 @@ const buildServiceProfile = (name: string): KubeObject => ({
 const buildCache = (route: KubeObject | null, profiles: readonly KubeObject[] | null): ObjectCache => {
   const objects = new Map([[toCacheKey(ref), route]]);
   const list = meshPoliciesCheck
-    .listReads(context, { objects, lists: new Map() })
+    .listReads(context, new ObjectCache({ objects, lists: new Map() }))
     .find(({ kind }) => kind === 'ServiceProfile');
-  return { objects, lists: new Map(list === undefined || profiles === null ? [] : [[toCacheKey(list), profiles]]) };
+  return new ObjectCache({
+    objects,
+    lists: new Map(list === undefined || profiles === null ? [] : [[toCacheKey(list), profiles]]),
+  });
 };
 const checkWithProfiles = (route: KubeObject | null, ...names: readonly string[]) =>
   meshPoliciesCheck.find(context, buildCache(route, names.map(buildServiceProfile)));

@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  createListRef,
-  createObjectRef,
-  type KubeObject,
-  type ObjectRef,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, createObjectRef, type ObjectRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { checkTraefikSharedBalancers } from '../../../../../src/preflight/rules/policies/traefik-balancers.ts';
 import { buildRouterTarget } from '../../../adapters/routers/routes.ts';
 import { buildObjectForRef } from '../../../adapters/routers/weighted-backends.ts';
@@ -29,7 +24,7 @@ const runCheck = (otherObjects: readonly KubeObject[], releasedRouteNames: reado
     ...otherObjects.filter(({ kind }) => kind === INGRESS_ROUTE_KIND.kind),
   ];
   const target = buildRouterTarget(releasedRouteNames.map(buildRouteRef), { router: 'traefik' });
-  const cache = {
+  const cache = new ObjectCache({
     objects: new Map(
       routes.map((ingressRoute) => [toCacheKey(buildRouteRef(ingressRoute.metadata.name)), ingressRoute]),
     ),
@@ -40,7 +35,7 @@ const runCheck = (otherObjects: readonly KubeObject[], releasedRouteNames: reado
         otherObjects.filter(({ kind }) => kind === TRAEFIK_SERVICE_KIND.kind),
       ],
     ]),
-  };
+  });
   return runCheckPart(checkTraefikSharedBalancers, cache, target);
 };
 

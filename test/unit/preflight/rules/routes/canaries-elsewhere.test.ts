@@ -1,10 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  createListRef,
-  createObjectRef,
-  type KubeObject,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, createObjectRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { checkCanaryIngressesInOtherNamespaces } from '../../../../../src/preflight/rules/routes/canary-ingresses.ts';
 import { buildThreeStepPlan } from '../../../core/rollout/plan.ts';
 import { runCheckPart, summarizeFindings } from '../run-cluster-check.ts';
@@ -29,10 +25,10 @@ const runCheck = (clusterIngresses: readonly KubeObject[] | null) =>
   summarizeFindings(
     runCheckPart(
       checkCanaryIngressesInOtherNamespaces,
-      {
+      new ObjectCache({
         objects: new Map([[toCacheKey(STABLE_INGRESS_REF), buildIngress('shop', { canary: 'false' })]]),
         lists: new Map(clusterIngresses === null ? [] : [[toCacheKey(createListRef(INGRESS, '')), clusterIngresses]]),
-      },
+      }),
       { ...buildThreeStepPlan().target, router: 'nginx', routes: [STABLE_INGRESS_REF] },
     ),
   );

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import { meshPoliciesCheck } from '../../../../../src/preflight/rules/policies/mesh.ts';
 import { consulRegistrationCheck } from '../../../../../src/preflight/rules/routes/consul.ts';
 import { formatRouteFindingLine } from '../../../../conformance/router-fixture.ts';

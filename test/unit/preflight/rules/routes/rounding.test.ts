@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { downgradeAllowedErrors } from '../../../../../src/base/findings/allow.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import { roundingCheck } from '../../../../../src/preflight/rules/routes/rounding.ts';
 import { formatRouteFindingLine } from '../../../../conformance/router-fixture.ts';
 import { POD_SPLIT_CAPABILITIES } from '../../../core/rollout/plan.ts';
@@ -12,10 +13,10 @@ const checkFirstWeight = (weight: number, plan = {}) =>
       spec: { steps: [buildStep(weight), buildStep(5_000)] },
       plan: { capabilities: POD_SPLIT_CAPABILITIES, ...plan },
     }),
-    {
+    new ObjectCache({
       objects: new Map(),
       lists: new Map(),
-    },
+    }),
   );
 
 describe('a first weight that is too small for the number of pods', () => {

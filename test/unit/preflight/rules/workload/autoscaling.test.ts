@@ -1,9 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  HORIZONTAL_POD_AUTOSCALER,
-  type KubeObject,
-  SCALED_OBJECT,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../../../src/base/kube/objects.ts';
 import type { RuleContext } from '../../../../../src/base/ports/rule.ts';
 import { autoscalingCheck } from '../../../../../src/preflight/rules/workload/autoscaling.ts';
 import { verticalAutoscalerCheck } from '../../../../../src/preflight/rules/workload/vertical-autoscaler.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, NODE, POD, RESOURCE_QUOTA } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, NODE, POD, RESOURCE_QUOTA } from '../../../../../src/base/kube/objects.ts';
 import { capacityCheck } from '../../../../../src/preflight/rules/workload/capacity.ts';
 import { POD_SPLIT_CAPABILITIES } from '../../../core/rollout/plan.ts';
 import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../../core/workloads/deployment/world.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type KubeObject, NODE } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, NODE } from '../../../../../src/base/kube/objects.ts';
 import { hostPortsCheck } from '../../../../../src/preflight/rules/workload/host-ports.ts';
 import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../../core/workloads/deployment/world.ts';
 import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createObjectRef, type KubeObject, SERVICE, toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache, SERVICE } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { Plan } from '../../../../../src/base/model/plan.ts';
 import { existingCanaryCheck } from '../../../../../src/preflight/rules/workload/pair.ts';
 import { buildTestSpec } from '../../../../fakes/spec.ts';
@@ -39,7 +40,7 @@ const runExistingCanaryCheck = (
       : { ...resolvedTarget, routes: [createObjectRef(HTTP_ROUTE, 'shop', 'checkout')] };
   const route = buildShopObject(HTTP_ROUTE, 'checkout', { spec: { rules: [{ backendRefs: backends }] } });
   const cache = buildCacheForTarget(target, objects);
-  const fullCache = {
+  const fullCache = new ObjectCache({
     objects: new Map([...cache.objects, [toCacheKey(createObjectRef(HTTP_ROUTE, 'shop', 'checkout')), route]]),
     lists: new Map([
       ...cache.lists,
@@ -47,7 +48,7 @@ const runExistingCanaryCheck = (
         .listReads({ spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] }, cache)
         .map((ref) => [toCacheKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
     ]),
-  };
+  });
   return existingCanaryCheck.find(
     {
       spec: buildTestSpec(),

@@ -1,13 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { parseDeployment } from '../../../../../src/base/kube/objects/deployment.ts';
-import {
-  createListRef,
-  type KubeObject,
-  mergeCaches,
-  POD,
-  REPLICA_SET,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { parseDeployment } from '../../../../../src/base/kube/deployment.ts';
+import { type KubeObject, ObjectCache, POD, REPLICA_SET } from '../../../../../src/base/kube/objects.ts';
+import { createListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { checkTargetGroupReadinessGates } from '../../../../../src/preflight/rules/workload/strategy.ts';
 import {
   buildCacheForTarget,
@@ -40,7 +34,7 @@ const checkReadinessGate = (gate: string, isGateOnPod = true) => {
     [toCacheKey(createListRef(REPLICA_SET, target.namespace)), [owner]],
     [toCacheKey(createListRef(POD, target.namespace)), [running]],
   ]);
-  const cache = mergeCaches(buildCacheForTarget(target, objects), { objects: new Map(), lists });
+  const cache = buildCacheForTarget(target, objects).merge(new ObjectCache({ objects: new Map(), lists }));
   return summarizeFindings(
     runCheckPart(
       (context, report) => checkTargetGroupReadinessGates(context, report, parseDeployment(stable)),

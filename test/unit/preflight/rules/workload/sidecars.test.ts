@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import { sidecarsCheck } from '../../../../../src/preflight/rules/workload/sidecars.ts';
 import {
   buildClusterIpService,

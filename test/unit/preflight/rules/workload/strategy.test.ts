@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { routers } from '../../../../../src/adapters/routers/index.ts';
 import { nginxRouter } from '../../../../../src/adapters/routers/nginx/nginx.ts';
-import { toCacheKey } from '../../../../../src/base/kube/objects/objects.ts';
+import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import type { RolloutPolicy, Until } from '../../../../../src/base/model/spec.ts';
 import { strategyCheck } from '../../../../../src/preflight/rules/workload/strategy.ts';
 import { buildTestSpec } from '../../../../fakes/spec.ts';
@@ -146,7 +147,7 @@ describe('`allow: Recreate` on each router', () => {
     };
     const managedFields = [{ manager, operation: 'Update', fieldsV1: { 'f:status': { 'f:loadBalancer': {} } } }];
     const ingress = { apiVersion: ref.apiVersion, kind: ref.kind, metadata: { name: 'web', managedFields } };
-    const cache = { objects: new Map([[toCacheKey(ref), ingress]]), lists: new Map() };
+    const cache = new ObjectCache({ objects: new Map([[toCacheKey(ref), ingress]]), lists: new Map() });
     const capabilities =
       nginxRouter.narrowCapabilities?.(nginxRouter.capabilities, cache, {
         ...buildThreeStepPlan().target,

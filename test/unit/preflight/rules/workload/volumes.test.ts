@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ResourceKind } from '../../../../../src/base/kube/objects/objects.ts';
+import type { ResourceKind } from '../../../../../src/base/kube/refs.ts';
 import { volumesCheck } from '../../../../../src/preflight/rules/workload/volumes.ts';
 import { buildHealthyDeployment, buildRuleMatcher, buildShopObject } from '../../../core/workloads/deployment/world.ts';
 import { runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';

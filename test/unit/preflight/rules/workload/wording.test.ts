@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { collectFindings } from '../../../../../src/base/findings/finding.ts';
-import { parseDeployment } from '../../../../../src/base/kube/objects/deployment.ts';
-import { RESOURCE_QUOTA } from '../../../../../src/base/kube/objects/objects.ts';
+import { parseDeployment } from '../../../../../src/base/kube/deployment.ts';
+import { RESOURCE_QUOTA } from '../../../../../src/base/kube/objects.ts';
 import { checkContainersMissingReleasedImage } from '../../../../../src/core/workloads/deployment/version/images.ts';
 import { gitopsCheck } from '../../../../../src/preflight/rules/gitops/ownership.ts';
 import { capacityCheck } from '../../../../../src/preflight/rules/workload/capacity.ts';

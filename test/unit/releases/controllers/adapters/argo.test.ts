@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../../src/base/kube/objects.ts';
 import { argoRolloutsController } from '../../../../../src/releases/controllers/adapters/argo/argo.ts';
 import { devtronController } from '../../../../../src/releases/controllers/adapters/argo/devtron.ts';
 import { EXTERNAL_CONTROLLERS } from '../../../../../src/releases/controllers/adapters/index.ts';

@@ -1,9 +1,5 @@
-import {
-  createObjectRef,
-  isListRef,
-  type KubeObject,
-  toCacheKey,
-} from '../../../../../src/base/kube/objects/objects.ts';
+import { type KubeObject, ObjectCache } from '../../../../../src/base/kube/objects.ts';
+import { createObjectRef, isListRef, toCacheKey } from '../../../../../src/base/kube/refs.ts';
 import { type ControllerRevision, REVISION_ANNOTATION } from '../../../../../src/base/model/controller-note.ts';
 import type { ControllerSnapshot, ExternalController } from '../../../../../src/base/ports/external-controller.ts';
 
@@ -38,7 +34,9 @@ export const buildControllerSnapshot = (
   customResource: KubeObject,
   ...others: readonly KubeObject[]
 ): ControllerSnapshot => {
-  const cache = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
+  const objects = new Map<string, KubeObject | null>();
+  const lists = new Map<string, readonly KubeObject[]>();
+  const cache = new ObjectCache({ objects, lists });
   const snapshot = { ref: createObjectRef(controller.kind, 'shop', 'web'), object: customResource, cache };
   for (const ref of [
     controller.getTemplateOwner(snapshot),
@@ -46,8 +44,8 @@ export const buildControllerSnapshot = (
     ...controller.listOptionalReads(snapshot),
   ]) {
     const ofKind = [customResource, ...others].filter(({ kind }) => kind === ref.kind);
-    if (isListRef(ref)) cache.lists.set(toCacheKey(ref), ofKind);
-    else cache.objects.set(toCacheKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
+    if (isListRef(ref)) lists.set(toCacheKey(ref), ofKind);
+    else objects.set(toCacheKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
   }
   return snapshot;
 };

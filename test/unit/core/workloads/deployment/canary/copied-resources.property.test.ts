@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/objects/copied-kinds.ts';
-import { parseDeployment } from '../../../../../../src/base/kube/objects/deployment.ts';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../../src/base/kube/objects/objects.ts';
-import { matchesLabelSelector, parseKubeLabelSelector } from '../../../../../../src/base/kube/objects/selecting.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/copied-kinds.ts';
+import { parseDeployment } from '../../../../../../src/base/kube/deployment.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../../src/base/kube/objects.ts';
+import { matchesLabelSelector, parseKubeLabelSelector } from '../../../../../../src/base/kube/selecting.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../../../../src/base/model/spec.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
 import {

@@ -1,11 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/objects/copied-kinds.ts';
-import { createRolloutFencingTokens } from '../../../../../../src/base/kube/objects/fencing-tokens.ts';
-import {
-  createObjectRef,
-  type KubeObject,
-  type WriteRequest,
-} from '../../../../../../src/base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/copied-kinds.ts';
+import { createFencingGuard } from '../../../../../../src/base/kube/fencing-tokens.ts';
+import type { KubeObject, WriteRequest } from '../../../../../../src/base/kube/objects.ts';
+import { createObjectRef } from '../../../../../../src/base/kube/refs.ts';
 import type { WorkloadStage } from '../../../../../../src/base/model/rollout.ts';
 import type { CopiedResource, Target } from '../../../../../../src/base/model/target.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
@@ -119,7 +116,7 @@ describe('creating and removing copied resources', () => {
   });
 
   test('refuses to replace an object that is unmanaged, held by another run or being deleted', () => {
-    const otherRunGuard = createRolloutFencingTokens(WORKLOAD_NAMESPACE, 'checkout', 'token-2', 'r1');
+    const otherRunGuard = createFencingGuard(WORKLOAD_NAMESPACE, 'checkout', 'token-2', 'r1');
     const foreign = CREATED_COPIES.map((copy) => ({ ...copy, metadata: { ...copy.metadata, labels: {} } }));
     const terminating = CREATED_COPIES.map((copy) => ({
       ...copy,

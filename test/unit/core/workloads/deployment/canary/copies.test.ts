@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/objects/copied-kinds.ts';
-import { createListRef, type KubeObject } from '../../../../../../src/base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/copied-kinds.ts';
+import type { KubeObject } from '../../../../../../src/base/kube/objects.ts';
+import { createListRef } from '../../../../../../src/base/kube/refs.ts';
 import { COPIED_KINDS } from '../../../../../../src/base/model/spec.ts';
 import { computeCanaryMaxUnavailable } from '../../../../../../src/core/workloads/deployment/canary/copied-policies.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';

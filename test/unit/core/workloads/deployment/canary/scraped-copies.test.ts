@@ -1,11 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../../../../src/base/kube/objects/copied-kinds.ts';
-import {
-  createListRef,
-  createObjectRef,
-  type KubeObject,
-  SERVICE,
-} from '../../../../../../src/base/kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../../../../../src/base/kube/copied-kinds.ts';
+import { type KubeObject, SERVICE } from '../../../../../../src/base/kube/objects.ts';
+import { createListRef, createObjectRef } from '../../../../../../src/base/kube/refs.ts';
 import type { CopiedResource } from '../../../../../../src/base/model/target.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
 import { buildMatchLabelsSelector, buildTrackedPolicy, CHECKOUT_POD_SELECTOR } from '../policies.ts';

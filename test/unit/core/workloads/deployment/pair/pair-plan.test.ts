@@ -1,10 +1,10 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
 import { replicasRouter } from '../../../../../../src/adapters/routers/replicas.ts';
-import { createRolloutFencingTokens } from '../../../../../../src/base/kube/objects/fencing-tokens.ts';
-import { type KubeObject, POD } from '../../../../../../src/base/kube/objects/objects.ts';
+import { createFencingGuard } from '../../../../../../src/base/kube/fencing-tokens.ts';
+import { type KubeObject, POD } from '../../../../../../src/base/kube/objects.ts';
 import type { WorkloadStage } from '../../../../../../src/base/model/rollout.ts';
-import { buildTrafficSplitFromWeight } from '../../../../../../src/base/model/traffic.ts';
+import { toTrafficSplit } from '../../../../../../src/base/model/traffic.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
 import {
   buildCacheForTarget,
@@ -128,7 +128,7 @@ describe("adopting the user's own canary Deployment", () => {
   });
 
   test("fails to patch the user's canary Deployment without this run's fencing token", () => {
-    const otherRunGuard = createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1');
+    const otherRunGuard = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
     expect(() =>
       applyPlannedPatch(
@@ -290,7 +290,7 @@ describe("restoring the user's canary Deployment", () => {
         grown,
         giveBackOriginal,
         REPLICA_SPLIT_TARGET,
-        createRolloutFencingTokens('shop', 'checkout', 'token-2', 'r1'),
+        createFencingGuard('shop', 'checkout', 'token-2', 'r1'),
       ),
     ).toMatchObject({
       ok: false,
@@ -374,23 +374,23 @@ describe("a replica split with the user's own canary Deployment", () => {
   test('reads weight 0 and plans no rollback while the canary Deployment runs the previous version', () => {
     expect(replicasRouter.readTraffic(oldVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
-      value: buildTrafficSplitFromWeight(0),
+      value: toTrafficSplit(0),
     });
     expect(replicasRouter.planRollback(oldVersionCache, REPLICA_SPLIT_TARGET, workloadGuard, original)).toEqual([]);
-    expect(
-      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, buildTrafficSplitFromWeight(0), original),
-    ).toMatchObject({ kind: 'reached' });
-    expect(
-      replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, buildTrafficSplitFromWeight(4_000), original),
-    ).toMatchObject({
-      kind: 'pending',
+    expect(replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, toTrafficSplit(0), original)).toMatchObject({
+      kind: 'reached',
     });
+    expect(replicasRouter.verify(oldVersionCache, REPLICA_SPLIT_TARGET, toTrafficSplit(4_000), original)).toMatchObject(
+      {
+        kind: 'pending',
+      },
+    );
   });
 
   test("derives the weight from the canary Deployment's pods once it has the new image", () => {
     expect(replicasRouter.readTraffic(newVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
-      value: buildTrafficSplitFromWeight(4_000),
+      value: toTrafficSplit(4_000),
     });
     expect(replicasRouter.planRollback(newVersionCache, REPLICA_SPLIT_TARGET, workloadGuard, original)).toHaveLength(1);
   });
@@ -405,7 +405,7 @@ describe("a replica split with the user's own canary Deployment", () => {
       replicasRouter.readTraffic(buildCacheForTarget(idle, [STABLE, NEW_PAIR, SHARED_SERVICE]), idle, original),
     ).toEqual({
       ok: true,
-      value: buildTrafficSplitFromWeight(4_000),
+      value: toTrafficSplit(4_000),
     });
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../../src/base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../../src/base/kube/objects.ts';
 import {
   buildClusterIpService,
   buildControllerOwnerRefs,

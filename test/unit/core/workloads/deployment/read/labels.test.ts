@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { LabelSelector } from '../../../../../../src/base/kube/objects/selecting.ts';
+import type { LabelSelector } from '../../../../../../src/base/kube/selecting.ts';
 import {
   buildCanaryDeploymentName,
   buildCanaryLabelValue,

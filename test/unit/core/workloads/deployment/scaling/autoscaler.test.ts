@@ -5,7 +5,7 @@ import {
   type KubeObject,
   SCALED_OBJECT,
   type WriteRequest,
-} from '../../../../../../src/base/kube/objects/objects.ts';
+} from '../../../../../../src/base/kube/objects.ts';
 import type { Target } from '../../../../../../src/base/model/target.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
 import {

@@ -1,10 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import {
-  formatObjectRef,
-  HORIZONTAL_POD_AUTOSCALER,
-  type KubeObject,
-  SCALED_OBJECT,
-} from '../../../../../../src/base/kube/objects/objects.ts';
+import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../../../../src/base/kube/objects.ts';
+import { formatObjectRef } from '../../../../../../src/base/kube/refs.ts';
 import type { UnroutedTarget } from '../../../../../../src/base/model/target.ts';
 import {
   buildClusterIpService,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { collectFindings } from '../../../../../../src/base/findings/finding.ts';
-import { parseDeployment } from '../../../../../../src/base/kube/objects/deployment.ts';
+import { parseDeployment } from '../../../../../../src/base/kube/deployment.ts';
 import { checkContainersMissingReleasedImage } from '../../../../../../src/core/workloads/deployment/version/images.ts';
 import {
   buildClusterIpService,

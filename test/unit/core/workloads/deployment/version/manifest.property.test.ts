@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseDeployment } from '../../../../../../src/base/kube/objects/deployment.ts';
-import type { KubeObject } from '../../../../../../src/base/kube/objects/objects.ts';
-import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../../src/base/kube/objects/selecting.ts';
+import { parseDeployment } from '../../../../../../src/base/kube/deployment.ts';
+import type { KubeObject } from '../../../../../../src/base/kube/objects.ts';
+import { matchesLabelSelector, serviceSelectsLabels } from '../../../../../../src/base/kube/selecting.ts';
 import type { Json } from '../../../../../../src/base/util/units.ts';
 import { buildTestManifest } from '../../../../../fakes/manifest.ts';
 import {

@@ -1,6 +1,6 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
-import type { KubeObject } from '../../../../../../src/base/kube/objects/objects.ts';
+import type { KubeObject } from '../../../../../../src/base/kube/objects.ts';
 import type { Manifest } from '../../../../../../src/base/model/spec.ts';
 import type { Json } from '../../../../../../src/base/util/units.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';

@@ -1,0 +1,62 @@
+// The annotation on the stable Deployment that records which workflow run last released it. It remains after the
+// rollout's state has been deleted.
+
+import { pickWorkflowRunAttemptFields, type RunAttempt } from '../model/run-order.ts';
+import { type ServiceProfile, serviceProfileSchema } from '../model/service-profile.ts';
+import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../util/shape.ts';
+import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
+import type { KubeObject } from './objects.ts';
+
+export const LAST_RELEASE_ANNOTATION = `${ANNOTATION_PREFIX}last-release`;
+/** This annotation on stable describes the last release that was made with `helm`, `apply` or `followers`. */
+export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
+
+export interface LastRelease extends RunAttempt {
+  /** True if the last release was made by `command: rollback`. */
+  readonly isRollback?: true;
+  /** The run of the last release, for ordering runs. Set if the other fields describe an earlier canary or a rollback. */
+  readonly releasedBy?: RunAttempt;
+  /** When a release of only the pod template was promoted on top of a Helm chart or a whole release. */
+  readonly templateOnlyAt?: number;
+  /** The ReplicaSets of a later promotion that was undone. `command: rollback` never returns to these ReplicaSets. */
+  readonly abandoned?: readonly string[];
+  /** The service's warm-up and routed share, from the latest release that measured them. */
+  readonly profile?: ServiceProfile;
+}
+
+const parseRunAttempt = ({ order, attempt, step }: UnknownRecord): RunAttempt => {
+  const { workflow, number, trigger } = asRecord(order);
+  if (typeof workflow !== 'string' || typeof trigger !== 'string' || !Number.isSafeInteger(number)) return {};
+  return {
+    order: { workflow, number: Number(number), trigger },
+    attempt: asCount(attempt) ?? 1,
+    step: asString(step) ?? '',
+  };
+};
+
+/** Anyone with write access can change the last-release annotation, so an invalid value is treated as absent. */
+export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelease => {
+  const fields = parseJsonObject(object?.metadata.annotations?.[LAST_RELEASE_ANNOTATION] ?? '');
+  const abandoned = asArray(fields['abandoned']).filter((name) => typeof name === 'string');
+  const profile = serviceProfileSchema.safeParse(fields['profile']);
+  const templateOnlyAt = asCount(fields['templateOnlyAt']);
+  const releasedBy = parseRunAttempt(asRecord(fields['releasedBy']));
+  return {
+    ...parseRunAttempt(fields),
+    ...(releasedBy.order !== undefined && { releasedBy }),
+    ...(templateOnlyAt !== null && { templateOnlyAt }),
+    ...(profile.success && { profile: profile.data }),
+    ...(fields['isRollback'] === true && { isRollback: true }),
+    ...(abandoned.length > 0 && { abandoned }),
+  };
+};
+
+/** Returns the fields that a rollback writes. The last release stays on record, so that a late push is still rejected. */
+export const buildLastRollbackFields = (previous: LastRelease, run: RunAttempt): LastRelease => {
+  const releasedBy = previous.releasedBy ?? pickWorkflowRunAttemptFields(previous.isRollback ? {} : previous);
+  return {
+    ...pickWorkflowRunAttemptFields(run),
+    isRollback: true,
+    ...(releasedBy.order !== undefined && { releasedBy }),
+  };
+};
