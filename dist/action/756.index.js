@@ -1,8 +1,8 @@
-export const id = 257;
-export const ids = [257];
+export const id = 756;
+export const ids = [756];
 export const modules = {
 
-/***/ 23257:
+/***/ 59756:
 /***/ ((__unused_webpack___webpack_module__, __webpack_exports__, __webpack_require__) => {
 
 // ESM COMPAT FLAG
@@ -13,89 +13,120 @@ __webpack_require__.d(__webpack_exports__, {
   runMigrateStep: () => (/* binding */ runMigrateStep)
 });
 
-// EXTERNAL MODULE: external "node:path"
-var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/config/read.js + 53 modules
-var read = __webpack_require__(67125);
-// EXTERNAL MODULE: ./lib/config/text/path.js
-var text_path = __webpack_require__(29909);
-// EXTERNAL MODULE: ./lib/config/text/tree.js
-var text_tree = __webpack_require__(6266);
-// EXTERNAL MODULE: ./lib/config/text/words.js
-var words = __webpack_require__(23281);
-// EXTERNAL MODULE: ./lib/findings/position.js
-var position = __webpack_require__(45187);
+// EXTERNAL MODULE: ./lib/adapters/github/reporters.js + 1 modules
+var reporters = __webpack_require__(27984);
+// EXTERNAL MODULE: ./lib/adapters/system/clock.js
+var clock = __webpack_require__(26302);
 // EXTERNAL MODULE: ./node_modules/markdown-table/index.js
 var markdown_table = __webpack_require__(735);
-// EXTERNAL MODULE: ./lib/config/text/credentials.js
-var credentials = __webpack_require__(99118);
+// EXTERNAL MODULE: ./lib/base/util/redact.js
+var redact = __webpack_require__(55189);
 // EXTERNAL MODULE: ./lib/report/document.js
 var report_document = __webpack_require__(71509);
 // EXTERNAL MODULE: ./lib/report/escape.js
 var report_escape = __webpack_require__(72527);
 // EXTERNAL MODULE: ./lib/report/inline.js
 var inline = __webpack_require__(58849);
-// EXTERNAL MODULE: ./lib/util/redact.js
-var redact = __webpack_require__(45171);
-// EXTERNAL MODULE: ./lib/kube/objects/objects.js
-var objects = __webpack_require__(79390);
-// EXTERNAL MODULE: ./lib/kube/objects/owner.js
-var objects_owner = __webpack_require__(17653);
+// EXTERNAL MODULE: ./lib/config/text/credentials.js
+var credentials = __webpack_require__(99118);
+// EXTERNAL MODULE: ./lib/base/kube/objects.js
+var objects = __webpack_require__(22335);
+// EXTERNAL MODULE: ./lib/base/kube/owner.js
+var kube_owner = __webpack_require__(26672);
+// EXTERNAL MODULE: ./lib/base/util/shape.js
+var shape = __webpack_require__(71183);
 // EXTERNAL MODULE: ./lib/config/text/durations.js
 var durations = __webpack_require__(88001);
-// EXTERNAL MODULE: ./lib/util/shape.js
-var shape = __webpack_require__(49293);
-;// CONCATENATED MODULE: ./lib/migrate/read/field.js
+// EXTERNAL MODULE: ./lib/config/text/words.js
+var words = __webpack_require__(23281);
+;// CONCATENATED MODULE: ./lib/config/migrate/read/field.js
 
 
 
-const getRootField = (source) => ({ source, path: [], value: source.content });
+/**
+ * A field of a source object, with its path. The field need not exist, in which case `value` is undefined. A method
+ * that is given a `path` reads the nested field at that path instead.
+ */
+class SourceField {
+    source;
+    path;
+    value;
+    constructor(source, path, value) {
+        this.source = source;
+        this.path = path;
+        this.value = value;
+    }
+    get key() {
+        return String(this.path.at(-1) ?? '');
+    }
+    get(...path) {
+        return new SourceField(this.source, [...this.path, ...path], path.reduce(getChildValue, this.value));
+    }
+    isSet(...path) {
+        const { value } = this.get(...path);
+        return value !== undefined && value !== null;
+    }
+    /** Lists the items of a list. Any other value has none. */
+    items(...path) {
+        return (0,shape/* asArray */._j)(this.get(...path).value).map((_, index) => this.get(...path, index));
+    }
+    /** Lists the fields of a map, or the items of a list. */
+    children(...path) {
+        const field = this.get(...path);
+        return (0,shape/* isRecord */.u4)(field.value) ? Object.keys(field.value).map((key) => field.get(key)) : field.items();
+    }
+    /** Returns a scalar field as trimmed text, or an empty string if the field is missing or not a scalar. */
+    text(...path) {
+        const { value } = this.get(...path);
+        return ['string', 'number', 'boolean'].includes(typeof value) ? String(value).trim() : '';
+    }
+    number(...path) {
+        return parseFiniteNumber(this.text(...path));
+    }
+    /** `yes` and `on` also count as true, because kubectl reads YAML 1.1. */
+    isTrue(...path) {
+        return /^(?:true|yes|on)$/i.test(this.text(...path));
+    }
+    duration(...path) {
+        return parseDurationOrSeconds(this.text(...path));
+    }
+    formatPath() {
+        return this.path.reduce(words/* appendKeyPath */.nO, '');
+    }
+    /**
+     * Formats the field's position, such as `k8s/canary.yaml:14`. An object from the cluster has no line numbers, so its
+     * kind and name are used.
+     */
+    formatLocation() {
+        const { source, path } = this;
+        return source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
+    }
+}
+const getRootField = (source) => new SourceField(source, [], source.content);
+const getSpecField = (source) => getRootField(source).get('spec');
 const getChildValue = (value, key) => typeof key === 'number' ? (0,shape/* asArray */._j)(value)[key] : getOwnProperty((0,shape/* asRecord */.qY)(value), key);
 /** Ignores inherited properties, because the key comes from user input and could be `constructor`. */
 const getOwnProperty = (table, key) => Object.hasOwn(table, key) ? table[key] : undefined;
-const getSubfield = (field, ...path) => ({
-    source: field.source,
-    path: [...field.path, ...path],
-    value: path.reduce(getChildValue, field.value),
-});
-const getSpecField = (source) => getSubfield(getRootField(source), 'spec');
-const isFieldSet = ({ value }) => value !== undefined && value !== null;
-const getFieldKey = ({ path }) => String(path.at(-1) ?? '');
-const listFieldItems = (field) => (0,shape/* asArray */._j)(field.value).map((_, index) => getSubfield(field, index));
-const listChildFields = (field) => (0,shape/* isRecord */.u4)(field.value) ? Object.keys(field.value).map((key) => getSubfield(field, key)) : listFieldItems(field);
-/** Returns a scalar field as trimmed text, or an empty string if the field is missing or not a scalar. */
-const readFieldText = (field, ...path) => {
-    const { value } = getSubfield(field, ...path);
-    return ['string', 'number', 'boolean'].includes(typeof value) ? String(value).trim() : '';
-};
 const parseFiniteNumber = (text) => text.trim() !== '' && Number.isFinite(Number(text)) ? Number(text) : null;
-const readFieldNumber = (field, ...path) => parseFiniteNumber(readFieldText(field, ...path));
-/** `yes` and `on` also count as true, because kubectl reads YAML 1.1. */
-const isFieldTrue = (field, ...path) => /^(?:true|yes|on)$/i.test(readFieldText(field, ...path));
 /** A number without a unit means seconds, as it does in the resources that `migrate` reads. */
 const parseDurationOrSeconds = (text) => {
     const duration = (0,durations/* parseDuration */.E9)(/^\d+$/.test(text) ? `${text}s` : text, 0, Number.MAX_SAFE_INTEGER);
     return duration.ok ? duration.value : null;
 };
-const readFieldDuration = (field, ...path) => parseDurationOrSeconds(readFieldText(field, ...path));
-const formatSourceFieldPath = ({ path }) => path.reduce(words/* appendKeyPath */.nO, '');
 /** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
 const formatSourceKindAndName = ({ type, namespace, name }) => `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
-/**
- * Formats a field's position, such as `k8s/canary.yaml:14`. An object from the cluster has no line numbers, so its kind
- * and name are used.
- */
-const formatFieldLocation = ({ source, path }) => source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
 
-// EXTERNAL MODULE: ./lib/kube/manifests/lists.js
-var lists = __webpack_require__(54397);
-// EXTERNAL MODULE: ./lib/kube/manifests/read.js + 6 modules
-var manifests_read = __webpack_require__(13866);
-// EXTERNAL MODULE: ./lib/kube/manifests/split.js
-var split = __webpack_require__(70420);
-// EXTERNAL MODULE: ./lib/util/units.js
-var units = __webpack_require__(48223);
-;// CONCATENATED MODULE: ./lib/migrate/read/sources.js
+// EXTERNAL MODULE: ./lib/base/kube/manifests/lists.js
+var lists = __webpack_require__(11479);
+// EXTERNAL MODULE: ./lib/base/kube/manifests/read.js + 6 modules
+var read = __webpack_require__(26655);
+// EXTERNAL MODULE: ./lib/base/kube/manifests/split.js
+var split = __webpack_require__(90418);
+// EXTERNAL MODULE: ./lib/base/util/units.js
+var units = __webpack_require__(83653);
+// EXTERNAL MODULE: ./lib/config/text/tree.js
+var text_tree = __webpack_require__(6266);
+;// CONCATENATED MODULE: ./lib/config/migrate/read/sources.js
 
 
 
@@ -180,7 +211,7 @@ const parseWorkflowDocument = (file, text) => {
     const { tree, issues } = (0,text_tree/* parseYaml */.hN)(file, text, '');
     const [issue] = issues;
     if (issue !== undefined)
-        return (0,units/* problem */.CC)({ line: issue.at.line ?? 1, why: issue.message });
+        return (0,units/* problem */.CC)({ line: issue.position.line ?? 1, why: issue.message });
     if (tree === null)
         return (0,units.ok)({ content: null, findLine: () => 1 });
     return (0,units.ok)({ content: (0,text_tree/* toPlainData */.C6)(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
@@ -189,7 +220,7 @@ const parseWorkflowDocument = (file, text) => {
  * Manifests are parsed as kubectl parses them, because Flagger and Argo Rollouts act on the values that kubectl sent.
  */
 const parseManifestDocument = (source) => {
-    const document = (0,manifests_read/* readSingleManifestDocument */.Hh)({ ...source, line: 1 });
+    const document = (0,read/* readSingleManifestDocument */.Hh)({ ...source, line: 1 });
     if (!document.ok)
         return (0,units/* problem */.CC)({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
     return (0,units.ok)({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
@@ -243,10 +274,11 @@ const findReferencedSource = (sources, referrer, kind, name, namespace = referre
         .sort((a, b) => scoreNamespaceMatch(b) - scoreNamespaceMatch(a) ||
         countSharedPathSegments(referrer, b) - countSharedPathSegments(referrer, a))[0] ?? null);
 };
-const isSourceOwnedBy = (source, owner) => listFieldItems(getSubfield(getRootField(source), 'metadata', 'ownerReferences')).some((reference) => readFieldText(reference, 'uid') !== '' &&
-    readFieldText(reference, 'uid') === readFieldText(getRootField(owner), 'metadata', 'uid'));
+const isSourceOwnedBy = (source, owner) => getRootField(source)
+    .items('metadata', 'ownerReferences')
+    .some((reference) => reference.text('uid') !== '' && reference.text('uid') === getRootField(owner).text('metadata', 'uid'));
 
-;// CONCATENATED MODULE: ./lib/migrate/cutover/script.js
+;// CONCATENATED MODULE: ./lib/config/migrate/cutover/script.js
 
 
 
@@ -273,7 +305,7 @@ const formatPatchWithShellVariables = (object, json) => formatKubectlCommand('pa
  */
 const buildAssertObjectUnchangedCommand = (source, ...paths) => {
     const allPaths = ['metadata.uid', ...paths];
-    return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => readFieldText(getRootField(source), ...path.split('.'))).join(' '))}`;
+    return `test "${formatKubectlGetSubstitution(source, ...allPaths)}" = ${quoteForPosixShell(allPaths.map((path) => getRootField(source).text(...path.split('.'))).join(' '))}`;
 };
 const GUARD_STEP_DESCRIPTION = 'Stop if this is a different cluster, or if anything changed since the script was generated.';
 /** The script waits 30s for proxies to update, which is the default of the `drain` input. */
@@ -284,9 +316,9 @@ const buildScaleAndWaitCommands = (deployment) => [
 ];
 /** Finds the workload's HPAs and KEDA ScaledObjects. An HPA that KEDA created for a ScaledObject is excluded. */
 const findWorkloadAutoscalers = (workload, sources) => sources.filter((source) => isSourceOfKind(source, objects/* HORIZONTAL_POD_AUTOSCALER */.xG, objects/* SCALED_OBJECT */.zQ) &&
-    readFieldText(getSpecField(source), 'scaleTargetRef', 'name') === workload.name &&
-    workload.type.startsWith(`${readFieldText(getSpecField(source), 'scaleTargetRef', 'kind') || 'Deployment'}.`) &&
-    readFieldText(getRootField(source), 'metadata', 'ownerReferences', 0, 'kind') !== objects/* SCALED_OBJECT */.zQ.kind);
+    getSpecField(source).text('scaleTargetRef', 'name') === workload.name &&
+    workload.type.startsWith(`${getSpecField(source).text('scaleTargetRef', 'kind') || 'Deployment'}.`) &&
+    getRootField(source).text('metadata', 'ownerReferences', 0, 'kind') !== objects/* SCALED_OBJECT */.zQ.kind);
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 /**
  * Builds the command that pins an autoscaler to `$replicas` while traffic moves to the Deployment. The new pods are
@@ -301,7 +333,7 @@ const buildPinAutoscalerCommand = (autoscaler) => {
 const buildRestoreAutoscalerCommands = (autoscaler, rangeSource = autoscaler) => {
     const isKeda = isSourceOfKind(autoscaler, objects/* SCALED_OBJECT */.zQ);
     const keys = isKeda ? ['minReplicaCount', 'maxReplicaCount'] : ['minReplicas', 'maxReplicas'];
-    const spec = Object.fromEntries(keys.map((key) => [key, readFieldNumber(getSpecField(rangeSource), key)]));
+    const spec = Object.fromEntries(keys.map((key) => [key, getSpecField(rangeSource).number(key)]));
     const commands = [formatKubectlPatch(autoscaler, { spec })];
     if (isKeda)
         commands.push(formatKubectlCommand('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`));
@@ -316,9 +348,9 @@ const buildSuspendSyncNotes = (sources) => {
     // reverse, so that the first overwrites the others.
     const titlesByOwner = new Map();
     for (const source of sources.toReversed()) {
-        const owner = (0,objects_owner/* findManagingTool */._0)(source.content, []);
+        const owner = (0,kube_owner/* findManagingTool */._0)(source.content, []);
         if (owner !== null)
-            titlesByOwner.set((0,objects_owner/* describeManagingTool */.y1)(owner), formatSourceKindAndName(source));
+            titlesByOwner.set((0,kube_owner/* describeManagingTool */.y1)(owner), formatSourceKindAndName(source));
     }
     return [...titlesByOwner].map(([owner, title]) => `\`${title}\` is managed by ${owner}. Suspend syncing until your manifests match the cluster after the cutover.`);
 };
@@ -329,8 +361,7 @@ const renderCutoverScript = ({ steps }) => [
         .map(({ description, commands }, index) => [`# ${index + 1}. ${description}`, ...commands].join('\n')),
 ].join('\n\n');
 
-;// CONCATENATED MODULE: ./lib/migrate/print/report.js
-
+;// CONCATENATED MODULE: ./lib/config/migrate/print/report.js
 
 
 
@@ -349,11 +380,11 @@ const WITHOUT_CONTROLLER_NOTES = [
     'A bad version is rolled back immediately, not at the next interval.',
     'If the runner dies, the canary keeps its traffic until the watchdog, a sweep or the next run recovers it.',
 ];
-const toMarkdownProse = (message) => (0,inline/* inlineTextToMarkdown */.tL)((0,inline/* messageToInlineText */.nE)(message));
+const toMarkdownProse = (message) => (0,inline/* toMarkdown */.l6)((0,inline/* inlineMessage */.NR)(message));
 const formatBulletList = (lines) => lines.map((line) => `- ${toMarkdownProse(line)}`).join('\n');
 const formatMarkdownTable = (rows) => (0,markdown_table/* markdownTable */.Q)(rows, { alignDelimiters: false });
 const needsControllerCutover = ({ tool, files }) => files.length > 0 && ['Flagger', 'Argo Rollouts'].includes(tool);
-const formatConversionRowSourceLocation = ({ field }) => `${(0,report_escape/* toMarkdownInlineCode */.li)(formatFieldLocation(field))} ${(0,report_escape/* toMarkdownInlineCode */.li)(formatSourceFieldPath(field).replace(/^spec\./, ''))}`;
+const formatConversionRowSourceLocation = ({ field }) => `${(0,report_escape/* toMarkdownInlineCode */.li)(field.formatLocation())} ${(0,report_escape/* toMarkdownInlineCode */.li)(field.formatPath().replace(/^spec\./, ''))}`;
 /**
  * Groups the migration report's rows of one status by their note, in file order. Fields with the same note share one
  * table row.
@@ -362,7 +393,7 @@ const groupConversionRowsByNote = (rows, status) => {
     const locationsWithNotes = new Set(status === 'carried' ? rows.filter((row) => row.status !== status).map(formatConversionRowSourceLocation) : []);
     const sortedRows = rows
         .filter((row) => row.status === status && !locationsWithNotes.has(formatConversionRowSourceLocation(row)))
-        .sort((a, b) => formatFieldLocation(a.field).localeCompare(formatFieldLocation(b.field), 'en', { numeric: true }));
+        .sort((a, b) => a.field.formatLocation().localeCompare(b.field.formatLocation(), 'en', { numeric: true }));
     return [...Map.groupBy(sortedRows, (row) => row.text)].map(([note, noteRows]) => [
         note,
         [...new Set(noteRows.map(formatConversionRowSourceLocation))],
@@ -420,9 +451,7 @@ const renderCutoverSection = (migration) => {
 };
 const renderConvertedRelease = (migration, isForLog) => {
     const { name, tool, field, files, warnings } = migration;
-    const blocks = [
-        `### ${(0,report_escape/* toMarkdownInlineCode */.li)(name)} from ${tool}, ${(0,report_escape/* toMarkdownInlineCode */.li)(formatFieldLocation(field))}`,
-    ];
+    const blocks = [`### ${(0,report_escape/* toMarkdownInlineCode */.li)(name)} from ${tool}, ${(0,report_escape/* toMarkdownInlineCode */.li)(field.formatLocation())}`];
     if (files.length === 0)
         blocks.push('⛔ This release cannot be converted as it is.');
     for (const file of files)
@@ -463,7 +492,7 @@ const renderMigrationSummary = (result) => {
     const blocks = [];
     let remainingSize = report_document/* SUMMARY_SIZE_LIMIT */.Z6.maximum;
     for (const block of renderMigrationReportBlocks(result, false)) {
-        remainingSize -= report_document/* SUMMARY_SIZE_LIMIT */.Z6.size(block);
+        remainingSize -= report_document/* SUMMARY_SIZE_LIMIT */.Z6.measure(block);
         if (remainingSize < 0) {
             blocks.push('⚠️ The rest exceeds the job summary limit and is in the log. Set `deployment` to convert one release.');
             break;
@@ -475,34 +504,53 @@ const renderMigrationSummary = (result) => {
 /** Renders the migration report as Markdown without tables, whose rows would be too wide for a console. */
 const renderMigrationLog = (result) => renderMigrationReportBlocks(result, true).slice(1).join('\n\n');
 
-;// CONCATENATED MODULE: ./lib/migrate/row.js
+// EXTERNAL MODULE: ./lib/report/comment.js + 9 modules
+var comment = __webpack_require__(69474);
+// EXTERNAL MODULE: ./lib/report/plain-text.js
+var plain_text = __webpack_require__(11984);
+// EXTERNAL MODULE: ./lib/report/result.js
+var result = __webpack_require__(7393);
+// EXTERNAL MODULE: external "node:path"
+var external_node_path_ = __webpack_require__(76760);
+// EXTERNAL MODULE: ./lib/adapters/routers/index.js + 100 modules
+var routers = __webpack_require__(28180);
+// EXTERNAL MODULE: ./lib/base/findings/position.js
+var position = __webpack_require__(36897);
+// EXTERNAL MODULE: ./lib/base/model/rejection.js
+var rejection = __webpack_require__(40696);
+// EXTERNAL MODULE: ./lib/base/kube/refs.js
+var refs = __webpack_require__(36025);
+;// CONCATENATED MODULE: ./lib/config/migrate/row.js
 
 
-
-const createConversionRowBuilder = (status) => (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
-const buildManualStepRow = createConversionRowBuilder('by-hand');
-const buildUnsupportedFieldRow = createConversionRowBuilder('lost');
-const buildChangedBehaviourRow = createConversionRowBuilder('changed');
-const buildConvertedFieldRow = createConversionRowBuilder('carried');
-const mapFieldToConfig = (field, config) => buildConvertedFieldRow(field, (0,words/* formatBacktickList */.GG)(Object.keys(config)), config);
-const markConversionRowAsRemark = (row) => ({ ...row, isRemark: true });
+const createRowBuilder = (status) => (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
+/** Builds rows. The first four functions stand for the four values of `ConversionStatus`. */
+const Row = {
+    manual: createRowBuilder('by-hand'),
+    unsupported: createRowBuilder('lost'),
+    changed: createRowBuilder('changed'),
+    converted: createRowBuilder('carried'),
+    /** Builds the row of a field that became these settings, with their names as its note. */
+    config: (field, config) => Row.converted(field, (0,words/* formatBacktickList */.GG)(Object.keys(config)), config),
+    remark: (row) => ({ ...row, isRemark: true }),
+};
 /**
  * Converts a duration field to the setting `key`. For an invalid duration it returns no row, so that the migration
  * report lists the field as unrecognised.
  */
 const mapDurationToConfig = (field, key) => {
-    const duration = readFieldDuration(field);
-    return duration === null ? [] : [mapFieldToConfig(field, { [key]: (0,durations/* formatDurationInput */.Y_)(duration) })];
+    const duration = field.duration();
+    return duration === null ? [] : [Row.config(field, { [key]: (0,durations/* formatDurationInput */.Y_)(duration) })];
 };
 const applyFieldMappings = (field, mappings) => mappings.flatMap(([names, buildRow, text]) => names
     .split(' ')
-    .map((name) => getSubfield(field, ...name.split('.')))
-    .filter(isFieldSet)
+    .map((name) => field.get(...name.split('.')))
+    .filter((subfield) => subfield.isSet())
     .map((subfield) => buildRow(subfield, text)));
 /** Wraps the text in `${{ }}`, as a GitHub Actions expression. */
 const toActionsExpression = (text) => `\${{ ${text} }}`;
 const hasPathPrefix = (path, prefix) => prefix.every((key, index) => path[index] === key);
-const isFieldEmpty = (field) => field.value === '' || (typeof field.value === 'object' && listChildFields(field).length === 0);
+const isFieldEmpty = (field) => field.value === '' || (typeof field.value === 'object' && field.children().length === 0);
 /**
  * Adds a row to the migration report for each nested field that has none. This way, fields from newer versions of
  * Flagger or Argo Rollouts are never dropped silently.
@@ -512,17 +560,17 @@ const buildUnrecognisedFieldRows = (field, rows) => {
     if (coveringRows.some((row) => hasPathPrefix(field.path, row.field.path)))
         return [];
     if (isFieldEmpty(field))
-        return [buildConvertedFieldRow(field, 'Empty.')];
+        return [Row.converted(field, 'Empty.')];
     const nestedRows = rows.filter((row) => row.field.source === field.source && hasPathPrefix(row.field.path, field.path));
-    const children = listChildFields(field);
+    const children = field.children();
     if (children.length > 0 && (nestedRows.length > 0 || children.every(isFieldEmpty)))
         return children.flatMap((child) => buildUnrecognisedFieldRows(child, nestedRows));
     return [
-        buildManualStepRow(field, 'Not converted, because this field or its value is not recognised here. Check its spelling and indentation.'),
+        Row.manual(field, 'Not converted, because this field or its value is not recognised here. Check its spelling and indentation.'),
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/alerts.js
+;// CONCATENATED MODULE: ./lib/config/migrate/alerts.js
 
 
 const TEAMS_TARGET = ['teams-webhook', 'the URL of a Microsoft Teams workflow'];
@@ -542,17 +590,17 @@ const TARGETS_BY_PROVIDER = {
 const convertAlertProvider = (field, type) => {
     const [input, secretDescription] = getOwnProperty(TARGETS_BY_PROVIDER, type) ?? [];
     if (input === undefined)
-        return buildManualStepRow(field, 'Send this notification from a step after the release, using the outputs `status` and `reason`.');
+        return Row.manual(field, 'Send this notification from a step after the release, using the outputs `status` and `reason`.');
     const secret = input.toUpperCase().replace('-', '_');
     return {
-        ...buildManualStepRow(field, `Create the secret \`${secret}\` with ${secretDescription}. A release has one such destination, which is also notified of successful rollouts.`),
+        ...Row.manual(field, `Create the secret \`${secret}\` with ${secretDescription}. A release has one such destination, which is also notified of successful rollouts.`),
         inputs: { [input]: toActionsExpression(`secrets.${secret}`) },
     };
 };
 
-// EXTERNAL MODULE: ./lib/kube/objects/image-name.js
-var image_name = __webpack_require__(2279);
-;// CONCATENATED MODULE: ./lib/migrate/release.js
+// EXTERNAL MODULE: ./lib/base/kube/image-name.js
+var image_name = __webpack_require__(66420);
+;// CONCATENATED MODULE: ./lib/config/migrate/release.js
 
 
 
@@ -560,64 +608,62 @@ var image_name = __webpack_require__(2279);
 
 /** Returns a report row for an unsupported workload kind, or null if the reference is to a Deployment. */
 const checkWorkloadKindSupported = (reference) => {
-    const kind = readFieldText(reference, 'kind');
+    const kind = reference.text('kind');
     if (kind === '' || kind === 'Deployment')
         return null;
-    return buildUnsupportedFieldRow(reference, `Only Deployments and Knative Services are supported, not \`${kind}\`.`);
+    return Row.unsupported(reference, `Only Deployments and Knative Services are supported, not \`${kind}\`.`);
 };
-const buildIncompleteObjectRow = (field, missingField) => buildManualStepRow(field, `The object has no ${missingField}. If it is a patch, pass the output of \`kustomize build\` in \`from\`.`);
+const buildIncompleteObjectRow = (field, missingField) => Row.manual(field, `The object has no ${missingField}. If it is a patch, pass the output of \`kustomize build\` in \`from\`.`);
 const IMAGE_REPOSITORY_PATTERN = /^[a-z0-9][\w.:/-]*$/;
 /** Builds the `image` input from the pod template's image repository, tagged with the commit SHA. */
 const buildImageInputRow = (field, template, name) => {
-    const containers = template === null ? [] : listFieldItems(getSubfield(template, 'spec', 'containers'));
-    const mainContainer = containers.find((candidate) => readFieldText(candidate, 'name') === name) ?? containers[0];
-    const sourceRepository = mainContainer === undefined ? '' : (0,image_name/* stripImageTagAndDigest */.VL)(readFieldText(mainContainer, 'image'));
-    const containerName = mainContainer !== undefined && containers.length > 1 ? readFieldText(mainContainer, 'name') : '';
+    const containers = template === null ? [] : template.items('spec', 'containers');
+    const mainContainer = containers.find((candidate) => candidate.text('name') === name) ?? containers[0];
+    const sourceRepository = mainContainer === undefined ? '' : (0,image_name/* stripImageTagAndDigest */.VL)(mainContainer.text('image'));
+    const containerName = mainContainer !== undefined && containers.length > 1 ? mainContainer.text('name') : '';
     const isKnown = IMAGE_REPOSITORY_PATTERN.test(sourceRepository);
     const repository = isKnown ? sourceRepository : `ghcr.io/${toActionsExpression('github.repository')}`;
     const image = `${IMAGE_REPOSITORY_PATTERN.test(containerName) ? `${containerName}=` : ''}${repository}:${toActionsExpression('github.sha')}`;
     const row = isKnown
-        ? buildConvertedFieldRow(field, '`image`, tagged with the commit SHA.')
-        : buildManualStepRow(field, 'The sources do not name the image. Correct `image` in the workflow.');
-    return { ...markConversionRowAsRemark(row), inputs: { image } };
+        ? Row.converted(field, '`image`, tagged with the commit SHA.')
+        : Row.manual(field, 'The sources do not name the image. Correct `image` in the workflow.');
+    return { ...Row.remark(row), inputs: { image } };
 };
 /**
  * Converts a reference to a Deployment, such as `targetRef` or `workloadRef`, to the `deployment` and `image` inputs.
  */
 const convertDeploymentReference = (reference, { sources }, prefix = '') => {
-    const name = readFieldText(reference, 'name');
+    const name = reference.text('name');
     const deployment = findReferencedSource(sources, reference.source, objects/* DEPLOYMENT */.uH, name);
     return [
-        mapFieldToConfig(getSubfield(reference, 'name'), { deployment: `${prefix}${name}` }),
-        ...applyFieldMappings(reference, [['apiVersion kind', buildConvertedFieldRow, '`deployment`']]),
-        buildImageInputRow(getSubfield(reference, 'name'), deployment === null ? null : getSubfield(getSpecField(deployment), 'template'), name),
+        Row.config(reference.get('name'), { deployment: `${prefix}${name}` }),
+        ...applyFieldMappings(reference, [['apiVersion kind', Row.converted, '`deployment`']]),
+        buildImageInputRow(reference.get('name'), deployment === null ? null : getSpecField(deployment).get('template'), name),
     ];
 };
 const convertSourceNamespace = (source) => {
-    const field = getSubfield(getRootField(source), 'metadata', 'namespace');
+    const field = getRootField(source).get('metadata', 'namespace');
     const { namespace } = source;
     // A namespace that contains `{` is not copied into the generated workflow, because GitHub Actions could evaluate it
     // as an expression.
     if (namespace === null || namespace.includes('{'))
-        return buildManualStepRow(field, 'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.');
-    return { ...buildConvertedFieldRow(field, '`namespace`'), inputs: { namespace } };
+        return Row.manual(field, 'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.');
+    return { ...Row.converted(field, '`namespace`'), inputs: { namespace } };
 };
 /** Converts `progressDeadlineSeconds` to `ready-timeout`. Flagger and Argo Rollouts both default to 10 minutes. */
 const convertProgressDeadline = (spec) => {
-    const deadline = getSubfield(spec, 'progressDeadlineSeconds');
-    if (!isFieldSet(deadline))
-        return [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })];
+    const deadline = spec.get('progressDeadlineSeconds');
+    if (!deadline.isSet())
+        return [Row.config(deadline, { 'ready-timeout': '10m' })];
     return mapDurationToConfig(deadline, 'ready-timeout');
 };
-const buildMissingReferenceRow = (field, kind, name) => buildManualStepRow(field, `Not converted, because the ${kind} \`${name}\` was not found. ${field.source.file === null ? 'Check that it exists and that RBAC allows listing it.' : 'Add its file to `from`, or use `from: cluster`.'}`);
+const buildMissingReferenceRow = (field, kind, name) => Row.manual(field, `Not converted, because the ${kind} \`${name}\` was not found. ${field.source.file === null ? 'Check that it exists and that RBAC allows listing it.' : 'Add its file to `from`, or use `from: cluster`.'}`);
 /** Lists the label values in the pod selectors of the source object and of the named Deployment. */
 const listSelectorLabelValues = (source, deployment, { sources }) => [source, findReferencedSource(sources, source, objects/* DEPLOYMENT */.uH, deployment) ?? source]
-    .flatMap((workload) => listChildFields(getSubfield(getSpecField(workload), 'selector', 'matchLabels')))
-    .map((label) => readFieldText(label));
+    .flatMap((workload) => getSpecField(workload).children('selector', 'matchLabels'))
+    .map((label) => label.text());
 
-;// CONCATENATED MODULE: ./lib/migrate/metrics/connection.js
-// Converts the settings for reaching a metrics provider: its address, headers and TLS verification.
-
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/connection.js
 
 const IN_CLUSTER_URL_PATTERN = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /**
@@ -636,37 +682,37 @@ const toRunnerReachableUrl = (address) => {
     const service = scheme === 'https' ? `https:${name}:${port ?? 443}` : `${name}:${port ?? 80}`;
     return `service://${namespace}/${service}${path.replace(/\/$/, '')}`;
 };
-const convertPrometheusAddress = (field, address = readFieldText(field)) => {
+const convertAddress = (field, address = field.text()) => {
     const prometheus = toRunnerReachableUrl(address);
     if (prometheus !== null)
-        return mapFieldToConfig(field, { prometheus });
+        return Row.config(field, { prometheus });
     const why = /[@?]/.test(address)
         ? 'The URL may contain credentials'
         : 'The sources do not show how a runner can reach Prometheus';
     const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
-    return { ...buildManualStepRow(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
+    return { ...Row.manual(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
 };
-const buildPrometheusHeadersRow = (field) => ({
-    ...buildManualStepRow(field, 'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.'),
+const buildHeadersRow = (field) => ({
+    ...Row.manual(field, 'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.'),
     inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
 });
 /**
  * Builds the migration report row for a setting that disables TLS verification for Prometheus. This action always
  * verifies certificates.
  */
-const convertSkipTlsVerification = (field) => {
-    if (!isFieldSet(field))
+const convertSkipTls = (field) => {
+    if (!field.isSet())
         return [];
-    if (!isFieldTrue(field))
-        return [buildConvertedFieldRow(field, 'Disabled.')];
-    return [buildManualStepRow(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
+    if (!field.isTrue())
+        return [Row.converted(field, 'Disabled.')];
+    return [Row.manual(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
 };
 
+// EXTERNAL MODULE: ./lib/base/promql/tree.js + 4 modules
+var tree = __webpack_require__(44472);
 // EXTERNAL MODULE: ./lib/config/metrics/syntax.js
 var syntax = __webpack_require__(24673);
-// EXTERNAL MODULE: ./lib/promql/tree.js + 4 modules
-var tree = __webpack_require__(46099);
-;// CONCATENATED MODULE: ./lib/migrate/metrics/version-selectors.js
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/version-selectors.js
 
 
 
@@ -857,7 +903,7 @@ const mergeCanaryAndStableQueries = (canary, stable, names) => {
     return isSameQuery ? canaryQuery.value : null;
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/metrics/query-shape.js
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/query-shape.js
 // Infers from a PromQL query's syntax tree whether it returns a single series, returns a total, or depends on its
 // range.
 
@@ -937,7 +983,9 @@ const isRangeSensitiveQuery = (query) => (0,tree/* listSyntaxNodes */.hF)((0,tre
 
 // EXTERNAL MODULE: ./node_modules/yaml/dist/index.js
 var dist = __webpack_require__(38815);
-;// CONCATENATED MODULE: ./lib/migrate/print/check.js
+// EXTERNAL MODULE: ./lib/config/read.js + 53 modules
+var config_read = __webpack_require__(92111);
+;// CONCATENATED MODULE: ./lib/config/migrate/print/check.js
 
 
 
@@ -969,7 +1017,7 @@ const validateGeneratedConfig = (config, stepInputs, catalogue) => {
     const { manifest: _, image = '$', ...otherInputs } = stepInputs;
     const inputs = Object.entries({ ...otherInputs, image: image.includes('$') ? 'example.com/app:1' : image }).map(([name, text]) => [name, text.replace(/\$\{\{.*?\}\}/g, getSampleExpressionValue)]);
     const file = { path: GENERATED_CONFIG_PATH, text: formatConfigAsYaml(config) };
-    const configResult = (0,read/* parseConfigToSpec */.O)({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
+    const configResult = (0,config_read/* parseConfigToSpec */.O)({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
     return {
         issues: configResult.kind === 'invalid' ? configResult.issues : [],
         warnings: configResult.warnings.map(position/* formatFindingWithPosition */.sT),
@@ -978,7 +1026,7 @@ const validateGeneratedConfig = (config, stepInputs, catalogue) => {
 
 // EXTERNAL MODULE: ./lib/config/inputs/inputs.js + 1 modules
 var inputs = __webpack_require__(9680);
-;// CONCATENATED MODULE: ./lib/migrate/print/merge-rows.js
+;// CONCATENATED MODULE: ./lib/config/migrate/print/merge-rows.js
 // Merges the settings from all rows of the migration report into one configuration, and drops those that fail
 // validation.
 
@@ -987,11 +1035,7 @@ var inputs = __webpack_require__(9680);
 
 
 const getConversionRowSettings = (row) => ({ ...row.config, ...row.inputs });
-const toManualStepRow = (row, text) => ({
-    ...row,
-    ...buildManualStepRow(row.field, text),
-    inputs: {},
-});
+const toManualStepRow = (row, text) => ({ ...row, ...Row.manual(row.field, text), inputs: {} });
 /**
  * Keeps the first value of each setting, and reports later fields with a different value as manual steps. Flagger and
  * Argo Rollouts allow some values per metric or step, where this action has one per release.
@@ -1060,7 +1104,7 @@ const mergeConversionRowsIntoConfig = (rows) => {
         return { config: fullConfig, inputs };
     return { config: rest, inputs: mergeSettings([inputs, { prometheus }]) };
 };
-const getFindingSettingName = ({ at: { file, path } }) => file === GENERATED_CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
+const getFindingSettingName = ({ position: { file, path } }) => file === GENERATED_CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 /**
  * If one of these settings is invalid, `migrate` generates no files for the release. Without the setting, the workflow
  * would release something else, or release it less safely.
@@ -1094,7 +1138,7 @@ const mergeAndValidateConvertedSettings = (sourceRows, catalogue) => {
     return mergeAndValidateConvertedSettings(remainingRows, catalogue);
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/metrics/threshold-metric.js
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/threshold-metric.js
 // Holds the types and helpers that the conversions for all metrics providers share.
 
 
@@ -1112,7 +1156,7 @@ const validateConvertedMetric = (rows, { migrationContext, names }) => {
     return issue === undefined ? (0,units.ok)(rows) : (0,units/* problem */.CC)(issue.message);
 };
 const NARROWED_TO_CANARY_NOTE = "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
-const buildSkippedMetricRow = (field, name, why) => buildManualStepRow(field, `The metric \`${name}\` is not converted, because ${why}.`);
+const buildSkippedMetricRow = (field, name, why) => Row.manual(field, `The metric \`${name}\` is not converted, because ${why}.`);
 /**
  * Adds `preset: auto` if no metric or check could be converted, so that a release does not lose its analysis. `address`
  * is the Prometheus URL to use if none is configured yet.
@@ -1123,13 +1167,13 @@ const withFallbackMetricsPreset = (field, rows, address = '') => {
         return rows;
     const text = 'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
     const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
-    const fallbackRows = [buildManualStepRow(field, text, { metrics: [{ preset: 'auto' }] })];
+    const fallbackRows = [Row.manual(field, text, { metrics: [{ preset: 'auto' }] })];
     if (!hasAddress)
-        fallbackRows.push(convertPrometheusAddress(field, address));
-    return [...rows, ...fallbackRows.map(markConversionRowAsRemark)];
+        fallbackRows.push(convertAddress(field, address));
+    return [...rows, ...fallbackRows.map(Row.remark)];
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/metrics/error-ratio.js
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/error-ratio.js
 // Recognises a PromQL query that is an error or success ratio of one counter.
 
 
@@ -1146,7 +1190,7 @@ const parseCounterRate = (node, query) => {
     if (!isPlainSelector || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(wrapperText))
         return null;
     const matchers = listLabelMatcherNodes(selector).map((matcherNode) => parseLabelMatcherNode(matcherNode, query));
-    return { offset: 0, scale: 1, part: { metric, matchers, wrapperText } };
+    return { offset: 0, scale: 1, numerator: { metric, matchers, wrapperText } };
 };
 const multiplyRatioExpressionByConstant = (term, factor) => ({
     ...term,
@@ -1154,15 +1198,17 @@ const multiplyRatioExpressionByConstant = (term, factor) => ({
     scale: term.scale * factor,
 });
 const applyOperatorToRatioExpressions = (left, operator, right) => {
-    if (left.part !== undefined && right.part !== undefined) {
-        const isRatio = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
-        return isRatio ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
+    if (left.numerator !== undefined && right.numerator !== undefined) {
+        const isRatio = operator === '/' && [left, right].every(({ offset, denominator }) => offset === 0 && denominator === undefined);
+        return isRatio
+            ? { offset: 0, scale: left.scale / right.scale, numerator: left.numerator, denominator: right.numerator }
+            : null;
     }
     if (operator === '*')
-        return left.part === undefined
+        return left.numerator === undefined
             ? multiplyRatioExpressionByConstant(right, left.offset)
             : multiplyRatioExpressionByConstant(left, right.offset);
-    if (operator === '-' && left.part === undefined)
+    if (operator === '-' && left.numerator === undefined)
         return { ...multiplyRatioExpressionByConstant(right, -1), offset: left.offset - right.offset };
     return null;
 };
@@ -1208,14 +1254,14 @@ const isRequestCounter = ({ metric, matchers }) => {
  */
 const convertRatioToErrorCounters = (query, { min, max }) => {
     const term = parsePromqlRatioExpression(parseRootExpression(query), query);
-    if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all))
+    if (term?.numerator === undefined || term.denominator === undefined || !isRequestCounter(term.denominator))
         return null;
-    const { part, all, offset, scale } = term;
+    const { numerator, denominator, offset, scale } = term;
     const hasMatcher = ({ matchers }, matcher) => matchers.map(formatSourceLabelMatcher).includes(formatSourceLabelMatcher(matcher));
-    const [distinguishingMatcher, ...otherMatchers] = part.matchers.filter((matcher) => !hasMatcher(all, matcher));
-    const isSubset = part.metric === all.metric &&
-        part.wrapperText === all.wrapperText &&
-        all.matchers.every((matcher) => hasMatcher(part, matcher));
+    const [distinguishingMatcher, ...otherMatchers] = numerator.matchers.filter((matcher) => !hasMatcher(denominator, matcher));
+    const isSubset = numerator.metric === denominator.metric &&
+        numerator.wrapperText === denominator.wrapperText &&
+        denominator.matchers.every((matcher) => hasMatcher(numerator, matcher));
     if (!isSubset ||
         distinguishingMatcher === undefined ||
         distinguishingMatcher.label === 'le' ||
@@ -1225,19 +1271,22 @@ const convertRatioToErrorCounters = (query, { min, max }) => {
     const minRatio = Math.min(...ratioBounds);
     const maxRatio = Math.max(...ratioBounds);
     const buildCounterConfig = (failures, ceiling) => ({
-        requests: formatSeriesSelector(all.metric, all.matchers),
-        failures: formatSeriesSelector(all.metric, failures),
+        requests: formatSeriesSelector(denominator.metric, denominator.matchers),
+        failures: formatSeriesSelector(denominator.metric, failures),
         ceiling: formatPercentSetting(100 * ceiling),
     });
     // An upper limit on the ratio means that its numerator counts failures. A lower limit means that it counts successes.
     if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1)
-        return buildCounterConfig(part.matchers, maxRatio);
+        return buildCounterConfig(numerator.matchers, maxRatio);
     if (!(maxRatio >= 1 && minRatio > 0 && minRatio < 1) || otherMatchers.length > 0)
         return null;
-    return buildCounterConfig([...all.matchers, { ...distinguishingMatcher, operator: NEGATED_OPERATORS[distinguishingMatcher.operator] ?? '' }], 1 - minRatio);
+    return buildCounterConfig([
+        ...denominator.matchers,
+        { ...distinguishingMatcher, operator: NEGATED_OPERATORS[distinguishingMatcher.operator] ?? '' },
+    ], 1 - minRatio);
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/metrics/prometheus.js
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/prometheus.js
 
 
 
@@ -1278,9 +1327,9 @@ const convertToQueryMetric = (sourceQuery, metric) => {
         ...buildDryRunConfig(metric),
     }));
     if (isSingleSeries || series !== undefined)
-        return buildConvertedFieldRow(field, '`query`', { metrics });
+        return Row.converted(field, '`query`', { metrics });
     const severalSeriesNote = 'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
-    return buildChangedBehaviourRow(field, severalSeriesNote, { metrics });
+    return Row.changed(field, severalSeriesNote, { metrics });
 };
 const stripParentheses = (node) => node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 /**
@@ -1317,7 +1366,7 @@ const convertCanaryToStableRatio = (metric, { names }) => {
             ...buildDryRunConfig(metric),
         },
     ];
-    return buildChangedBehaviourRow(field, `The ratio of canary to stable is now ${(0,words/* formatBacktickList */.GG)(Object.keys(keys))}, on one query for both versions.`, { metrics });
+    return Row.changed(field, `The ratio of canary to stable is now ${(0,words/* formatBacktickList */.GG)(Object.keys(keys))}, on one query for both versions.`, { metrics });
 };
 const convertPrometheusMetric = (metric, conversionContext) => {
     const { name, field, limits, series, appliesAfterFirstWeight } = metric;
@@ -1342,18 +1391,18 @@ const convertPrometheusMetric = (metric, conversionContext) => {
     else {
         const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
         const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
-        rows.push(buildChangedBehaviourRow(field, text, { metrics }));
+        rows.push(Row.changed(field, text, { metrics }));
     }
     if (replacedLabels.length > 0) {
         const text = `The query now selects each version by pod or workload instead of ${(0,words/* formatBacktickList */.GG)(replacedLabels)}. The plan checks that your series have that label.`;
-        rows.push(buildChangedBehaviourRow(field, text));
+        rows.push(Row.changed(field, text));
     }
     if (includedStable)
-        rows.push(buildChangedBehaviourRow(field, NARROWED_TO_CANARY_NOTE));
+        rows.push(Row.changed(field, NARROWED_TO_CANARY_NOTE));
     return validateConvertedMetric(rows, conversionContext);
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/metrics/variables.js
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/variables.js
 
 
 /**
@@ -1376,7 +1425,7 @@ const substituteTemplateVariables = (text, findValue) => {
 
 // EXTERNAL MODULE: ./lib/config/text/names.js
 var names = __webpack_require__(32288);
-;// CONCATENATED MODULE: ./lib/migrate/metrics/vendors.js
+;// CONCATENATED MODULE: ./lib/config/migrate/metrics/vendors.js
 
 
 
@@ -1482,17 +1531,17 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
     const { sharesLabelsWithStable, canaryService } = conversionContext.names;
     const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) => metric.query.includes(name));
     const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
-    const rows = [{ ...buildChangedBehaviourRow(metric.field, text, { metrics }), inputs }];
+    const rows = [{ ...Row.changed(metric.field, text, { metrics }), inputs }];
     if (includedStable)
-        rows.push(buildChangedBehaviourRow(metric.field, NARROWED_TO_CANARY_NOTE));
+        rows.push(Row.changed(metric.field, NARROWED_TO_CANARY_NOTE));
     if (secrets.length > 0) {
         const secretsNote = `Create the secrets ${(0,words/* formatBacktickList */.GG)(secrets)}.${vendor.note ?? ''}`;
-        rows.push(markConversionRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
+        rows.push(Row.remark(Row.manual(provider.field, secretsNote)));
     }
     return validateConvertedMetric(rows, conversionContext);
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/steps.js
+;// CONCATENATED MODULE: ./lib/config/migrate/steps.js
 // Builds the step configuration of a converted release.
 
 
@@ -1511,7 +1560,7 @@ const APPROVAL_BEFORE_JOB_NOTE = 'To require approval before the job starts, giv
  * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the original
  * tool accepts a weight below one pod's share of the traffic.
  */
-const buildReplicaSplitRow = (field) => buildChangedBehaviourRow(field, 'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.', { route: 'replicas', allow: ['rounding'] });
+const buildReplicaSplitRow = (field) => Row.changed(field, 'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.', { route: 'replicas', allow: ['rounding'] });
 const buildStepsConfig = (steps) => {
     const stepConfigs = steps.map(({ weight, intervalMs, approval }) => ({
         weight,
@@ -1529,9 +1578,7 @@ const buildTimeoutIncreaseRows = (field, totalMs) => {
     if (totalMs <= MAX_STEPS_DURATION_MS)
         return [];
     const note = `The steps take \`${(0,durations/* formatDurationInput */.Y_)(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
-    return [
-        markConversionRowAsRemark(buildManualStepRow(field, note, { timeout: (0,durations/* formatDurationInput */.Y_)(totalMs + HOUR_MS) })),
-    ];
+    return [Row.remark(Row.manual(field, note, { timeout: (0,durations/* formatDurationInput */.Y_)(totalMs + HOUR_MS) }))];
 };
 /**
  * Converts the steps to the shortest equivalent configuration, and checks their total duration. `isGated` is true if
@@ -1540,7 +1587,7 @@ const buildTimeoutIncreaseRows = (field, totalMs) => {
 const convertStepsToConfigRows = (field, steps, isGated = false) => {
     if (steps.every(({ weight }) => weight === 0) && (isGated || steps.length > 0))
         return [
-            markConversionRowAsRemark(buildChangedBehaviourRow(field, `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`)),
+            Row.remark(Row.changed(field, `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`)),
             ...convertStepsToConfigRows(field, [
                 ...steps,
                 { weight: FALLBACK_WEIGHT_PERCENT, intervalMs: ONE_MINUTE_MS, approval: isGated },
@@ -1548,15 +1595,12 @@ const convertStepsToConfigRows = (field, steps, isGated = false) => {
         ];
     if (steps.length === 0)
         return [
-            markConversionRowAsRemark(buildChangedBehaviourRow(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
+            Row.remark(Row.changed(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
                 interval: '1m',
             })),
         ];
     const totalMs = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
-    return [
-        markConversionRowAsRemark(mapFieldToConfig(field, buildStepsConfig(steps))),
-        ...buildTimeoutIncreaseRows(field, totalMs),
-    ];
+    return [Row.remark(Row.config(field, buildStepsConfig(steps))), ...buildTimeoutIncreaseRows(field, totalMs)];
 };
 const SELECTOR_SWITCH_NOTE = "Converted to `route: selector`, which switches the Service's selector. Before the switch, only `checks`, `load` and pod health apply. `metrics` are analysed after it, while the old version is kept for an instant rollback.";
 /**
@@ -1574,7 +1618,7 @@ const buildSelectorSwitchRows = (field, beforeMs, afterMs, isGated) => {
         }
         : { strategy: 'blue-green', interval, 'keep-stable': keepStable };
     return [
-        markConversionRowAsRemark(buildChangedBehaviourRow(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
+        Row.remark(Row.changed(field, SELECTOR_SWITCH_NOTE, { route: 'selector', ...steps })),
         ...buildTimeoutIncreaseRows(field, beforeMs + afterMs),
     ];
 };
@@ -1587,7 +1631,7 @@ const findStepWeightProblem = (weight, earlierSteps, splitsByReplicas) => {
     return null;
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/flagger/provider.js
+;// CONCATENATED MODULE: ./lib/config/migrate/flagger/provider.js
 
 
 
@@ -1624,16 +1668,14 @@ const ROUTE_REFERENCE_FIELDS = {
 const listFlaggerControllerSettingValues = (source, flag, key) => {
     const spec = getSpecField(source);
     if (source.type.startsWith('HelmRelease.') && source.name === 'flagger')
-        return [readFieldText(spec, 'values', key)];
+        return [spec.text('values', key)];
     if (!isSourceOfKind(source, objects/* DEPLOYMENT */.uH))
         return [];
-    return listFieldItems(getSubfield(spec, 'template', 'spec', 'containers'))
-        .filter((container) => readFieldText(container, 'name') === 'flagger')
-        .flatMap((container) => [
-        ...listFieldItems(getSubfield(container, 'command')),
-        ...listFieldItems(getSubfield(container, 'args')),
-    ])
-        .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(readFieldText(word))?.[1] ?? '');
+    return spec
+        .items('template', 'spec', 'containers')
+        .filter((container) => container.text('name') === 'flagger')
+        .flatMap((container) => [...container.items('command'), ...container.items('args')])
+        .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(word.text())?.[1] ?? '');
 };
 /**
  * Reads a setting of the Flagger controller from its Deployment or HelmRelease. Returns an empty string if it is
@@ -1649,10 +1691,10 @@ const readFlaggerControllerSetting = (sources, flag, key) => {
     });
     return new Set(values).size === 1 ? (values[0] ?? '') : '';
 };
-const resolveFlaggerMetricsServer = (spec, sources) => readFieldText(spec, 'metricsServer') || readFlaggerControllerSetting(sources, 'metrics-server', 'metricsServer');
+const resolveFlaggerMetricsServer = (spec, sources) => spec.text('metricsServer') || readFlaggerControllerSetting(sources, 'metrics-server', 'metricsServer');
 /** Returns Flagger's mesh provider without its version suffix, or an empty string if it is unknown. */
 const detectFlaggerMeshProvider = (spec, sources) => {
-    const configuredProvider = readFieldText(spec, 'provider') || readFlaggerControllerSetting(sources, 'mesh-provider', 'meshProvider');
+    const configuredProvider = spec.text('provider') || readFlaggerControllerSetting(sources, 'mesh-provider', 'meshProvider');
     if (configuredProvider !== '')
         return configuredProvider.split(':')[0] ?? '';
     const ownedObjects = sources.filter((source) => isSourceOwnedBy(source, spec.source));
@@ -1660,17 +1702,17 @@ const detectFlaggerMeshProvider = (spec, sources) => {
     const inferredProvider = Object.keys(ROUTE_KINDS_BY_PROVIDER).find((provider) => kinds.includes((0,shape/* getOwnValue */.M6)(ROUTE_KINDS_BY_PROVIDER, provider)));
     if (inferredProvider !== undefined)
         return inferredProvider;
-    if (ownedObjects.some((source) => isFieldSet(getSubfield(getRootField(source), 'metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary'))))
+    if (ownedObjects.some((source) => getRootField(source).isSet('metadata', 'annotations', 'nginx.ingress.kubernetes.io/canary')))
         return 'nginx';
-    if (isFieldSet(getSubfield(spec, 'service', 'gatewayRefs')))
+    if (spec.isSet('service', 'gatewayRefs'))
         return 'gatewayapi';
-    return isFieldSet(getSubfield(spec, 'service', 'gateways')) ? 'istio' : '';
+    return spec.isSet('service', 'gateways') ? 'istio' : '';
 };
 /**
  * Returns the name of the apex Service, which clients call. Source: `GetServiceNames` in Flagger's
  * pkg/apis/flagger/v1beta1/canary.go.
  */
-const getApexServiceName = (spec) => readFieldText(spec, 'service', 'name') || readFieldText(spec, 'targetRef', 'name');
+const getApexServiceName = (spec) => spec.text('service', 'name') || spec.text('targetRef', 'name');
 /**
  * Returns the name of stable's Service once Flagger is removed. That is normally the Service that clients call
  * (Flagger's apex). With a TrafficSplit it is the `-primary` Service, because the split needs a backend other than its
@@ -1680,56 +1722,55 @@ const getServiceNameAfterCutover = (spec, provider) => getOwnProperty(ROUTE_KIND
     ? `${getApexServiceName(spec)}-primary`
     : getApexServiceName(spec);
 const convertProviderToRoute = (spec, provider) => {
-    const field = getSubfield(spec, 'provider');
+    const field = spec.get('provider');
     if (provider === 'kubernetes')
-        return buildConvertedFieldRow(field, '`route`');
+        return Row.converted(field, '`route`');
     if (provider === 'knative')
-        return buildConvertedFieldRow(field, 'A Knative Service is its own route.');
+        return Row.converted(field, 'A Knative Service is its own route.');
     if (provider === 'kuma')
-        return buildManualStepRow(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");
+        return Row.manual(field, "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.");
     const kind = getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider);
     const reference = getOwnProperty(ROUTE_REFERENCE_FIELDS, provider);
     if (kind === undefined)
-        return buildManualStepRow(field, "The sources do not name the router (Flagger's `-mesh-provider`). Without `route`, the action discovers it from the Service.");
-    return mapFieldToConfig(field, {
-        route: `${kind}/${reference === undefined ? getApexServiceName(spec) : readFieldText(spec, reference, 'name')}`,
+        return Row.manual(field, "The sources do not name the router (Flagger's `-mesh-provider`). Without `route`, the action discovers it from the Service.");
+    return Row.config(field, {
+        route: `${kind}/${reference === undefined ? getApexServiceName(spec) : spec.text(reference, 'name')}`,
     });
 };
 const convertFlaggerRouting = (spec, provider) => {
     const rows = [convertProviderToRoute(spec, provider)];
     if (getOwnProperty(ROUTE_REFERENCE_FIELDS, provider) === undefined) {
         const text = 'If this object splits traffic, set `route` to `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.';
-        rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildManualStepRow, text]]));
+        rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', Row.manual, text]]));
     }
     else {
-        rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildConvertedFieldRow, '`route`']]));
+        rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', Row.converted, '`route`']]));
     }
     if (provider !== 'knative') {
         const service = getServiceNameAfterCutover(spec, provider);
-        rows.push(mapFieldToConfig(getSubfield(spec, 'service', 'name'), { service }));
+        rows.push(Row.config(spec.get('service', 'name'), { service }));
     }
     return rows;
 };
 
-// EXTERNAL MODULE: ./lib/config/release/cohort.js
-var cohort = __webpack_require__(97943);
-// EXTERNAL MODULE: ./lib/model/cohort-text.js
-var cohort_text = __webpack_require__(65682);
-// EXTERNAL MODULE: ./lib/model/header-pattern.js + 1 modules
-var header_pattern = __webpack_require__(12622);
-// EXTERNAL MODULE: ./lib/util/regex/format.js
-var format = __webpack_require__(54753);
-// EXTERNAL MODULE: ./lib/util/regex/parse.js
-var parse = __webpack_require__(46911);
-;// CONCATENATED MODULE: ./lib/migrate/header-match.js
+// EXTERNAL MODULE: ./lib/base/model/header-pattern.js + 1 modules
+var header_pattern = __webpack_require__(8131);
+// EXTERNAL MODULE: ./lib/base/model/header-routing.js
+var header_routing = __webpack_require__(33581);
+// EXTERNAL MODULE: ./lib/base/util/regex/format.js
+var format = __webpack_require__(45467);
+// EXTERNAL MODULE: ./lib/base/util/regex/parse.js
+var parse = __webpack_require__(58681);
+// EXTERNAL MODULE: ./lib/config/release/header-routing.js
+var release_header_routing = __webpack_require__(59916);
+;// CONCATENATED MODULE: ./lib/config/migrate/header-match.js
 // Converts the header matchers of other tools to a value for `match` or `preview`.
 
 
 
 
 
-
-const SINGLE_COHORT_NOTE = 'Users can only be selected by one cookie value, or by the value, prefix or RE2 regex of one header. Have your CDN or login service set one for the whole group.';
+const SINGLE_MATCH_NOTE = 'Users can only be selected by one cookie value, or by the value, prefix or RE2 regex of one header. Have your CDN or login service set one for the whole group.';
 /**
  * Matches a regex that selects one cookie among others, in the form that Flagger's documentation uses:
  * `^(.*?;)?(type=insider)(;.*)?$`.
@@ -1740,10 +1781,10 @@ const SINGLE_COOKIE_PATTERN = /^\^?(?:\(\.\*\??; ?[*?]?\)\?|\.\*)?\(?([\w-]+)=([
  * route_to_alternative_balancer; APISIX's lua-resty-expr, lib/resty/expr/v1.lua).
  */
 const SEARCHING_ROUTERS = ['nginx', 'apisix'];
-const readHeaderMatcher = (matcher) => Object.fromEntries(['exact', 'prefix', 'suffix', 'regex'].map((key) => [key, readFieldText(matcher, key)]));
+const readHeaderMatcher = (matcher) => Object.fromEntries(['exact', 'prefix', 'suffix', 'regex'].map((key) => [key, matcher.text(key)]));
 const isExactMatchInput = (input) => !/^header \S+ (prefix|regex) /.test(input);
-const formatExactMatch = (kind, name, value) => cohort_text/* COHORT_NAME_PATTERN */.xJ.test(name) && cohort_text/* COHORT_VALUE_PATTERN */.Nb.test(value) ? `${kind} ${name}=${value}` : null;
-const formatPatternMatch = (name, type, text) => cohort_text/* COHORT_NAME_PATTERN */.xJ.test(name) && text === text.trim() && (0,header_pattern/* findHeaderPatternExample */.z8)({ type, text }).ok
+const formatExactMatch = (kind, name, value) => header_routing/* ROUTING_NAME_PATTERN */.mA.test(name) && header_routing/* ROUTING_VALUE_PATTERN */.OB.test(value) ? `${kind} ${name}=${value}` : null;
+const formatPatternMatch = (name, type, text) => header_routing/* ROUTING_NAME_PATTERN */.mA.test(name) && text === text.trim() && (0,header_pattern/* findHeaderPatternExample */.z8)({ type, text }).ok
     ? `header ${name} ${type} ${text}`
     : null;
 /** Adds `.*` to each end of an alternative that has no anchor, so that a full match finds what a search did. */
@@ -1780,8 +1821,8 @@ const convertCookieMatcher = (matcher, router) => {
     return router === 'nginx' ? formatExactMatch('cookie', matcher.exact, 'always') : null;
 };
 /** Returns null if the input would be rejected. `router` is the other tool's name for the router that it configured. */
-const convertHeaderMatcherToMatchInput = (header, matcher, router) => {
-    if (cohort/* RESERVED_COHORT_HEADERS */.gc.includes(header.toLowerCase()))
+const toMatchInput = (header, matcher, router) => {
+    if (release_header_routing/* RESERVED_HEADERS */.wf.includes(header.toLowerCase()))
         return null;
     if (header.toLowerCase() === 'cookie')
         return convertCookieMatcher(matcher, router);
@@ -1799,8 +1840,7 @@ const convertHeaderMatcherToMatchInput = (header, matcher, router) => {
         formatPatternMatch(header, 'regex', regex));
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/flagger/steps.js
-
+;// CONCATENATED MODULE: ./lib/config/migrate/flagger/steps.js
 
 
 
@@ -1809,32 +1849,27 @@ const MIN_INTERVAL_MS = 10_000;
 const ITERATIONS_WITHOUT_ROUTER = 10;
 const GATE_WEBHOOK_TYPES = ['confirm-promotion', 'confirm-traffic-increase'];
 const WEIGHT_FIELDS = 'stepWeight stepWeights maxWeight';
-const readFlaggerIntervalMs = (analysis) => Math.max(MIN_INTERVAL_MS, readFieldDuration(analysis, 'interval') ?? ONE_MINUTE_MS);
+const readFlaggerIntervalMs = (analysis) => Math.max(MIN_INTERVAL_MS, analysis.duration('interval') ?? ONE_MINUTE_MS);
 const hasApprovalGate = (webhookTypes) => webhookTypes.some((type) => GATE_WEBHOOK_TYPES.includes(type));
 /**
  * Converts a Flagger Canary's weights to steps. `stepWeight` overrides `stepWeights`, and is added repeatedly until the
  * maximum weight is reached or exceeded.
  */
 const convertStepWeights = (analysis) => {
-    const weightFields = listFieldItems(getSubfield(analysis, 'stepWeights'));
-    const listedWeights = weightFields.flatMap((field) => readFieldNumber(field) ?? []);
-    const step = Math.floor(readFieldNumber(analysis, 'stepWeight') ?? 0);
-    const maxWeight = Math.min(100, listedWeights.at(-1) ?? (readFieldNumber(analysis, 'maxWeight') || 100));
+    const weightFields = analysis.items('stepWeights');
+    const listedWeights = weightFields.flatMap((field) => field.number() ?? []);
+    const step = Math.floor(analysis.number('stepWeight') ?? 0);
+    const maxWeight = Math.min(100, listedWeights.at(-1) ?? (analysis.number('maxWeight') || 100));
     const weights = step > 0 ? Array.from({ length: Math.ceil(maxWeight / step) }, (_, index) => (index + 1) * step) : listedWeights;
-    const sourceFields = [
-        ...weightFields,
-        ...['stepWeight', 'maxWeight', 'iterations'].map((key) => getSubfield(analysis, key)),
-    ];
+    const sourceFields = [...weightFields, ...['stepWeight', 'maxWeight', 'iterations'].map((key) => analysis.get(key))];
     return {
         steps: weights.map((weight) => ({ weight: Math.min(100, weight), intervalMs: readFlaggerIntervalMs(analysis) })),
         rows: [
-            ...sourceFields
-                .filter((field) => readFieldNumber(field) !== null)
-                .map((field) => buildConvertedFieldRow(field, 'The weights.')),
+            ...sourceFields.filter((field) => field.number() !== null).map((field) => Row.converted(field, 'The weights.')),
             ...applyFieldMappings(analysis, [
                 [
                     'match',
-                    buildUnsupportedFieldRow,
+                    Row.unsupported,
                     'Weights apply to all requests on the route. Use `match` to start with selected users.',
                 ],
             ]),
@@ -1847,59 +1882,59 @@ const convertStepWeights = (analysis) => {
  * because a pattern usually exposes more users.
  */
 const convertMatchConditions = (match, provider) => {
-    const cohorts = listFieldItems(match).map((condition) => {
-        const [header, ...otherHeaders] = listChildFields(getSubfield(condition, 'headers'));
-        if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length > 1)
+    const routings = match.items().map((condition) => {
+        const [header, ...otherHeaders] = condition.children('headers');
+        if (header === undefined || otherHeaders.length > 0 || condition.children().length > 1)
             return null;
-        return convertHeaderMatcherToMatchInput(getFieldKey(header), readHeaderMatcher(header), provider);
+        return toMatchInput(header.key, readHeaderMatcher(header), provider);
     });
-    const exactIndex = cohorts.findIndex((cohort) => cohort !== null && isExactMatchInput(cohort));
-    const chosenIndex = exactIndex >= 0 ? exactIndex : cohorts.findIndex((cohort) => cohort !== null);
+    const exactIndex = routings.findIndex((headerRouting) => headerRouting !== null && isExactMatchInput(headerRouting));
+    const chosenIndex = exactIndex >= 0 ? exactIndex : routings.findIndex((headerRouting) => headerRouting !== null);
     const text = 'Converted to `match`. Matched users are not a random sample, so their metrics are reported but only a total failure triggers a rollback.';
-    return listFieldItems(match).map((condition, index) => {
+    return match.items().map((condition, index) => {
         if (index === chosenIndex)
-            return buildChangedBehaviourRow(condition, text, { match: cohorts[index] ?? '' });
-        const advice = cohorts[index] === null
-            ? SINGLE_COHORT_NOTE
-            : `\`match\` takes one condition. To use this one instead, set it to \`${cohorts[index]}\`.`;
-        return buildManualStepRow(condition, `Not converted. ${advice}`);
+            return Row.changed(condition, text, { match: routings[index] ?? '' });
+        const advice = routings[index] === null
+            ? SINGLE_MATCH_NOTE
+            : `\`match\` takes one condition. To use this one instead, set it to \`${routings[index]}\`.`;
+        return Row.manual(condition, `Not converted. ${advice}`);
     });
 };
 const convertFlaggerIterationsToSteps = (analysis, iterations, provider) => {
     const intervalMs = iterations * readFlaggerIntervalMs(analysis);
-    const cohortRows = convertMatchConditions(getSubfield(analysis, 'match'), provider);
-    const hasCohort = cohortRows.some(({ status }) => status === 'changed');
-    const text = hasCohort
+    const matchRows = convertMatchConditions(analysis.get('match'), provider);
+    const hasHeaderRouting = matchRows.some(({ status }) => status === 'changed');
+    const text = hasHeaderRouting
         ? `Matched users get the canary for this many intervals. Then ${FALLBACK_WEIGHT_PERCENT}% of all traffic gets it for the same time, with analysis.`
         : `Flagger sent no general traffic to the canary. Now it gets ${FALLBACK_WEIGHT_PERCENT}% for this many intervals, and is compared with stable.`;
-    const weights = hasCohort ? [0, FALLBACK_WEIGHT_PERCENT] : [FALLBACK_WEIGHT_PERCENT];
+    const weights = hasHeaderRouting ? [0, FALLBACK_WEIGHT_PERCENT] : [FALLBACK_WEIGHT_PERCENT];
     return {
         steps: weights.map((weight) => ({ weight, intervalMs })),
         rows: [
-            buildChangedBehaviourRow(getSubfield(analysis, 'iterations'), text),
-            ...cohortRows,
+            Row.changed(analysis.get('iterations'), text),
+            ...matchRows,
             ...applyFieldMappings(analysis, [
-                [WEIGHT_FIELDS, buildConvertedFieldRow, 'Flagger also ignores this when `iterations` is set.'],
+                [WEIGHT_FIELDS, Row.converted, 'Flagger also ignores this when `iterations` is set.'],
             ]),
         ],
     };
 };
 const convertMirrorSettings = (analysis, provider) => {
-    if (!isFieldTrue(analysis, 'mirror'))
-        return applyFieldMappings(analysis, [['mirror mirrorWeight', buildConvertedFieldRow, 'Disabled.']]);
+    if (!analysis.isTrue('mirror'))
+        return applyFieldMappings(analysis, [['mirror mirrorWeight', Row.converted, 'Disabled.']]);
     // Flagger's A/B testing code (`runAB`) never mirrors traffic.
-    if ((readFieldNumber(analysis, 'iterations') ?? 0) > 0 && listFieldItems(getSubfield(analysis, 'match')).length > 0)
+    if ((analysis.number('iterations') ?? 0) > 0 && analysis.items('match').length > 0)
         return applyFieldMappings(analysis, [
-            ['mirror mirrorWeight', buildConvertedFieldRow, 'Flagger also ignores this in an A/B test.'],
+            ['mirror mirrorWeight', Row.converted, 'Flagger also ignores this in an A/B test.'],
         ]);
     if (!['istio', 'gatewayapi', ''].includes(provider))
         return applyFieldMappings(analysis, [
-            ['mirror mirrorWeight', buildUnsupportedFieldRow, 'Traffic mirroring requires Istio or Gateway API.'],
+            ['mirror mirrorWeight', Row.unsupported, 'Traffic mirroring requires Istio or Gateway API.'],
         ]);
-    const config = { mirror: `${readFieldNumber(analysis, 'mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
+    const config = { mirror: `${analysis.number('mirrorWeight') || 100}%`, allow: ['repeated-requests'] };
     return [
-        buildChangedBehaviourRow(getSubfield(analysis, 'mirror'), 'Converted to `mirror`, which runs for one interval before the canary gets users.', config),
-        ...applyFieldMappings(analysis, [['mirrorWeight', buildConvertedFieldRow, '`mirror`']]),
+        Row.changed(analysis.get('mirror'), 'Converted to `mirror`, which runs for one interval before the canary gets users.', config),
+        ...applyFieldMappings(analysis, [['mirrorWeight', Row.converted, '`mirror`']]),
     ];
 };
 /**
@@ -1907,17 +1942,17 @@ const convertMirrorSettings = (analysis, provider) => {
  * the traffic switch. The converted release analyses them after the switch, for the same duration.
  */
 const convertBlueGreenSteps = (analysis, webhookTypes) => {
-    const durationMs = (readFieldNumber(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * readFlaggerIntervalMs(analysis);
+    const durationMs = (analysis.number('iterations') || ITERATIONS_WITHOUT_ROUTER) * readFlaggerIntervalMs(analysis);
     return [
         ...buildSelectorSwitchRows(analysis, durationMs, durationMs, hasApprovalGate(webhookTypes)),
         ...applyFieldMappings(analysis, [
-            ['iterations', buildConvertedFieldRow, 'The steps.'],
-            [`${WEIGHT_FIELDS} match`, buildConvertedFieldRow, 'Flagger also ignores this without a router.'],
+            ['iterations', Row.converted, 'The steps.'],
+            [`${WEIGHT_FIELDS} match`, Row.converted, 'Flagger also ignores this without a router.'],
         ]),
     ];
 };
 const convertRouterBasedSteps = (analysis, webhookTypes, provider) => {
-    const iterations = readFieldNumber(analysis, 'iterations') ?? 0;
+    const iterations = analysis.number('iterations') ?? 0;
     const { steps, rows } = iterations > 0 ? convertFlaggerIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
     const gatedSteps = steps.map((step, index) => ({
         ...step,
@@ -1928,28 +1963,28 @@ const convertRouterBasedSteps = (analysis, webhookTypes, provider) => {
 };
 const STICKY_NOTE = 'Converted to `sticky: true`, which pins users to either version until the weight is 100%. The cookie has a generated name and fixed attributes, so an app that reads it by name must change.';
 const convertSessionAffinity = (affinity, provider) => {
-    if (!isFieldSet(affinity))
+    if (!affinity.isSet())
         return [];
     if (!['istio', 'gatewayapi', ''].includes(provider))
-        return [buildConvertedFieldRow(affinity, 'Flagger also ignores this with this provider.')];
+        return [Row.converted(affinity, 'Flagger also ignores this with this provider.')];
     const routerNote = provider === 'istio' ? '' : ' The plan checks that your router supports it.';
-    return [buildChangedBehaviourRow(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
+    return [Row.changed(affinity, `${STICKY_NOTE}${routerNote}`, { sticky: true })];
 };
 const convertFlaggerSteps = (analysis, provider) => {
-    const webhookTypes = listFieldItems(getSubfield(analysis, 'webhooks')).map((hook) => readFieldText(hook, 'type'));
-    const interval = getSubfield(analysis, 'interval');
+    const webhookTypes = analysis.items('webhooks').map((hook) => hook.text('type'));
+    const interval = analysis.get('interval');
     const rows = [];
     if (provider === 'kubernetes')
         rows.push(...convertBlueGreenSteps(analysis, webhookTypes));
     else
         rows.push(...convertRouterBasedSteps(analysis, webhookTypes, provider));
-    if (readFieldDuration(interval) !== null)
-        rows.push(buildConvertedFieldRow(interval, '`interval`'));
-    rows.push(...convertMirrorSettings(analysis, provider), ...convertSessionAffinity(getSubfield(analysis, 'sessionAffinity'), provider));
+    if (interval.duration() !== null)
+        rows.push(Row.converted(interval, '`interval`'));
+    rows.push(...convertMirrorSettings(analysis, provider), ...convertSessionAffinity(analysis.get('sessionAffinity'), provider));
     return rows;
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/flagger/metrics.js
+;// CONCATENATED MODULE: ./lib/config/migrate/flagger/metrics.js
 
 
 
@@ -1986,59 +2021,50 @@ const HISTOGRAMS_BY_PRESET = {
     traefik: 'traefik_service_request_duration_seconds_bucket{service=~"{{namespace}}-{{service}}-[^-]+@kubernetescrd"}',
     http: 'http_request_duration_seconds_bucket{kubernetes_namespace="{{namespace}}", kubernetes_pod_name=~"{{pods}}"}',
 };
-const isFlaggerBuiltInMetric = (metric, ...names) => names.includes(readFieldText(metric, 'name')) &&
-    !isFieldSet(getSubfield(metric, 'templateRef')) &&
-    readFieldText(metric, 'query') === '';
+const isFlaggerBuiltInMetric = (metric, ...names) => names.includes(metric.text('name')) && !metric.isSet('templateRef') && metric.text('query') === '';
 /** Flagger's older `threshold` field is a minimum for the success rate, and a maximum for all other metrics. */
 const readMetricThresholds = (metric) => {
-    const range = getSubfield(metric, 'thresholdRange');
-    if (isFieldSet(range)) {
-        const min = readFieldNumber(range, 'min');
-        const max = readFieldNumber(range, 'max');
+    const range = metric.get('thresholdRange');
+    if (range.isSet()) {
+        const min = range.number('min');
+        const max = range.number('max');
         return { ...(min === null ? {} : { min }), ...(max === null ? {} : { max }) };
     }
-    const threshold = isFieldSet(getSubfield(metric, 'threshold')) ? readFieldNumber(metric, 'threshold') : 0;
+    const threshold = metric.isSet('threshold') ? metric.number('threshold') : 0;
     if (threshold === null)
         return {};
     return isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC) ? { min: threshold } : { max: threshold };
 };
-const listThresholdFields = (metric) => [
-    getSubfield(metric, 'threshold'),
-    getSubfield(metric, 'thresholdRange', 'min'),
-    getSubfield(metric, 'thresholdRange', 'max'),
-].filter((field) => readFieldNumber(field) !== null);
-const convertCommonMetricFields = (metric, convertThreshold = (field) => buildConvertedFieldRow(field, 'The threshold.')) => [
+const listThresholdFields = (metric) => [metric.get('threshold'), metric.get('thresholdRange', 'min'), metric.get('thresholdRange', 'max')].filter((field) => field.number() !== null);
+const convertCommonMetricFields = (metric, convertThreshold = (field) => Row.converted(field, 'The threshold.')) => [
     ...listThresholdFields(metric).map(convertThreshold),
     ...applyFieldMappings(metric, [
         [
             'name templateRef.name templateRef.namespace templateRef.kind templateRef.apiVersion templateVariables',
-            buildConvertedFieldRow,
+            Row.converted,
             '`metrics`',
         ],
         [
             'interval',
-            buildChangedBehaviourRow,
+            Row.changed,
             'Rates and ratios cover the time since the weight was set. Functions such as `increase` keep their range.',
         ],
     ]),
 ];
 const buildMetricTimingConfig = ({ analysis }) => ({
     every: (0,durations/* formatDurationInput */.Y_)(readFlaggerIntervalMs(analysis)),
-    'failed-checks': readFieldNumber(analysis, 'threshold') || 1,
+    'failed-checks': analysis.number('threshold') || 1,
 });
 const convertRequestDurationMetric = (metric, preset, context) => {
     const histogram = getOwnProperty(HISTOGRAMS_BY_PRESET, preset);
     const limits = readMetricThresholds(metric);
     if (histogram === undefined || Object.keys(limits).length === 0)
-        return convertCommonMetricFields(metric, (field) => buildUnsupportedFieldRow(field, 'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.'));
+        return convertCommonMetricFields(metric, (field) => Row.unsupported(field, 'The preset compares latency with stable instead of a fixed threshold. To keep the threshold, add a `query` with `max`.'));
     const query = `histogram_quantile(0.99, sum by (le) (rate(${histogram}[{{window}}])))${histogram.includes('_seconds') ? ' * 1000' : ''}`;
     const metrics = [
         { name: DURATION_METRIC, language: 'promql', query, ...limits, unit: 'ms', ...buildMetricTimingConfig(context) },
     ];
-    return [
-        buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', { metrics }),
-        ...convertCommonMetricFields(metric),
-    ];
+    return [Row.converted(metric.get('name'), '`metrics`', { metrics }), ...convertCommonMetricFields(metric)];
 };
 /** One preset replaces both of Flagger's built-in metrics, `request-success-rate` and `request-duration`. */
 const convertBuiltInMetrics = (metrics, context) => {
@@ -2050,13 +2076,13 @@ const convertBuiltInMetrics = (metrics, context) => {
         metrics: [{ preset, ...(hasCeiling ? { ceiling: formatPercentSetting(100 - minSuccessRate) } : {}) }],
     };
     const convertThreshold = (field) => {
-        if (hasCeiling && readFieldNumber(field) === minSuccessRate)
-            return buildChangedBehaviourRow(field, COMPARED_WITH_STABLE_NOTE);
-        return buildUnsupportedFieldRow(field, "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.");
+        if (hasCeiling && field.number() === minSuccessRate)
+            return Row.changed(field, COMPARED_WITH_STABLE_NOTE);
+        return Row.unsupported(field, "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.");
     };
     const rows = [];
     for (const metric of metrics) {
-        rows.push(buildConvertedFieldRow(getSubfield(metric, 'name'), '`metrics`', config));
+        rows.push(Row.converted(metric.get('name'), '`metrics`', config));
         if (successMetrics.includes(metric))
             rows.push(...convertCommonMetricFields(metric, convertThreshold));
         else
@@ -2075,53 +2101,51 @@ const buildThresholdMetric = (metric, field, context) => {
         namespace: '{{namespace}}',
         target: names.deployment,
         service: getApexServiceName(spec),
-        ingress: readFieldText(spec, 'ingressRef', 'name') || names.deployment,
-        route: readFieldText(spec, 'routeRef', 'name') || names.deployment,
+        ingress: spec.text('ingressRef', 'name') || names.deployment,
+        route: spec.text('routeRef', 'name') || names.deployment,
         interval: '{{window}}',
     };
-    const query = substituteTemplateVariables(readFieldText(field), (name) => {
-        const templateVariable = getSubfield(metric, 'templateVariables', name.replace(/^variables\./, ''));
-        return getOwnProperty(values, name) ?? (isFieldSet(templateVariable) ? readFieldText(templateVariable) : null);
+    const query = substituteTemplateVariables(field.text(), (name) => {
+        const templateVariable = metric.get('templateVariables', name.replace(/^variables\./, ''));
+        return getOwnProperty(values, name) ?? (templateVariable.isSet() ? templateVariable.text() : null);
     });
     if (!query.ok)
         return query;
     return (0,units.ok)({
-        name: readFieldText(metric, 'name'),
+        name: metric.text('name'),
         field,
         query: query.value,
         limits: readMetricThresholds(metric),
         timingConfig: buildMetricTimingConfig(context),
         isDryRun: false,
-        range: (0,durations/* formatDurationInput */.Y_)(readFieldDuration(metric, 'interval') ?? ONE_MINUTE_MS),
+        range: (0,durations/* formatDurationInput */.Y_)(metric.duration('interval') ?? ONE_MINUTE_MS),
     });
 };
 const convertFlaggerPrometheusProvider = (provider) => [
-    convertPrometheusAddress(getSubfield(provider, 'address')),
-    ...[getSubfield(provider, 'secretRef'), getSubfield(provider, 'headers')]
-        .filter(isFieldSet)
-        .map(buildPrometheusHeadersRow),
-    ...applyFieldMappings(provider, [['type', buildConvertedFieldRow, '`prometheus`']]),
-    ...convertSkipTlsVerification(getSubfield(provider, 'insecureSkipVerify')),
+    convertAddress(provider.get('address')),
+    ...[provider.get('secretRef'), provider.get('headers')].filter((field) => field.isSet()).map(buildHeadersRow),
+    ...applyFieldMappings(provider, [['type', Row.converted, '`prometheus`']]),
+    ...convertSkipTls(provider.get('insecureSkipVerify')),
 ];
-const isPrometheusProvider = (provider) => ['', 'prometheus'].includes(readFieldText(provider, 'type'));
+const isPrometheusProvider = (provider) => ['', 'prometheus'].includes(provider.text('type'));
 /**
  * Converts a custom Flagger metric for its metrics provider. `holder` is the field that contains the query: either the
  * MetricTemplate's `spec` or the metric itself.
  */
 const convertMetricByProvider = (metric, holder, context) => {
-    if (readFieldText(holder, 'query') === '')
+    if (holder.text('query') === '')
         return (0,units/* problem */.CC)('it has no query and is not a Flagger built-in');
-    const thresholdMetric = buildThresholdMetric(metric, getSubfield(holder, 'query'), context);
+    const thresholdMetric = buildThresholdMetric(metric, holder.get('query'), context);
     if (!thresholdMetric.ok)
         return thresholdMetric;
-    const provider = getSubfield(holder, 'provider');
+    const provider = holder.get('provider');
     if (isPrometheusProvider(provider))
         return convertPrometheusMetric(thresholdMetric.value, context);
     const sourceProvider = {
-        type: readFieldText(provider, 'type'),
+        type: provider.text('type'),
         field: provider,
-        address: readFieldText(provider, 'address'),
-        hasCredentials: isFieldSet(getSubfield(provider, 'secretRef')),
+        address: provider.text('address'),
+        hasCredentials: provider.isSet('secretRef'),
     };
     const conversion = sourceProvider.type === 'externalmetrics'
         ? convertExternalMetric(thresholdMetric.value, context)
@@ -2130,29 +2154,29 @@ const convertMetricByProvider = (metric, holder, context) => {
         return conversion;
     return (0,units.ok)([
         ...conversion.value,
-        ...applyFieldMappings(provider, [['type address secretRef', buildConvertedFieldRow, 'The metrics provider.']]),
+        ...applyFieldMappings(provider, [['type address secretRef', Row.converted, 'The metrics provider.']]),
     ]);
 };
 const convertCustomMetric = (metric, context) => {
-    const reference = getSubfield(metric, 'templateRef');
-    const name = readFieldText(reference, 'name');
-    const template = findReferencedSource(context.migrationContext.sources, metric.source, METRIC_TEMPLATE_KIND, name, readFieldText(reference, 'namespace') || undefined);
-    if (isFieldSet(reference) && template === null)
+    const reference = metric.get('templateRef');
+    const name = reference.text('name');
+    const template = findReferencedSource(context.migrationContext.sources, metric.source, METRIC_TEMPLATE_KIND, name, reference.text('namespace') || undefined);
+    if (reference.isSet() && template === null)
         return [buildMissingReferenceRow(metric, METRIC_TEMPLATE_KIND.kind, name)];
     const holder = template === null ? metric : getSpecField(template);
-    const provider = getSubfield(holder, 'provider');
+    const provider = holder.get('provider');
     const providerRows = template !== null && isPrometheusProvider(provider) ? convertFlaggerPrometheusProvider(provider) : [];
     const conversion = convertMetricByProvider(metric, holder, context);
     if (conversion.ok)
         return [...conversion.value, ...convertCommonMetricFields(metric), ...providerRows];
     return [
-        ...[metric, holder].map((field) => buildSkippedMetricRow(field, readFieldText(metric, 'name'), conversion.problem)),
+        ...[metric, holder].map((field) => buildSkippedMetricRow(field, metric.text('name'), conversion.problem)),
         ...providerRows,
     ];
 };
 const convertFlaggerMetrics = (context) => {
     const { spec, analysis, migrationContext } = context;
-    const metrics = listFieldItems(getSubfield(analysis, 'metrics'));
+    const metrics = analysis.items('metrics');
     const builtInMetrics = metrics.filter((metric) => isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC, DURATION_METRIC));
     const customRows = metrics
         .filter((metric) => !builtInMetrics.includes(metric))
@@ -2161,17 +2185,17 @@ const convertFlaggerMetrics = (context) => {
     const rows = [...convertBuiltInMetrics(builtInMetrics, context), ...customRows];
     // A metric without a MetricTemplate queries Flagger's metrics server. If the server's address is unknown, the
     // address from a MetricTemplate is used.
-    const usesMetricsServer = metrics.some((metric) => !isFieldSet(getSubfield(metric, 'templateRef')));
+    const usesMetricsServer = metrics.some((metric) => !metric.isSet('templateRef'));
     const hasTemplateAddress = customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
     if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {
-        rows.push(convertPrometheusAddress(getSubfield(spec, 'metricsServer'), server));
+        rows.push(convertAddress(spec.get('metricsServer'), server));
     }
     else {
-        rows.push(...applyFieldMappings(spec, [['metricsServer', buildConvertedFieldRow, 'No metric uses it.']]));
+        rows.push(...applyFieldMappings(spec, [['metricsServer', Row.converted, 'No metric uses it.']]));
     }
     const thresholdNote = 'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
-    rows.push(...applyFieldMappings(analysis, [['threshold', buildChangedBehaviourRow, thresholdNote]]));
-    return metrics.length === 0 ? rows : withFallbackMetricsPreset(getSubfield(analysis, 'metrics'), rows, server);
+    rows.push(...applyFieldMappings(analysis, [['threshold', Row.changed, thresholdNote]]));
+    return metrics.length === 0 ? rows : withFallbackMetricsPreset(analysis.get('metrics'), rows, server);
 };
 /**
  * An external metric's query has the form `NAMESPACE/NAME?labelSelector=…`. Source: flagger 1.44.0,
@@ -2190,14 +2214,14 @@ const convertExternalMetric = ({ name, field, query, limits, timingConfig }, con
     });
     const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...timingConfig }];
     const text = "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-    return validateConvertedMetric([buildChangedBehaviourRow(field, text, { metrics })], conversionContext);
+    return validateConvertedMetric([Row.changed(field, text, { metrics })], conversionContext);
 };
 
-// EXTERNAL MODULE: ./lib/model/load.js
-var load = __webpack_require__(98289);
-// EXTERNAL MODULE: ./lib/util/pod-path.js
-var pod_path = __webpack_require__(13815);
-;// CONCATENATED MODULE: ./lib/migrate/flagger/load.js
+// EXTERNAL MODULE: ./lib/base/model/load.js
+var load = __webpack_require__(14439);
+// EXTERNAL MODULE: ./lib/base/util/pod-path.js
+var pod_path = __webpack_require__(18405);
+;// CONCATENATED MODULE: ./lib/config/migrate/flagger/load.js
 // Converts the `hey` commands of Flagger's load tester to the `load` input.
 
 
@@ -2206,9 +2230,8 @@ var pod_path = __webpack_require__(13815);
 
 
 const LOAD_TOOL_PATTERN = /^(?:hey|ghz|wrk2?|k6|vegeta|ab|fortio|siege)\s/;
-const getWebhookCommand = (hook) => readFieldText(hook, 'metadata', 'cmd');
-const isLoadTestWebhook = (hook) => ['', 'rollout', 'pre-rollout'].includes(readFieldText(hook, 'type')) &&
-    LOAD_TOOL_PATTERN.test(getWebhookCommand(hook));
+const getWebhookCommand = (hook) => hook.text('metadata', 'cmd');
+const isLoadTestWebhook = (hook) => ['', 'rollout', 'pre-rollout'].includes(hook.text('type')) && LOAD_TOOL_PATTERN.test(getWebhookCommand(hook));
 // These flags and defaults are those of `hey`. Source: rakyll/hey 0003fee, hey.go.
 const HEY_VALUE_FLAGS = ['z', 'n', 'c', 'q', 'm', 'H', 'A', 'T', 't', 'o', 'd', 'D', 'a', 'host', 'cpus'];
 const HEY_BOOLEAN_FLAGS = ['disable-keepalive', 'disable-compression', 'disable-redirects'];
@@ -2263,7 +2286,7 @@ const readConvertibleHeyCommand = (hook) => {
     if (hey.url.search !== '' || !(0,pod_path/* isSafePodProxyPath */.a)(hey.url.pathname))
         return (0,units/* problem */.CC)('Its URL has parameters, which may be secret, or special characters. Add its path to `load`');
     if (targetsServiceDirectly(hey, spec) &&
-        (hey.url.port || '80') !== (readFieldText(spec, 'service', 'port') || hey.url.port || '80'))
+        (hey.url.port || '80') !== (spec.text('service', 'port') || hey.url.port || '80'))
         return (0,units/* problem */.CC)("It does not use the Service's main port. Add it to `load`, with the pod's `port`");
     return (0,units.ok)(hey);
 };
@@ -2288,26 +2311,26 @@ const convertHeyCommandToLoad = (hook, hey, maxRate) => {
     if (hasHeaders)
         tasks.push('Create the secret `LOAD_HEADERS` with one `Name: value` per line.');
     if (tasks.length === 0)
-        return buildChangedBehaviourRow(hook, text, config);
+        return Row.changed(hook, text, config);
     return {
-        ...buildManualStepRow(hook, [...tasks, text].join(' '), config),
+        ...Row.manual(hook, [...tasks, text].join(' '), config),
         ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
     };
 };
 /** Converts Flagger's load test webhooks to the `load` input. They share its maximum request rate equally. */
 const convertLoadTestWebhooks = (hooks, provider) => {
     if (provider === 'knative')
-        return hooks.map((hook) => buildManualStepRow(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'));
+        return hooks.map((hook) => Row.manual(hook, '`load` does not support Knative. Run the load test as a Job in `checks`.'));
     const loadTests = hooks.map((hook) => ({ hook, hey: readConvertibleHeyCommand(hook) }));
     const maxRate = Math.max(1, Math.floor(load/* MAX_LOAD_RATE */.FG.proxy / loadTests.filter(({ hey }) => hey.ok).length));
     return loadTests.map(({ hook, hey }) => {
         if (!hey.ok)
-            return buildManualStepRow(hook, `The load test is not converted. ${hey.problem}.`);
+            return Row.manual(hook, `The load test is not converted. ${hey.problem}.`);
         return convertHeyCommandToLoad(hook, hey.value, maxRate);
     });
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/flagger/webhooks.js
+;// CONCATENATED MODULE: ./lib/config/migrate/flagger/webhooks.js
 
 
 
@@ -2317,19 +2340,13 @@ const MOVE_TEST_ADVICE = 'Move this test to a Job or workflow, and add it to `ch
 const GATE_WEBHOOK_NOTE = `The gate webhook is not called. ${APPROVAL_STEP_NOTE}`;
 /** The report note for each `type` of Flagger webhook. Source: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
 const WEBHOOK_MAPPINGS = {
-    'confirm-rollout': [buildManualStepRow, APPROVAL_BEFORE_JOB_NOTE],
-    'pre-rollout': [buildManualStepRow, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
-    rollout: [buildManualStepRow, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
-    'confirm-traffic-increase': [buildChangedBehaviourRow, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
-    'confirm-promotion': [buildChangedBehaviourRow, GATE_WEBHOOK_NOTE],
-    'post-rollout': [
-        buildManualStepRow,
-        'Call it from a step after the release, using `if: always()` and the `status` output.',
-    ],
-    rollback: [
-        buildManualStepRow,
-        'The webhook is not called. Have that system send `/canary abort` or `command: abort`.',
-    ],
+    'confirm-rollout': [Row.manual, APPROVAL_BEFORE_JOB_NOTE],
+    'pre-rollout': [Row.manual, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
+    rollout: [Row.manual, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
+    'confirm-traffic-increase': [Row.changed, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
+    'confirm-promotion': [Row.changed, GATE_WEBHOOK_NOTE],
+    'post-rollout': [Row.manual, 'Call it from a step after the release, using `if: always()` and the `status` output.'],
+    rollback: [Row.manual, 'The webhook is not called. Have that system send `/canary abort` or `command: abort`.'],
 };
 /**
  * Matches a plain `curl` GET, optionally piped to `grep` for a word in the response. URLs with parameters do not match,
@@ -2337,16 +2354,16 @@ const WEBHOOK_MAPPINGS = {
  */
 const SIMPLE_CURL_PATTERN = /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
 const convertFlaggerWebhook = (hook, canaryService) => {
-    const type = readFieldText(hook, 'type') || 'rollout';
+    const type = hook.text('type') || 'rollout';
     if (type === 'event')
         return [convertAlertProvider(hook, type)];
-    const command = ['rollout', 'pre-rollout'].includes(type) ? readFieldText(hook, 'metadata', 'cmd') : '';
-    const servicePort = readFieldText(getSpecField(hook.source), 'service', 'port');
+    const command = ['rollout', 'pre-rollout'].includes(type) ? hook.text('metadata', 'cmd') : '';
+    const servicePort = getSpecField(hook.source).text('service', 'port');
     const [, host, port = servicePort, path = '/', body] = SIMPLE_CURL_PATTERN.exec(command) ?? [];
     if (host === canaryService && port === servicePort) {
         const checks = [{ path, ...(body === undefined ? {} : { body }) }];
         return [
-            buildChangedBehaviourRow(hook, 'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.', { checks }),
+            Row.changed(hook, 'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.', { checks }),
         ];
     }
     const mapping = getOwnProperty(WEBHOOK_MAPPINGS, type);
@@ -2356,14 +2373,14 @@ const convertFlaggerWebhook = (hook, canaryService) => {
     return [buildRow(hook, text)];
 };
 const convertFlaggerWebhooks = (analysis, canaryService, provider) => {
-    const hooks = listFieldItems(getSubfield(analysis, 'webhooks'));
+    const hooks = analysis.items('webhooks');
     return [
         ...hooks.filter((hook) => !isLoadTestWebhook(hook)).flatMap((hook) => convertFlaggerWebhook(hook, canaryService)),
         ...convertLoadTestWebhooks(hooks.filter(isLoadTestWebhook), provider),
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/flagger/canary.js
+;// CONCATENATED MODULE: ./lib/config/migrate/flagger/canary.js
 
 
 
@@ -2373,22 +2390,22 @@ const convertFlaggerWebhooks = (analysis, canaryService, provider) => {
 
 
 
-const convertFlaggerAlerts = (analysis, { sources }) => listFieldItems(getSubfield(analysis, 'alerts')).flatMap((alert) => {
-    const name = readFieldText(alert, 'providerRef', 'name');
-    const provider = findReferencedSource(sources, alert.source, ALERT_PROVIDER_KIND, name, readFieldText(alert, 'providerRef', 'namespace') || undefined);
+const convertFlaggerAlerts = (analysis, { sources }) => analysis.items('alerts').flatMap((alert) => {
+    const name = alert.text('providerRef', 'name');
+    const provider = findReferencedSource(sources, alert.source, ALERT_PROVIDER_KIND, name, alert.text('providerRef', 'namespace') || undefined);
     if (provider === null)
         return [buildMissingReferenceRow(alert, ALERT_PROVIDER_KIND.kind, name)];
     const spec = getSpecField(provider);
     return [
-        convertAlertProvider(getSubfield(spec, 'type'), readFieldText(spec, 'type')),
+        convertAlertProvider(spec.get('type'), spec.text('type')),
         ...applyFieldMappings(spec, [
-            ['address secretRef channel', buildConvertedFieldRow, 'Not read. A repository secret holds the destination.'],
-            ['username', buildUnsupportedFieldRow, "Messages use the webhook's own name."],
-            ['proxy', buildManualStepRow, 'Set `HTTPS_PROXY` on the job.'],
+            ['address secretRef channel', Row.converted, 'Not read. A repository secret holds the destination.'],
+            ['username', Row.unsupported, "Messages use the webhook's own name."],
+            ['proxy', Row.manual, 'Set `HTTPS_PROXY` on the job.'],
         ]),
         ...applyFieldMappings(alert, [
-            ['name providerRef', buildConvertedFieldRow, 'See its AlertProvider.'],
-            ['severity', buildUnsupportedFieldRow, 'Notifications cannot be filtered by severity.'],
+            ['name providerRef', Row.converted, 'See its AlertProvider.'],
+            ['severity', Row.unsupported, 'Notifications cannot be filtered by severity.'],
         ]),
     ];
 });
@@ -2396,61 +2413,57 @@ const convertFlaggerAlerts = (analysis, { sources }) => listFieldItems(getSubfie
 const SPEC_FIELD_MAPPINGS = [
     [
         'autoscalerRef.apiVersion autoscalerRef.kind autoscalerRef.name',
-        buildConvertedFieldRow,
+        Row.converted,
         'The autoscaler is discovered and held during the rollout.',
     ],
     [
         'autoscalerRef.primaryScalerQueries autoscalerRef.primaryScalerReplicas',
-        buildManualStepRow,
+        Row.manual,
         "There is no primary with its own autoscaler. Before the cutover, copy these values to your autoscaler, adapted to the Deployment's pods.",
     ],
-    ['upstreamRef', buildManualStepRow, "Add these settings to your Service's Upstream."],
-    ['revertOnDeletion', buildConvertedFieldRow, 'Not needed, because nothing stays in the cluster.'],
+    ['upstreamRef', Row.manual, "Add these settings to your Service's Upstream."],
+    ['revertOnDeletion', Row.converted, 'Not needed, because nothing stays in the cluster.'],
 ];
 const SERVICE_FIELD_MAPPINGS = [
     [
         'port portName targetPort appProtocol trafficDistribution portDiscovery headless apex',
-        buildManualStepRow,
+        Row.manual,
         'Flagger generated the Service from this. Add the Service to your manifests.',
     ],
     [
         'timeout backendTimeout gateways gatewayRefs hosts delegation trafficPolicy match rewrite retries headers mirror corsPolicy meshName backends',
-        buildManualStepRow,
+        Row.manual,
         'Flagger generated the route from this. Add the route to your manifests. The action only changes its weights.',
     ],
     [
         'primary canary unmanagedMetadata',
-        buildUnsupportedFieldRow,
+        Row.unsupported,
         "There is no primary, and the canary's Service is a copy of yours.",
     ],
 ];
 const ANALYSIS_FIELD_MAPPINGS = [
-    [
-        'stepWeightPromotion',
-        buildChangedBehaviourRow,
-        'Traffic returns to the updated stable in two analysed steps, 20% and 100%.',
-    ],
-    ['primaryReadyThreshold canaryReadyThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
+    ['stepWeightPromotion', Row.changed, 'Traffic returns to the updated stable in two analysed steps, 20% and 100%.'],
+    ['primaryReadyThreshold canaryReadyThreshold', Row.unsupported, 'The ready threshold is not configurable.'],
 ];
 /** Flagger's v1alpha3 API calls this field `canaryAnalysis` instead of `analysis`. */
 const getCanaryAnalysisField = (spec) => {
-    const analysis = getSubfield(spec, 'analysis');
-    const legacyAnalysis = getSubfield(spec, 'canaryAnalysis');
-    return !isFieldSet(analysis) && isFieldSet(legacyAnalysis) ? legacyAnalysis : analysis;
+    const analysis = spec.get('analysis');
+    const legacyAnalysis = spec.get('canaryAnalysis');
+    return !analysis.isSet() && legacyAnalysis.isSet() ? legacyAnalysis : analysis;
 };
 const convertBooleanField = (field, text, inputs = {}) => {
-    if (!isFieldSet(field))
+    if (!field.isSet())
         return [];
-    if (!isFieldTrue(field))
-        return [buildConvertedFieldRow(field, 'Disabled.')];
-    return [{ ...buildChangedBehaviourRow(field, text), inputs }];
+    if (!field.isTrue())
+        return [Row.converted(field, 'Disabled.')];
+    return [{ ...Row.changed(field, text), inputs }];
 };
 const convertCanarySpec = (spec, context) => {
-    const target = getSubfield(spec, 'targetRef');
-    const deployment = readFieldText(target, 'name');
+    const target = spec.get('targetRef');
+    const deployment = target.text('name');
     if (deployment === '')
         return [buildIncompleteObjectRow(spec, '`targetRef`')];
-    const isKnative = readFieldText(target, 'apiVersion').startsWith('serving.knative.dev/');
+    const isKnative = target.text('apiVersion').startsWith('serving.knative.dev/');
     const unsupportedRow = isKnative ? null : checkWorkloadKindSupported(target);
     if (unsupportedRow !== null)
         return [unsupportedRow];
@@ -2471,10 +2484,10 @@ const convertCanarySpec = (spec, context) => {
         convertSourceNamespace(spec.source),
         ...convertFlaggerRouting(spec, provider),
         ...convertProgressDeadline(spec),
-        ...convertBooleanField(getSubfield(spec, 'suspend'), 'Flagger is suspended, but the workflow will release unless you disable it.'),
-        ...convertBooleanField(getSubfield(spec, 'skipAnalysis'), 'Converted to `skip-analysis: true`. The new version gets all traffic once its pods are ready, without steps, approvals or checks. Remove it to run the converted analysis.', { 'skip-analysis': 'true' }),
+        ...convertBooleanField(spec.get('suspend'), 'Flagger is suspended, but the workflow will release unless you disable it.'),
+        ...convertBooleanField(spec.get('skipAnalysis'), 'Converted to `skip-analysis: true`. The new version gets all traffic once its pods are ready, without steps, approvals or checks. Remove it to run the converted analysis.', { 'skip-analysis': 'true' }),
         ...applyFieldMappings(spec, SPEC_FIELD_MAPPINGS),
-        ...applyFieldMappings(getSubfield(spec, 'service'), SERVICE_FIELD_MAPPINGS),
+        ...applyFieldMappings(spec.get('service'), SERVICE_FIELD_MAPPINGS),
         ...applyFieldMappings(analysis, ANALYSIS_FIELD_MAPPINGS),
         ...convertFlaggerSteps(analysis, provider),
         ...convertFlaggerMetrics({ spec, analysis, provider, migrationContext: context, names }),
@@ -2488,7 +2501,8 @@ const convertFlaggerCanary = (source, context) => ({
     rows: convertCanarySpec(getSpecField(source), context),
 });
 
-;// CONCATENATED MODULE: ./lib/migrate/read/cluster.js
+;// CONCATENATED MODULE: ./lib/config/migrate/read/cluster.js
+
 
 
 
@@ -2507,7 +2521,7 @@ const createKindLister = (cluster, servedVersions, signal) => (kinds, namespace,
     };
     if (apiVersion === undefined)
         return emptyListing;
-    const response = await cluster.list((0,objects/* createListRef */.k4)({ ...kind, apiVersion }, namespace, labels), signal);
+    const response = await cluster.list((0,refs/* createListRef */.k4)({ ...kind, apiVersion }, namespace, labels), signal);
     if (response.kind !== 'ok')
         return { ...emptyListing, problem: response };
     return { ...emptyListing, sources: response.value.map((object) => createSourceObject(object)) };
@@ -2516,12 +2530,12 @@ const createKindLister = (cluster, servedVersions, signal) => (kinds, namespace,
 const listReferencedNamespaces = (canary) => {
     const analysis = getCanaryAnalysisField(getSpecField(canary));
     const references = [
-        ...listFieldItems(getSubfield(analysis, 'metrics')).map((metric) => getSubfield(metric, 'templateRef')),
-        ...listFieldItems(getSubfield(analysis, 'alerts')).map((alert) => getSubfield(alert, 'providerRef')),
+        ...analysis.items('metrics').map((metric) => metric.get('templateRef')),
+        ...analysis.items('alerts').map((alert) => alert.get('providerRef')),
     ];
     return references
-        .filter((reference) => readFieldText(reference, 'name') !== '')
-        .map((reference) => readFieldText(reference, 'namespace') || (canary.namespace ?? ''));
+        .filter((reference) => reference.text('name') !== '')
+        .map((reference) => reference.text('namespace') || (canary.namespace ?? ''));
 };
 const flattenListedObjects = (listings) => listings.flatMap(({ sources }) => sources);
 const describeFailedListings = (listings) => {
@@ -2598,9 +2612,9 @@ const readMigrationSourcesFromCluster = async (cluster, namespace, routeKinds, s
     };
 };
 
-// EXTERNAL MODULE: ./lib/workloads/deployment/read/shape.js
-var read_shape = __webpack_require__(16908);
-;// CONCATENATED MODULE: ./lib/migrate/argo/analysis-templates.js
+// EXTERNAL MODULE: ./lib/base/kube/selecting.js
+var selecting = __webpack_require__(95771);
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/analysis-templates.js
 // Collects the metrics of a Rollout's AnalysisTemplates, and substitutes the analysis arguments into them.
 
 
@@ -2610,12 +2624,12 @@ var read_shape = __webpack_require__(16908);
 
 
 const analysis_templates_ANALYSIS_FIELD_MAPPINGS = [
-    ['args', buildConvertedFieldRow, 'Substituted into the metrics.'],
-    ['dryRun', buildConvertedFieldRow, '`dry-run`'],
-    ['startingStep', buildChangedBehaviourRow, 'Metrics are analysed from the first step.'],
+    ['args', Row.converted, 'Substituted into the metrics.'],
+    ['dryRun', Row.converted, '`dry-run`'],
+    ['startingStep', Row.changed, 'Metrics are analysed from the first step.'],
     [
         'measurementRetention analysisRunMetadata',
-        buildUnsupportedFieldRow,
+        Row.unsupported,
         'There is no AnalysisRun. Measurements appear in the report.',
     ],
 ];
@@ -2632,23 +2646,23 @@ const resolveRolloutFieldRef = (rollout, path) => {
     if (/^status\.|\benv\b/.test(path))
         return null;
     const keys = [...path.matchAll(/\[['"]([^'"]+)['"]\]|([^.[\]]+)/g)].map(([, quotedKey, key = '']) => quotedKey ?? parseFiniteNumber(key) ?? key);
-    return readFieldText(getRootField(rollout), ...keys) || null;
+    return getRootField(rollout).text(...keys) || null;
 };
 const resolveAnalysisArgument = (argument, rollout) => {
-    const hash = readFieldText(argument, 'valueFrom', 'podTemplateHashValue');
+    const hash = argument.text('valueFrom', 'podTemplateHashValue');
     if (hash !== '')
         return hash === 'Latest' ? CANARY_HASH_PLACEHOLDER : STABLE_HASH_PLACEHOLDER;
-    if (!isFieldSet(getSubfield(argument, 'value')))
-        return resolveRolloutFieldRef(rollout, readFieldText(argument, 'valueFrom', 'fieldRef', 'fieldPath'));
-    return (0,credentials/* isCredentialName */.hN)(readFieldText(argument, 'name')) ? null : readFieldText(argument, 'value');
+    if (!argument.isSet('value'))
+        return resolveRolloutFieldRef(rollout, argument.text('valueFrom', 'fieldRef', 'fieldPath'));
+    return (0,credentials/* isCredentialName */.hN)(argument.text('name')) ? null : argument.text('value');
 };
 /** An argument that the Rollout sets overrides the AnalysisTemplate's argument of the same name. */
 const createArgumentSubstituter = (holders, rollout) => {
     const args = holders
-        .flatMap((holder) => listFieldItems(getSubfield(holder, 'args')))
-        .filter((arg) => isFieldSet(getSubfield(arg, 'value')) || isFieldSet(getSubfield(arg, 'valueFrom')));
-    return (field) => substituteTemplateVariables(readFieldText(field), (name) => {
-        const argument = args.find((arg) => `args.${readFieldText(arg, 'name')}` === name);
+        .flatMap((holder) => holder.items('args'))
+        .filter((arg) => arg.isSet('value') || arg.isSet('valueFrom'));
+    return (field) => substituteTemplateVariables(field.text(), (name) => {
+        const argument = args.find((arg) => `args.${arg.text('name')}` === name);
         return argument === undefined ? null : resolveAnalysisArgument(argument, rollout);
     });
 };
@@ -2675,32 +2689,32 @@ const matchesMetricNamePattern = (pattern, name) => isSimpleRegex(pattern) &&
         return true;
     });
 /** Older versions of Argo Rollouts have a single `templateName` directly in the analysis. */
-const listTemplateReferences = (holder) => isFieldSet(getSubfield(holder, 'templateName')) ? [holder] : listFieldItems(getSubfield(holder, 'templates'));
+const listTemplateReferences = (holder) => holder.isSet('templateName') ? [holder] : holder.items('templates');
 /** Collects the metrics of all AnalysisTemplates that an analysis refers to, including nested templates. */
 const collectAnalysisMetrics = (analysis, { sources }) => {
     const holders = [analysis];
     const rows = [];
     for (const holder of holders) {
         for (const reference of listTemplateReferences(holder)) {
-            const isClusterScoped = isFieldTrue(reference, 'clusterScope');
+            const isClusterScoped = reference.isTrue('clusterScope');
             const kind = isClusterScoped ? CLUSTER_ANALYSIS_TEMPLATE_KIND : ANALYSIS_TEMPLATE_KIND;
             const namespace = isClusterScoped ? null : analysis.source.namespace;
-            const name = readFieldText(reference, 'templateName');
+            const name = reference.text('templateName');
             const template = findReferencedSource(sources, analysis.source, kind, name, namespace);
             if (template === null) {
                 rows.push(buildMissingReferenceRow(reference, kind.kind, name));
                 continue;
             }
-            rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedFieldRow, '`metrics`']]));
+            rows.push(...applyFieldMappings(reference, [['templateName clusterScope', Row.converted, '`metrics`']]));
             // The outer loop also visits the added template, because it may refer to further templates.
             if (!holders.some(({ source }) => source === template))
                 holders.push(getSpecField(template));
         }
     }
     const substituteArguments = createArgumentSubstituter(holders, analysis.source);
-    const dryRunEntries = holders.flatMap((holder) => listFieldItems(getSubfield(holder, 'dryRun')));
-    const metrics = holders.slice(1).flatMap((holder) => listFieldItems(getSubfield(holder, 'metrics')));
-    const matchesMetric = (dryRunEntry, metric) => matchesMetricNamePattern(readFieldText(dryRunEntry, 'metricName'), readFieldText(metric, 'name'));
+    const dryRunEntries = holders.flatMap((holder) => holder.items('dryRun'));
+    const metrics = holders.slice(1).flatMap((holder) => holder.items('metrics'));
+    const matchesMetric = (dryRunEntry, metric) => matchesMetricNamePattern(dryRunEntry.text('metricName'), metric.text('name'));
     const unmatchedEntries = dryRunEntries.filter((dryRunEntry) => !metrics.some((metric) => matchesMetric(dryRunEntry, metric)));
     return {
         metrics: metrics.map((metric) => ({
@@ -2712,7 +2726,7 @@ const collectAnalysisMetrics = (analysis, { sources }) => {
         rows: [
             ...rows,
             ...holders.flatMap((holder) => applyFieldMappings(holder, analysis_templates_ANALYSIS_FIELD_MAPPINGS)),
-            ...unmatchedEntries.map((dryRunEntry) => buildManualStepRow(dryRunEntry, `${isSimpleRegex(readFieldText(dryRunEntry, 'metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`)),
+            ...unmatchedEntries.map((dryRunEntry) => Row.manual(dryRunEntry, `${isSimpleRegex(dryRunEntry.text('metricName')) ? 'No metric matches this pattern' : 'This pattern is not evaluated'}, so its metrics can trigger a rollback. Add \`dry-run: true\` to report-only metrics.`)),
         ],
     };
 };
@@ -2721,11 +2735,11 @@ const collectAnalysisMetrics = (analysis, { sources }) => {
  * field is missing or uses an unknown argument.
  */
 const readMetricSetting = ({ metric, substituteArguments }, ...path) => {
-    const text = substituteArguments(getSubfield(metric, ...path));
+    const text = substituteArguments(metric.get(...path));
     return text.ok ? text.value : '';
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/analysis-timing.js
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/analysis-timing.js
 // Converts the timing and the failure limits of a Rollout's analyses. Source: argo-rollouts 9f8d111,
 // analysis/analysis.go (`assessMetricStatus`).
 
@@ -2743,26 +2757,24 @@ const computeAnalysisDuration = (analysis, context) => Math.max(0, ...collectAna
     return ((parseDurationOrSeconds(readMetricSetting(argoMetric, 'initialDelay')) ?? 0) +
         intervalCount * (parseDurationOrSeconds(readMetricSetting(argoMetric, 'interval')) ?? 0));
 }));
-const isBackgroundAnalysis = (analysis) => getFieldKey(analysis) === 'analysis' && !analysis.path.includes('steps');
+const isBackgroundAnalysis = (analysis) => analysis.key === 'analysis' && !analysis.path.includes('steps');
 /** True if Argo Rollouts starts this analysis only after the canary has already served traffic at an earlier weight. */
 const doesAnalysisStartAfterFirstWeight = (analysis) => {
-    if (getFieldKey(analysis) !== 'analysis')
+    if (analysis.key !== 'analysis')
         return false;
-    const index = isBackgroundAnalysis(analysis)
-        ? (readFieldNumber(analysis, 'startingStep') ?? 0)
-        : Number(analysis.path.at(-2));
-    const stepsUpToAnalysis = listFieldItems(getSubfield(getSpecField(analysis.source), 'strategy', 'canary', 'steps')).slice(0, index + 1);
-    const firstUseIndex = stepsUpToAnalysis.findIndex((step) => (0,shape/* toCanonicalJson */.s5)(getSubfield(step, 'analysis').value ?? null) === (0,shape/* toCanonicalJson */.s5)(analysis.value));
+    const index = isBackgroundAnalysis(analysis) ? (analysis.number('startingStep') ?? 0) : Number(analysis.path.at(-2));
+    const stepsUpToAnalysis = getSpecField(analysis.source)
+        .items('strategy', 'canary', 'steps')
+        .slice(0, index + 1);
+    const firstUseIndex = stepsUpToAnalysis.findIndex((step) => (0,shape/* toCanonicalJson */.s5)(step.get('analysis').value ?? null) === (0,shape/* toCanonicalJson */.s5)(analysis.value));
     const weights = stepsUpToAnalysis
         .slice(0, firstUseIndex < 0 ? undefined : firstUseIndex)
-        .map((step) => readFieldNumber(step, 'setWeight') || null);
+        .map((step) => step.number('setWeight') || null);
     return new Set(weights.filter((weight) => weight !== null)).size > 1;
 };
 const buildDelayedAnalysisWarnings = (analysis) => {
     const text = 'Argo applied these thresholds only from a later step. They now apply from the first weight. If a healthy canary cannot meet them that early, relax them, set `ignore-first`, or add `dry-run: true` to the metric.';
-    return doesAnalysisStartAfterFirstWeight(analysis)
-        ? [markConversionRowAsRemark(buildManualStepRow(analysis, text))]
-        : [];
+    return doesAnalysisStartAfterFirstWeight(analysis) ? [Row.remark(Row.manual(analysis, text))] : [];
 };
 const analysis_timing_HOUR_MS = 60 * ONE_MINUTE_MS;
 /** Converts Argo's `failureLimit` to `failed-checks` or `failure-limit`, with a note on how the behaviour differs. */
@@ -2795,11 +2807,9 @@ const analysis_timing_buildMetricTimingConfig = (argoMetric) => {
         ...convertFailureLimit(argoMetric).config,
     };
 };
-const buildFailureLimitRows = (argoMetric) => applyFieldMappings(argoMetric.metric, [
-    ['failureLimit', buildChangedBehaviourRow, convertFailureLimit(argoMetric).note],
-]);
+const buildFailureLimitRows = (argoMetric) => applyFieldMappings(argoMetric.metric, [['failureLimit', Row.changed, convertFailureLimit(argoMetric).note]]);
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/canary-pods.js
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/canary-pods.js
 // Converts the Argo Rollouts settings for the number of canary pods, and for how long a failed canary is kept. Source:
 // argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 
@@ -2812,35 +2822,35 @@ const SCALED_BY_WEIGHT_NOTE = 'The canary is scaled to match its weight.';
  * returns null if the count is a percentage and the Rollout does not set `replicas`.
  */
 const computeCanaryScaleReplicas = (scale) => {
-    const weightedReplicas = ((readFieldNumber(scale, 'weight') ?? 0) * (readFieldNumber(getSpecField(scale.source), 'replicas') ?? 0)) / 100;
-    return (readFieldNumber(scale, 'replicas') ?? Math.ceil(weightedReplicas)) || null;
+    const weightedReplicas = ((scale.number('weight') ?? 0) * (getSpecField(scale.source).number('replicas') ?? 0)) / 100;
+    return (scale.number('replicas') ?? Math.ceil(weightedReplicas)) || null;
 };
 /** Argo Rollouts can change the canary's size in every step, but this action has only one fixed size or one minimum. */
 const convertCanaryScaleSettings = (canary) => {
-    const steps = listFieldItems(getSubfield(canary, 'steps'));
-    const scales = steps.map((step) => getSubfield(step, 'setCanaryScale')).filter(isFieldSet);
-    const minPods = getSubfield(canary, 'minPodsPerReplicaSet');
+    const steps = canary.items('steps');
+    const scales = steps.map((step) => step.get('setCanaryScale')).filter((field) => field.isSet());
+    const minPods = canary.get('minPodsPerReplicaSet');
     const counts = scales.flatMap((scale) => computeCanaryScaleReplicas(scale) ?? []);
-    const earlierSteps = steps.slice(0, steps.findIndex((step) => isFieldSet(getSubfield(step, 'setCanaryScale'))));
-    const hasEarlierHold = earlierSteps.some((step) => ['pause', 'analysis', 'experiment'].some((key) => isFieldSet(getSubfield(step, key))));
+    const earlierSteps = steps.slice(0, steps.findIndex((step) => step.isSet('setCanaryScale')));
+    const hasEarlierHold = earlierSteps.some((step) => ['pause', 'analysis', 'experiment'].some((key) => step.isSet(key)));
     const isFixed = new Set(counts).size === 1 && counts.length === scales.length && !hasEarlierHold;
     const smallestCount = counts.length === 0 ? 0 : Math.min(...counts);
-    const replicas = isFixed ? smallestCount : Math.max(smallestCount, readFieldNumber(minPods) ?? 0);
+    const replicas = isFixed ? smallestCount : Math.max(smallestCount, minPods.number() ?? 0);
     const key = isFixed ? 'canary-replicas' : 'min-canary-replicas';
     const config = replicas > 0 ? { [key]: replicas } : {};
     const convertScaleStep = (scale) => {
         if (computeCanaryScaleReplicas(scale) === null) {
-            if (isFieldSet(getSubfield(scale, 'matchTrafficWeight')))
-                return buildConvertedFieldRow(scale, SCALED_BY_WEIGHT_NOTE);
-            return buildUnsupportedFieldRow(scale, SCALED_BY_WEIGHT_NOTE);
+            if (scale.isSet('matchTrafficWeight'))
+                return Row.converted(scale, SCALED_BY_WEIGHT_NOTE);
+            return Row.unsupported(scale, SCALED_BY_WEIGHT_NOTE);
         }
-        if (isFixed && isFieldSet(getSubfield(scale, 'replicas')))
-            return mapFieldToConfig(scale, config);
-        return buildChangedBehaviourRow(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
+        if (isFixed && scale.isSet('replicas'))
+            return Row.config(scale, config);
+        return Row.changed(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
     };
     const rows = scales.map(convertScaleStep);
-    if (readFieldNumber(minPods) !== null)
-        rows.push(buildConvertedFieldRow(minPods, `\`${key}\``, config));
+    if (minPods.number() !== null)
+        rows.push(Row.converted(minPods, `\`${key}\``, config));
     return rows;
 };
 /**
@@ -2854,67 +2864,64 @@ const MAX_HOLD_MS = 24 * 60 * ONE_MINUTE_MS;
  * canary pods forever, so it becomes the longest `hold`.
  */
 const convertAbortScaleDownDelay = (delay) => {
-    const delayMs = readFieldDuration(delay);
+    const delayMs = delay.duration();
     if (delayMs === null)
         return [];
     if (delayMs > 0 && delayMs < MIN_HOLD_MS)
         return [
-            buildChangedBehaviourRow(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
+            Row.changed(delay, 'After a rollback, the canary is removed once it is drained, or after `drain` at the latest.'),
         ];
     const hold = (0,durations/* formatDurationInput */.Y_)(Math.min(MAX_HOLD_MS, delayMs || MAX_HOLD_MS));
     const text = `Converted to \`on-failure: hold\`. A failed canary is kept without traffic until the next release, or until a scheduled \`sweep\` after ${hold}. A manual abort deletes it at once.`;
-    return [buildChangedBehaviourRow(delay, text, { 'on-failure': 'hold', hold })];
+    return [Row.changed(delay, text, { 'on-failure': 'hold', hold })];
 };
 const convertPreviewReplicaCount = (count) => {
-    const replicas = readFieldNumber(count);
+    const replicas = count.number();
     if (replicas === null)
         return [];
     if (replicas <= 0)
-        return [buildUnsupportedFieldRow(count, 'At least one pod runs before the switch.')];
-    return [mapFieldToConfig(count, { 'canary-replicas': replicas })];
+        return [Row.unsupported(count, 'At least one pod runs before the switch.')];
+    return [Row.config(count, { 'canary-replicas': replicas })];
 };
 const convertArgoCanaryPodSettings = (strategy) => {
-    const holdRows = convertAbortScaleDownDelay(getSubfield(strategy, 'abortScaleDownDelaySeconds'));
-    if (getFieldKey(strategy) === 'blueGreen')
-        return [...convertPreviewReplicaCount(getSubfield(strategy, 'previewReplicaCount')), ...holdRows];
-    if (isFieldSet(getSubfield(strategy, 'trafficRouting')))
+    const holdRows = convertAbortScaleDownDelay(strategy.get('abortScaleDownDelaySeconds'));
+    if (strategy.key === 'blueGreen')
+        return [...convertPreviewReplicaCount(strategy.get('previewReplicaCount')), ...holdRows];
+    if (strategy.isSet('trafficRouting'))
         return [...convertCanaryScaleSettings(strategy), ...holdRows];
     const unusedNote = 'Argo Rollouts also needs `trafficRouting` for this.';
     return [
-        ...listFieldItems(getSubfield(strategy, 'steps')).flatMap((step) => applyFieldMappings(step, [
-            ['setCanaryScale', buildUnsupportedFieldRow, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`],
-        ])),
+        ...strategy
+            .items('steps')
+            .flatMap((step) => applyFieldMappings(step, [['setCanaryScale', Row.unsupported, `${SCALED_BY_WEIGHT_NOTE} ${unusedNote}`]])),
         ...applyFieldMappings(strategy, [
-            ['minPodsPerReplicaSet abortScaleDownDelaySeconds', buildConvertedFieldRow, `Not needed. ${unusedNote}`],
+            ['minPodsPerReplicaSet abortScaleDownDelaySeconds', Row.converted, `Not needed. ${unusedNote}`],
         ]),
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/canary-steps.js
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/canary-steps.js
 // Converts the steps of a Rollout's canary strategy.
 
 
 
 
-
 const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
-const isIndefinitePause = (hold) => getFieldKey(hold) === 'pause' && !isFieldSet(getSubfield(hold, 'duration'));
+const isIndefinitePause = (hold) => hold.key === 'pause' && !hold.isSet('duration');
 const groupStepsByWeight = (parts, maxTrafficWeight, context) => {
     const stages = [];
-    let stage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
+    let stage = { field: null, weight: 0, intervalMs: 0, approval: false, pauses: [] };
     for (const part of parts) {
-        const setWeight = getFieldKey(part) === 'setWeight' ? readFieldNumber(part) : null;
+        const setWeight = part.key === 'setWeight' ? part.number() : null;
         const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
         if (weight !== stage.weight) {
             stages.push(stage);
-            stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
+            stage = { field: part, weight, intervalMs: 0, approval: false, pauses: [] };
         }
-        else if (HOLDING_STEP_TYPES.includes(getFieldKey(part)) && isFieldSet(part)) {
-            const durationMs = getFieldKey(part) === 'analysis'
-                ? computeAnalysisDuration(part, context)
-                : (readFieldDuration(part, 'duration') ?? 0);
+        else if (HOLDING_STEP_TYPES.includes(part.key) && part.isSet()) {
+            const durationMs = part.key === 'analysis' ? computeAnalysisDuration(part, context) : (part.duration('duration') ?? 0);
             const approval = stage.approval || isIndefinitePause(part);
-            stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, holds: [...stage.holds, part] };
+            stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, pauses: [...stage.pauses, part] };
         }
     }
     return [...stages, stage];
@@ -2922,70 +2929,68 @@ const groupStepsByWeight = (parts, maxTrafficWeight, context) => {
 const convertPauseStep = (pause, isFirst, isKept) => {
     if (isIndefinitePause(pause)) {
         if (isKept)
-            return [markConversionRowAsRemark(buildChangedBehaviourRow(pause, APPROVAL_STEP_NOTE))];
+            return [Row.remark(Row.changed(pause, APPROVAL_STEP_NOTE))];
         const advice = isFirst
             ? APPROVAL_BEFORE_JOB_NOTE
             : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
-        return [markConversionRowAsRemark(buildManualStepRow(pause, advice))];
+        return [Row.remark(Row.manual(pause, advice))];
     }
-    const duration = getSubfield(pause, 'duration');
-    if (readFieldDuration(duration) === null)
+    const duration = pause.get('duration');
+    if (duration.duration() === null)
         return [];
     if (isKept)
-        return [buildConvertedFieldRow(duration, '`interval`')];
-    return [buildUnsupportedFieldRow(duration, 'The weight that this pause applied to has no step.')];
+        return [Row.converted(duration, '`interval`')];
+    return [Row.unsupported(duration, 'The weight that this pause applied to has no step.')];
 };
 const convertHeaderRouteStep = (part, router) => {
-    const [match, ...otherMatches] = listFieldItems(getSubfield(part, 'match'));
+    const [match, ...otherMatches] = part.items('match');
     if (match === undefined)
-        return buildChangedBehaviourRow(part, 'A preview lasts until the rollout ends.');
+        return Row.changed(part, 'A preview lasts until the rollout ends.');
     const preview = otherMatches.length > 0
         ? null
-        : convertHeaderMatcherToMatchInput(readFieldText(match, 'headerName'), readHeaderMatcher(getSubfield(match, 'headerValue')), router);
+        : toMatchInput(match.text('headerName'), readHeaderMatcher(match.get('headerValue')), router);
     if (preview === null)
-        return buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
+        return Row.manual(part, `Not converted. ${SINGLE_MATCH_NOTE}`);
     const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
-    return buildChangedBehaviourRow(part, text, { preview });
+    return Row.changed(part, text, { preview });
 };
 const convertStepOtherThanWeightOrPause = (part, router) => {
-    if (!isFieldSet(part))
+    if (!part.isSet())
         return [
-            buildManualStepRow(part, 'This step is empty and had no effect. If the following lines belong to it, indent them further.'),
+            Row.manual(part, 'This step is empty and had no effect. If the following lines belong to it, indent them further.'),
         ];
-    switch (getFieldKey(part)) {
+    switch (part.key) {
         case 'analysis':
-            return [
-                markConversionRowAsRemark(buildChangedBehaviourRow(part, 'Its metrics are analysed in every step, not only this one.')),
-            ];
+            return [Row.remark(Row.changed(part, 'Its metrics are analysed in every step, not only this one.'))];
         case 'experiment':
             return [
-                buildUnsupportedFieldRow(part, 'Experiments and their analyses are not converted. Every step compares the canary with stable instead.'),
+                Row.unsupported(part, 'Experiments and their analyses are not converted. Every step compares the canary with stable instead.'),
             ];
         case 'setHeaderRoute':
             return [convertHeaderRouteStep(part, router)];
         case 'setMirrorRoute':
             return [
-                buildManualStepRow(part, 'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.'),
+                Row.manual(part, 'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.'),
             ];
         case 'plugin':
             return [
-                buildManualStepRow(part, 'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.'),
+                Row.manual(part, 'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.'),
             ];
         default:
             return [];
     }
 };
 const convertArgoCanarySteps = (canary, context) => {
-    const parts = listFieldItems(getSubfield(canary, 'steps')).flatMap(listChildFields);
-    const router = ['apisix', 'alb'].find((name) => isFieldSet(getSubfield(canary, 'trafficRouting', name))) ?? '';
+    const parts = canary.items('steps').flatMap((field) => field.children());
+    const router = ['apisix', 'alb'].find((name) => canary.isSet('trafficRouting', name)) ?? '';
     const rows = parts.flatMap((part) => convertStepOtherThanWeightOrPause(part, router));
-    const stages = groupStepsByWeight(parts, readFieldNumber(canary, 'trafficRouting', 'maxTrafficWeight') || 100, context);
-    const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
+    const stages = groupStepsByWeight(parts, canary.number('trafficRouting', 'maxTrafficWeight') || 100, context);
+    const isAnyHeld = stages.some(({ field, pauses }) => field !== null && pauses.length > 0);
     const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
-    const splitsByReplicas = !isFieldSet(getSubfield(canary, 'trafficRouting'));
+    const splitsByReplicas = !canary.isSet('trafficRouting');
     const steps = [];
     for (const stage of stages) {
-        const { field, weight, holds } = stage;
+        const { field, weight, pauses: holds } = stage;
         const weightProblem = weight === steps.at(-1)?.weight
             ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
             : findStepWeightProblem(weight, steps, splitsByReplicas);
@@ -3001,22 +3006,22 @@ const convertArgoCanarySteps = (canary, context) => {
                 steps.push({ ...previousStep, approval: true });
         }
         if (field !== null && isSkipped && weight < 100)
-            rows.push(buildChangedBehaviourRow(field, 'Not converted, because no pause or analysis holds this weight.'));
+            rows.push(Row.changed(field, 'Not converted, because no pause or analysis holds this weight.'));
         if (field !== null && !isSkipped && weightProblem !== null)
-            rows.push(buildUnsupportedFieldRow(field, weightProblem));
+            rows.push(Row.unsupported(field, weightProblem));
         rows.push(...holds
-            .filter((hold) => getFieldKey(hold) === 'pause')
+            .filter((hold) => hold.key === 'pause')
             .flatMap((pause) => convertPauseStep(pause, steps.length === 0, isKept)));
     }
-    const weights = parts.filter((part) => getFieldKey(part) === 'setWeight' && readFieldNumber(part) !== null);
+    const weights = parts.filter((part) => part.key === 'setWeight' && part.number() !== null);
     return [
         ...rows,
-        ...weights.map((part) => buildConvertedFieldRow(part, 'The weights.')),
-        ...convertStepsToConfigRows(getSubfield(canary, 'steps'), steps),
+        ...weights.map((part) => Row.converted(part, 'The weights.')),
+        ...convertStepsToConfigRows(canary.get('steps'), steps),
     ];
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/condition.js
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/condition.js
 
 // Parses the `successCondition` and `failureCondition` of Argo Rollouts metrics. Source: argo-rollouts 9f8d111,
 // utils/evaluate/evaluate.go.
@@ -3090,18 +3095,17 @@ const parseArgoCondition = (condition, isFailureCondition) => {
         (!text.includes(isFailureCondition ? '&&' : '||') && new Set(limitKeys).size === limitKeys.length);
     if (value === undefined || others.length > 0 || limits.includes(null) || !isRange)
         return (0,units/* problem */.CC)('its condition is not a numeric range that `min` and `max` can express');
-    const isGuarded = terms.length > comparisons.length || condition.includes('default(');
+    const handlesNoData = terms.length > comparisons.length || condition.includes('default(');
     const path = value.replace(/^result(?:\[0\])?/, '');
     return (0,units.ok)({
         limits: Object.assign({}, ...limits),
         path,
-        isGuarded,
+        handlesNoData,
         ...parseSeriesQuantifier(condition, isFailureCondition),
     });
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/web-metric.js
-
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/web-metric.js
 
 
 
@@ -3109,16 +3113,16 @@ const parseArgoCondition = (condition, isFailureCondition) => {
 
 
 const WEB_FIELD_MAPPINGS = [
-    ['method jsonPath', buildConvertedFieldRow, '`query`'],
-    ['timeoutSeconds', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
-    ['insecure', buildUnsupportedFieldRow, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
+    ['method jsonPath', Row.converted, '`query`'],
+    ['timeoutSeconds', Row.unsupported, 'The request timeout is not configurable.'],
+    ['insecure', Row.unsupported, 'TLS certificates are always verified. Put a private CA in `web-ca`.'],
 ];
 const SERVICE_URL_PATTERN = /^http:\/\/([a-z0-9-]+)(?:\.(?:[a-z0-9-]+|\{\{namespace\}\})(?:\.svc[a-z.]*)?)?(?::(\d+))?(\/[\w./-]*)?$/;
 /**
  * Matches a condition that compares with a string or with true, such as `result == "ok"` or `result.healthy == true`.
  */
 const EQUALITY_CONDITION_PATTERN = /^result((?:\.\w+)*)(?: *== *(?:true|["']([\w -]+)["']))?$/;
-const hasNonEmptyValue = (field) => readFieldText(field) !== '' || listChildFields(field).some(hasNonEmptyValue);
+const hasNonEmptyValue = (field) => field.text() !== '' || field.children().some(hasNonEmptyValue);
 /**
  * Converts the URL of an Argo Rollouts `web` metric to one that works for both canary and stable, or returns null.
  * Outside the Rollout's Services, each query parameter must be a Service name, because any other value may be an API
@@ -3158,19 +3162,19 @@ const convertWebMetricThresholds = (argoMetric, condition) => {
  */
 const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
     const { metric } = argoMetric;
-    const web = getSubfield(metric, 'provider', 'web');
-    if (!['', 'GET'].includes(readFieldText(web, 'method')))
+    const web = metric.get('provider', 'web');
+    if (!['', 'GET'].includes(web.text('method')))
         return (0,units/* problem */.CC)('`url` metrics only support GET');
-    if (['headers', 'authentication'].some((key) => hasNonEmptyValue(getSubfield(web, key))))
+    if (['headers', 'authentication'].some((key) => hasNonEmptyValue(web.get(key))))
         return (0,units/* problem */.CC)('its credentials are not printed. Add it as a `url` metric, with the inputs `web` and `web-headers`');
     const sourceUrl = readMetricSetting(argoMetric, 'provider', 'web', 'url');
     const [, service = '', , path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
     const conditions = applyFieldMappings(metric, [
-        ['successCondition failureCondition', buildConvertedFieldRow, 'The threshold.'],
+        ['successCondition failureCondition', Row.converted, 'The threshold.'],
     ]);
     if (conditions.length === 0 && !argoMetric.isDryRun && conversionContext.names.services.includes(service)) {
         const text = 'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
-        return (0,units.ok)([buildChangedBehaviourRow(metric, text, { checks: [{ path }] })]);
+        return (0,units.ok)([Row.changed(metric, text, { checks: [{ path }] })]);
     }
     if (conditions.length === 0)
         return (0,units/* problem */.CC)("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
@@ -3182,7 +3186,7 @@ const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
         return thresholds;
     const metrics = [
         {
-            name: readFieldText(metric, 'name'),
+            name: metric.text('name'),
             url,
             ...thresholds.value,
             ...analysis_timing_buildMetricTimingConfig(argoMetric),
@@ -3190,14 +3194,10 @@ const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
         },
     ];
     const text = 'Converted to `url`, requested from the runner or through the API server. The response must be JSON.';
-    return validateConvertedMetric([
-        buildChangedBehaviourRow(getSubfield(web, 'url'), text, { metrics }),
-        ...conditions,
-        ...applyFieldMappings(web, WEB_FIELD_MAPPINGS),
-    ], conversionContext);
+    return validateConvertedMetric([Row.changed(web.get('url'), text, { metrics }), ...conditions, ...applyFieldMappings(web, WEB_FIELD_MAPPINGS)], conversionContext);
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/metrics.js
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/metrics.js
 
 
 
@@ -3211,22 +3211,22 @@ const convertArgoWebMetric = (argoMetric, condition, conversionContext) => {
 
 // The metric fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/analysis_types.go.
 const METRIC_FIELD_MAPPINGS = [
-    ['name', buildConvertedFieldRow, '`metrics`'],
-    ['interval', buildConvertedFieldRow, '`every` for a `query`. Counters are read continuously.'],
-    ['count', buildChangedBehaviourRow, 'The metric is measured for the whole rollout, not a fixed number of times.'],
+    ['name', Row.converted, '`metrics`'],
+    ['interval', Row.converted, '`every` for a `query`. Counters are read continuously.'],
+    ['count', Row.changed, 'The metric is measured for the whole rollout, not a fixed number of times.'],
     [
         'initialDelay',
-        buildChangedBehaviourRow,
+        Row.changed,
         "The metric is analysed from the canary's first requests. Set `ignore-first` if pods need to warm up.",
     ],
     [
         'consecutiveErrorLimit',
-        buildChangedBehaviourRow,
+        Row.changed,
         'Provider errors hold the step, and trigger a rollback after `no-data-timeout` (default 5m).',
     ],
     [
         'inconclusiveLimit consecutiveSuccessLimit',
-        buildUnsupportedFieldRow,
+        Row.unsupported,
         'A measurement either passes or fails, and a step ends after its interval.',
     ],
 ];
@@ -3234,13 +3234,13 @@ const METRIC_FIELD_MAPPINGS = [
  * If both conditions are set, `successCondition` takes precedence, because Argo Rollouts continues automatically only
  * after a success.
  */
-const getSuccessOrFailureConditionField = (metric) => getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
+const getSuccessOrFailureConditionField = (metric) => metric.get(metric.text('successCondition') === '' ? 'failureCondition' : 'successCondition');
 const mergeMetricConditions = ({ metric, substituteArguments }) => {
     const conditions = [];
     for (const key of ['successCondition', 'failureCondition']) {
-        if (readFieldText(metric, key) === '')
+        if (metric.text(key) === '')
             continue;
-        const text = substituteArguments(getSubfield(metric, key));
+        const text = substituteArguments(metric.get(key));
         conditions.push(text.ok ? parseArgoCondition(text.value, key === 'failureCondition') : text);
     }
     const [first] = conditions;
@@ -3262,18 +3262,18 @@ const mergeMetricConditions = ({ metric, substituteArguments }) => {
     };
     return (0,units.ok)({ ...first.value, limits });
 };
-const buildMetricConditionRows = (metric, { isGuarded }) => {
+const buildMetricConditionRows = (metric, { handlesNoData }) => {
     const field = getSuccessOrFailureConditionField(metric);
     const rows = [];
-    if (isGuarded) {
-        rows.push(buildChangedBehaviourRow(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'));
+    if (handlesNoData) {
+        rows.push(Row.changed(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'));
     }
     else {
-        rows.push(buildConvertedFieldRow(field, 'The threshold.'));
+        rows.push(Row.converted(field, 'The threshold.'));
     }
-    if (getFieldKey(field) === 'successCondition') {
+    if (field.key === 'successCondition') {
         const bothConditionsNote = 'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
-        rows.push(...applyFieldMappings(metric, [['failureCondition', buildChangedBehaviourRow, bothConditionsNote]]));
+        rows.push(...applyFieldMappings(metric, [['failureCondition', Row.changed, bothConditionsNote]]));
     }
     return rows;
 };
@@ -3281,52 +3281,50 @@ const buildMetricConditionRows = (metric, { isGuarded }) => {
  * The Argo Rollouts controller writes an empty `sigv4: {}` even if it is not configured, so an empty object counts as
  * unset.
  */
-const hasChildFields = (field) => listChildFields(field).length > 0;
+const hasChildFields = (field) => field.children().length > 0;
 const convertArgoPrometheusProvider = (provider, argoMetric) => {
     const address = readMetricSetting(argoMetric, 'provider', 'prometheus', 'address');
-    const rows = [convertPrometheusAddress(getSubfield(provider, 'address'), address)];
-    const authentication = getSubfield(provider, 'authentication');
-    for (const field of [getSubfield(provider, 'headers'), getSubfield(authentication, 'basicAuth')]) {
+    const rows = [convertAddress(provider.get('address'), address)];
+    const authentication = provider.get('authentication');
+    for (const field of [provider.get('headers'), authentication.get('basicAuth')]) {
         if (hasChildFields(field))
-            rows.push(buildPrometheusHeadersRow(field));
+            rows.push(buildHeadersRow(field));
     }
-    const oauth2 = getSubfield(authentication, 'oauth2');
+    const oauth2 = authentication.get('oauth2');
     if (hasChildFields(oauth2)) {
-        rows.push(buildManualStepRow(oauth2, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'));
+        rows.push(Row.manual(oauth2, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'));
     }
-    const sigv4 = getSubfield(authentication, 'sigv4');
+    const sigv4 = authentication.get('sigv4');
     if (hasChildFields(sigv4)) {
         const text = 'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.';
-        rows.push({ ...buildManualStepRow(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
+        rows.push({ ...Row.manual(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
     }
     rows.push(...applyFieldMappings(provider, [
-        ['timeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
-        ['rangeQuery', buildChangedBehaviourRow, 'The action polls instant queries instead of running a range query.'],
-    ]), ...convertSkipTlsVerification(getSubfield(provider, 'insecure')));
+        ['timeout', Row.unsupported, 'The request timeout is not configurable.'],
+        ['rangeQuery', Row.changed, 'The action polls instant queries instead of running a range query.'],
+    ]), ...convertSkipTls(provider.get('insecure')));
     return rows;
 };
 const VENDOR_FIELD_MAPPINGS = [
-    ['query queries formula apiVersion address profile secretRef', buildConvertedFieldRow, '`store`'],
-    ['interval aggregator', buildChangedBehaviourRow, 'There is one measurement per minute.'],
-    ['timeout requestTimeout', buildUnsupportedFieldRow, 'The request timeout is not configurable.'],
+    ['query queries formula apiVersion address profile secretRef', Row.converted, '`store`'],
+    ['interval aggregator', Row.changed, 'There is one measurement per minute.'],
+    ['timeout requestTimeout', Row.unsupported, 'The request timeout is not configurable.'],
 ];
 /**
  * A Datadog metric may have named queries and a formula that combines them. The queries are substituted into the
  * formula.
  */
 const resolveProviderQuery = (provider) => {
-    const queries = getSubfield(provider, 'queries');
-    const [first] = listChildFields(queries);
+    const queries = provider.get('queries');
+    const [first] = queries.children();
     if (first === undefined)
-        return getSubfield(provider, 'query');
-    return {
-        ...queries,
-        value: (readFieldText(provider, 'formula') || getFieldKey(first)).replace(/\w+/g, (name) => readFieldText(queries, name) || name),
-    };
+        return provider.get('query');
+    const query = (provider.text('formula') || first.key).replace(/\w+/g, (name) => queries.text(name) || name);
+    return new SourceField(queries.source, queries.path, query);
 };
 const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext) => {
     const { metric, substituteArguments, isDryRun } = argoMetric;
-    const type = getFieldKey(provider);
+    const type = provider.key;
     const condition = mergeMetricConditions(argoMetric);
     if (type === 'web')
         return convertArgoWebMetric(argoMetric, condition, conversionContext);
@@ -3341,7 +3339,7 @@ const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext
         return query;
     const thresholdMetric = {
         ...condition.value,
-        name: readFieldText(metric, 'name'),
+        name: metric.text('name'),
         field,
         query: query.value,
         timingConfig: analysis_timing_buildMetricTimingConfig(argoMetric),
@@ -3362,8 +3360,8 @@ const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext
 };
 const convertAnalysisTemplateMetric = (argoMetric, conversionContext) => {
     const { metric } = argoMetric;
-    const name = readFieldText(metric, 'name');
-    const provider = listChildFields(getSubfield(metric, 'provider')).find(isFieldSet);
+    const name = metric.text('name');
+    const provider = metric.children('provider').find((field) => field.isSet());
     if (provider === undefined)
         return [buildSkippedMetricRow(metric, name, 'it has no `provider`')];
     const rows = [];
@@ -3374,7 +3372,7 @@ const convertAnalysisTemplateMetric = (argoMetric, conversionContext) => {
     else {
         rows.push(buildSkippedMetricRow(metric, name, conversion.problem));
     }
-    if (getFieldKey(provider) === 'prometheus')
+    if (provider.key === 'prometheus')
         rows.push(...convertArgoPrometheusProvider(provider, argoMetric));
     return rows;
 };
@@ -3396,7 +3394,7 @@ const convertArgoAnalyses = (analyses, experiments, conversionContext) => {
     return first === undefined ? rows : withFallbackMetricsPreset(first, rows);
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/traffic-routing.js
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/traffic-routing.js
 // Converts a Rollout's `trafficRouting` to the `route` input.
 
 
@@ -3432,37 +3430,33 @@ const PLUGIN_ROUTE_KINDS = {
 const ROUTE_DISCOVERY_NOTE = 'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
 const OTHER_NAMESPACE_NOTE = "The route must be in the Deployment's namespace.";
 const ROUTE_FIELD_MAPPINGS = [
-    ['routes rules', buildChangedBehaviourRow, 'Every rule that points to the Service is split, not only these.'],
-    ['tlsRoutes tcpRoutes', buildUnsupportedFieldRow, 'Only the `http` rules of a VirtualService are split.'],
-    ['useHeaderRoutes', buildConvertedFieldRow, 'A preview is created for each route.'],
+    ['routes rules', Row.changed, 'Every rule that points to the Service is split, not only these.'],
+    ['tlsRoutes tcpRoutes', Row.unsupported, 'Only the `http` rules of a VirtualService are split.'],
+    ['useHeaderRoutes', Row.converted, 'A preview is created for each route.'],
 ];
 const ROUTER_FIELD_MAPPINGS = [
     [
         'destinationRule',
-        buildChangedBehaviourRow,
+        Row.changed,
         'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
     ],
-    ['servicePort rootService', buildConvertedFieldRow, 'Read from the route.'],
-    ['annotationPrefix', buildUnsupportedFieldRow, 'The annotation prefix is not configurable.'],
-    [
-        'stickinessConfig',
-        buildUnsupportedFieldRow,
-        '`sticky` does not support ALB. Each request is routed independently.',
-    ],
+    ['servicePort rootService', Row.converted, 'Read from the route.'],
+    ['annotationPrefix', Row.unsupported, 'The annotation prefix is not configurable.'],
+    ['stickinessConfig', Row.unsupported, '`sticky` does not support ALB. Each request is routed independently.'],
     [
         'additionalIngressAnnotations canaryIngressAnnotations',
-        buildManualStepRow,
+        Row.manual,
         'Custom annotations on the canary Ingress are not supported. Use `preview` to route testers by header or cookie.',
     ],
-    ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', buildManualStepRow, ROUTE_DISCOVERY_NOTE],
+    ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', Row.manual, ROUTE_DISCOVERY_NOTE],
 ];
 const convertRouteNamespace = (holder) => {
-    const namespace = getSubfield(holder, 'namespace');
-    if (!isFieldSet(namespace))
+    const namespace = holder.get('namespace');
+    if (!namespace.isSet())
         return [];
-    if (readFieldText(namespace) === holder.source.namespace)
-        return [buildConvertedFieldRow(namespace, '`namespace`')];
-    return [buildManualStepRow(namespace, OTHER_NAMESPACE_NOTE)];
+    if (namespace.text() === holder.source.namespace)
+        return [Row.converted(namespace, '`namespace`')];
+    return [Row.manual(namespace, OTHER_NAMESPACE_NOTE)];
 };
 /**
  * Splits a VirtualService reference of the form `NAME.NAMESPACE`, in which the name may contain dots. The host form
@@ -3475,14 +3469,14 @@ const parseVirtualServiceReference = (text) => {
 };
 /** A route reference is either a plain name or an object with a `name` field. */
 const convertRouteReference = (route, kind) => {
-    const field = isFieldSet(getSubfield(route, 'name')) ? getSubfield(route, 'name') : route;
-    const [name = '', namespace = null] = kind === 'virtualservice' ? parseVirtualServiceReference(readFieldText(field)) : [readFieldText(field)];
+    const field = route.isSet('name') ? route.get('name') : route;
+    const [name = '', namespace = null] = kind === 'virtualservice' ? parseVirtualServiceReference(field.text()) : [field.text()];
     if (name === '')
         return [];
     const config = { route: [`${kind}/${name}`] };
     const isSameNamespace = namespace === null || namespace === route.source.namespace;
     return [
-        isSameNamespace ? mapFieldToConfig(field, config) : buildManualStepRow(field, OTHER_NAMESPACE_NOTE, config),
+        isSameNamespace ? Row.config(field, config) : Row.manual(field, OTHER_NAMESPACE_NOTE, config),
         ...applyFieldMappings(route, ROUTE_FIELD_MAPPINGS),
         ...convertRouteNamespace(route),
     ];
@@ -3490,42 +3484,39 @@ const convertRouteReference = (route, kind) => {
 const convertRouterSettings = (router, kinds) => {
     const routeRows = [];
     for (const [key, kind] of Object.entries(kinds)) {
-        const field = getSubfield(router, key);
-        const references = Array.isArray(field.value) ? listFieldItems(field) : [field];
+        const field = router.get(key);
+        const references = Array.isArray(field.value) ? field.items() : [field];
         for (const reference of references)
             routeRows.push(...convertRouteReference(reference, kind));
     }
     const settingRows = [...applyFieldMappings(router, ROUTER_FIELD_MAPPINGS), ...convertRouteNamespace(router)];
     if (routeRows.length > 0)
         return [...routeRows, ...settingRows];
-    if (getFieldKey(router) === 'smi')
-        return [
-            markConversionRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
-            ...settingRows,
-        ];
-    return [buildManualStepRow(router, ROUTE_DISCOVERY_NOTE)];
+    if (router.key === 'smi')
+        return [Row.remark(Row.config(router, { route: [`trafficsplit/${router.source.name}`] })), ...settingRows];
+    return [Row.manual(router, ROUTE_DISCOVERY_NOTE)];
 };
 const convertArgoTrafficRouting = (routing) => {
-    if (!isFieldSet(routing))
+    if (!routing.isSet())
         return [buildReplicaSplitRow(routing)];
     const rows = [];
-    for (const router of listChildFields(routing)) {
-        const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, getFieldKey(router));
+    for (const router of routing.children()) {
+        const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, router.key);
         if (kinds !== undefined)
             rows.push(...convertRouterSettings(router, kinds));
     }
-    for (const plugin of listChildFields(getSubfield(routing, 'plugins'))) {
+    for (const plugin of routing.children('plugins')) {
         rows.push(...convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS));
     }
     rows.push(...applyFieldMappings(routing, [
-        ['appMesh', buildManualStepRow, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
-        ['managedRoutes', buildConvertedFieldRow, 'Preview rules are created and removed automatically.'],
-        ['maxTrafficWeight', buildConvertedFieldRow, 'The weights, as percentages.'],
+        ['appMesh', Row.manual, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
+        ['managedRoutes', Row.converted, 'Preview rules are created and removed automatically.'],
+        ['maxTrafficWeight', Row.converted, 'The weights, as percentages.'],
     ]));
     return rows;
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/argo/rollout.js
+;// CONCATENATED MODULE: ./lib/config/migrate/argo/rollout.js
 
 
 
@@ -3540,148 +3531,145 @@ const convertArgoTrafficRouting = (routing) => {
 const MOVE_TO_DEPLOYMENT_NOTE = 'Move this to the Deployment that replaces the Rollout in your manifests.';
 // The Rollout's fields are defined in argo-rollouts 9f8d111, pkg/apis/rollouts/v1alpha1/types.go.
 const rollout_SPEC_FIELD_MAPPINGS = [
-    ['replicas selector template minReadySeconds revisionHistoryLimit', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
-    ['workloadRef.scaleDown', buildConvertedFieldRow, 'Not needed, because the Deployment runs the pods.'],
-    ['progressDeadlineAbort', buildChangedBehaviourRow, 'Pods that are not ready in time always trigger a rollback.'],
-    ['paused', buildChangedBehaviourRow, 'Use `command: pause` to pause a running rollout.'],
-    ['restartAt', buildUnsupportedFieldRow, 'Use `kubectl rollout restart`.'],
-    ['analysis', buildUnsupportedFieldRow, 'There is no AnalysisRun. Measurements appear in the report.'],
+    ['replicas selector template minReadySeconds revisionHistoryLimit', Row.manual, MOVE_TO_DEPLOYMENT_NOTE],
+    ['workloadRef.scaleDown', Row.converted, 'Not needed, because the Deployment runs the pods.'],
+    ['progressDeadlineAbort', Row.changed, 'Pods that are not ready in time always trigger a rollback.'],
+    ['paused', Row.changed, 'Use `command: pause` to pause a running rollout.'],
+    ['restartAt', Row.unsupported, 'Use `kubectl rollout restart`.'],
+    ['analysis', Row.unsupported, 'There is no AnalysisRun. Measurements appear in the report.'],
     [
         'strategy.type strategy.rollingUpdate',
-        buildManualStepRow,
+        Row.manual,
         'This is a Deployment strategy, which Argo Rollouts ignores. Move it to the Deployment.',
     ],
 ];
 const STRATEGY_FIELD_MAPPINGS = [
-    ['maxSurge maxUnavailable', buildManualStepRow, MOVE_TO_DEPLOYMENT_NOTE],
-    ['antiAffinity', buildUnsupportedFieldRow, 'No anti-affinity is added between canary and stable.'],
+    ['maxSurge maxUnavailable', Row.manual, MOVE_TO_DEPLOYMENT_NOTE],
+    ['antiAffinity', Row.unsupported, 'No anti-affinity is added between canary and stable.'],
     [
         'canaryMetadata stableMetadata previewMetadata activeMetadata',
-        buildUnsupportedFieldRow,
+        Row.unsupported,
         'Role-specific pod labels and annotations are not supported. Select by `{{pods}}` in queries.',
     ],
-    ['scaleDownDelayRevisionLimit', buildConvertedFieldRow, 'Not needed, because older versions keep no pods.'],
-    ['replicaProgressThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
-    ['pingPong', buildManualStepRow, 'Stable has a single Service. Point the route at it, and set `service`.'],
+    ['scaleDownDelayRevisionLimit', Row.converted, 'Not needed, because older versions keep no pods.'],
+    ['replicaProgressThreshold', Row.unsupported, 'The ready threshold is not configurable.'],
+    ['pingPong', Row.manual, 'Stable has a single Service. Point the route at it, and set `service`.'],
     [
         'canaryService',
-        buildManualStepRow,
+        Row.manual,
         'Remove this Service and its route backend from your manifests. The action creates a canary Service for each rollout.',
     ],
     [
         'previewService',
-        buildManualStepRow,
+        Row.manual,
         'This Service is no longer switched. Send testers to `SERVICE-canary`, which exists during a rollout.',
     ],
 ];
 const convertCanaryStrategy = (canary, context) => {
-    const rows = [...convertArgoTrafficRouting(getSubfield(canary, 'trafficRouting'))];
-    const service = getSubfield(canary, 'stableService');
-    if (isFieldSet(service))
-        rows.push(mapFieldToConfig(service, { service: readFieldText(service) }));
-    rows.push(...convertArgoCanarySteps(canary, context), ...mapDurationToConfig(getSubfield(canary, 'scaleDownDelaySeconds'), 'drain'));
-    const dynamicStableScale = getSubfield(canary, 'dynamicStableScale');
-    if (isFieldTrue(dynamicStableScale)) {
+    const rows = [...convertArgoTrafficRouting(canary.get('trafficRouting'))];
+    const service = canary.get('stableService');
+    if (service.isSet())
+        rows.push(Row.config(service, { service: service.text() }));
+    rows.push(...convertArgoCanarySteps(canary, context), ...mapDurationToConfig(canary.get('scaleDownDelaySeconds'), 'drain'));
+    const dynamicStableScale = canary.get('dynamicStableScale');
+    if (dynamicStableScale.isTrue()) {
         const text = 'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
-        rows.push(buildChangedBehaviourRow(dynamicStableScale, text, { 'promote-at': 'last-step' }));
+        rows.push(Row.changed(dynamicStableScale, text, { 'promote-at': 'last-step' }));
     }
-    else if (isFieldSet(dynamicStableScale)) {
-        rows.push(buildConvertedFieldRow(dynamicStableScale, 'Disabled.'));
+    else if (dynamicStableScale.isSet()) {
+        rows.push(Row.converted(dynamicStableScale, 'Disabled.'));
     }
     return rows;
 };
 const ANALYSED_AFTER_SWITCH_NOTE = 'Its metrics are now analysed after the switch, when users have the new version. To catch failures before that, add `load` or `checks`.';
 const DEFAULT_SCALE_DOWN_DELAY_MS = 30_000;
 const convertBlueGreenStrategy = (blueGreen, context) => {
-    const autoPromotion = getSubfield(blueGreen, 'autoPromotionEnabled');
-    const activeService = getSubfield(blueGreen, 'activeService');
-    const computePhaseDuration = (key, defaultMs, analysis) => Math.max(1000, readFieldDuration(blueGreen, key) ?? defaultMs, computeAnalysisDuration(getSubfield(blueGreen, analysis), context));
+    const autoPromotion = blueGreen.get('autoPromotionEnabled');
+    const activeService = blueGreen.get('activeService');
+    const computePhaseDuration = (key, defaultMs, analysis) => Math.max(1000, blueGreen.duration(key) ?? defaultMs, computeAnalysisDuration(blueGreen.get(analysis), context));
     const beforeSwitchMs = computePhaseDuration('autoPromotionSeconds', ONE_MINUTE_MS, 'prePromotionAnalysis');
     const afterSwitchMs = computePhaseDuration('scaleDownDelaySeconds', DEFAULT_SCALE_DOWN_DELAY_MS, 'postPromotionAnalysis');
-    const isGated = isFieldSet(autoPromotion) && !isFieldTrue(autoPromotion);
+    const isGated = autoPromotion.isSet() && !autoPromotion.isTrue();
     const rows = [];
-    if (isFieldSet(activeService))
-        rows.push(mapFieldToConfig(activeService, { service: readFieldText(activeService) }));
+    if (activeService.isSet())
+        rows.push(Row.config(activeService, { service: activeService.text() }));
     rows.push(...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated));
     if (isGated)
-        rows.push(buildChangedBehaviourRow(autoPromotion, APPROVAL_STEP_NOTE));
-    else if (isFieldSet(autoPromotion))
-        rows.push(buildConvertedFieldRow(autoPromotion, 'The steps.'));
-    rows.push(...applyFieldMappings(blueGreen, [
-        ['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedFieldRow, 'The steps.'],
-    ]));
-    const prePromotionAnalysis = getSubfield(blueGreen, 'prePromotionAnalysis');
-    if (isFieldSet(prePromotionAnalysis)) {
-        rows.push(markConversionRowAsRemark(buildManualStepRow(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
+        rows.push(Row.changed(autoPromotion, APPROVAL_STEP_NOTE));
+    else if (autoPromotion.isSet())
+        rows.push(Row.converted(autoPromotion, 'The steps.'));
+    rows.push(...applyFieldMappings(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', Row.converted, 'The steps.']]));
+    const prePromotionAnalysis = blueGreen.get('prePromotionAnalysis');
+    if (prePromotionAnalysis.isSet()) {
+        rows.push(Row.remark(Row.manual(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
     }
     return rows;
 };
 const convertRollbackWindow = (window) => {
-    if (!isFieldSet(window))
+    if (!window.isSet())
         return [];
-    if (!readFieldNumber(window, 'revisions'))
-        return [buildConvertedFieldRow(window, 'Disabled.')];
+    if (!window.number('revisions'))
+        return [Row.converted(window, 'Disabled.')];
     const text = 'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
-    return [{ ...buildChangedBehaviourRow(window, text), isFastRollback: true }];
+    return [{ ...Row.changed(window, text), isFastRollback: true }];
 };
-const getArgoStrategyField = (spec) => getSubfield(spec, 'strategy', isFieldSet(getSubfield(spec, 'strategy', 'blueGreen')) ? 'blueGreen' : 'canary');
-const getRolloutDeploymentName = (spec) => readFieldText(spec, 'workloadRef', 'name') || spec.source.name;
+const getArgoStrategyField = (spec) => spec.get('strategy', spec.isSet('strategy', 'blueGreen') ? 'blueGreen' : 'canary');
+const getRolloutDeploymentName = (spec) => spec.text('workloadRef', 'name') || spec.source.name;
 const collectCanaryIdentifiers = (strategy, context) => {
     const { name } = strategy.source;
-    const readLabels = (...keys) => Object.assign({}, ...keys.map((key) => (0,read_shape/* asStringMap */._T)(getSubfield(strategy, key, 'labels').value)));
-    const services = ['stableService', 'canaryService', 'activeService', 'previewService'].map((key) => readFieldText(strategy, key));
+    const readLabels = (...keys) => Object.assign({}, ...keys.map((key) => (0,selecting/* asStringMap */._T)(strategy.get(key, 'labels').value)));
+    const services = ['stableService', 'canaryService', 'activeService', 'previewService'].map((key) => strategy.text(key));
     return {
         // The pods are named after the Rollout, even if its `workloadRef` refers to a Deployment with another name.
         deployment: name,
         services: [name, ...services.filter(Boolean)],
         apps: listSelectorLabelValues(strategy.source, getRolloutDeploymentName(getSpecField(strategy.source)), context),
-        canaryService: readFieldText(strategy, 'canaryService') || readFieldText(strategy, 'previewService'),
-        stableService: readFieldText(strategy, 'stableService'),
+        canaryService: strategy.text('canaryService') || strategy.text('previewService'),
+        stableService: strategy.text('stableService'),
         sharesLabelsWithStable: true,
         labels: readLabels('canaryMetadata', 'previewMetadata'),
-        sharesOneService: !isFieldSet(getSubfield(strategy, 'trafficRouting')),
-        switchesSelector: getFieldKey(strategy) === 'blueGreen',
+        sharesOneService: !strategy.isSet('trafficRouting'),
+        switchesSelector: strategy.key === 'blueGreen',
     };
 };
 const convertStrategyAnalyses = (strategy, context) => {
-    const steps = listFieldItems(getSubfield(strategy, 'steps'));
+    const steps = strategy.items('steps');
     const analyses = [
-        ...['analysis', 'prePromotionAnalysis', 'postPromotionAnalysis'].map((key) => getSubfield(strategy, key)),
-        ...steps.map((step) => getSubfield(step, 'analysis')),
-    ];
-    const experiments = steps.map((step) => getSubfield(step, 'experiment', 'analyses'));
-    return convertArgoAnalyses(analyses.filter(isFieldSet), experiments.filter(isFieldSet), {
-        migrationContext: context,
-        names: collectCanaryIdentifiers(strategy, context),
-    });
+        ...['analysis', 'prePromotionAnalysis', 'postPromotionAnalysis'].map((key) => strategy.get(key)),
+        ...steps.map((step) => step.get('analysis')),
+    ].filter((field) => field.isSet());
+    const experiments = steps.map((step) => step.get('experiment', 'analyses')).filter((field) => field.isSet());
+    const names = collectCanaryIdentifiers(strategy, context);
+    return convertArgoAnalyses(analyses, experiments, { migrationContext: context, names });
 };
-const convertNotificationAnnotations = (source) => listChildFields(getSubfield(getRootField(source), 'metadata', 'annotations'))
-    .filter((annotation) => getFieldKey(annotation).startsWith('notifications.argoproj.io/subscribe.'))
-    .map((annotation) => convertAlertProvider(annotation, getFieldKey(annotation).split('.').at(-1) ?? ''));
+const convertNotificationAnnotations = (source) => getRootField(source)
+    .children('metadata', 'annotations')
+    .filter((annotation) => annotation.key.startsWith('notifications.argoproj.io/subscribe.'))
+    .map((annotation) => convertAlertProvider(annotation, annotation.key.split('.').at(-1) ?? ''));
 const convertRolloutSpec = (spec, context) => {
     const { source } = spec;
-    const reference = getSubfield(spec, 'workloadRef');
-    const hasOwnPods = isFieldSet(getSubfield(spec, 'template')) && isFieldSet(getSubfield(spec, 'selector'));
-    if (!isFieldSet(reference) && !hasOwnPods)
+    const reference = spec.get('workloadRef');
+    const hasOwnPods = spec.isSet('template') && spec.isSet('selector');
+    if (!reference.isSet() && !hasOwnPods)
         return [buildIncompleteObjectRow(spec, '`template` with a `selector`, and no `workloadRef`')];
     const unsupportedRow = checkWorkloadKindSupported(reference);
     if (unsupportedRow !== null)
         return [unsupportedRow];
     const rows = [];
-    if (isFieldSet(reference)) {
+    if (reference.isSet()) {
         rows.push(...convertDeploymentReference(reference, context));
     }
     else {
-        const name = getSubfield(getRootField(source), 'metadata', 'name');
-        rows.push(mapFieldToConfig(name, { deployment: source.name }), buildImageInputRow(name, getSubfield(spec, 'template'), source.name));
+        const name = getRootField(source).get('metadata', 'name');
+        rows.push(Row.config(name, { deployment: source.name }), buildImageInputRow(name, spec.get('template'), source.name));
     }
     const strategy = getArgoStrategyField(spec);
     rows.push(convertSourceNamespace(source), ...convertProgressDeadline(spec), ...applyFieldMappings(spec, rollout_SPEC_FIELD_MAPPINGS), ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS));
-    if (getFieldKey(strategy) === 'canary')
+    if (strategy.key === 'canary')
         rows.push(...convertCanaryStrategy(strategy, context));
     else
         rows.push(...convertBlueGreenStrategy(strategy, context));
-    rows.push(...convertArgoCanaryPodSettings(strategy), ...convertRollbackWindow(getSubfield(spec, 'rollbackWindow')), ...convertStrategyAnalyses(strategy, context), ...convertNotificationAnnotations(source));
+    rows.push(...convertArgoCanaryPodSettings(strategy), ...convertRollbackWindow(spec.get('rollbackWindow')), ...convertStrategyAnalyses(strategy, context), ...convertNotificationAnnotations(source));
     return rows;
 };
 const convertArgoRollout = (source, context) => ({
@@ -3690,13 +3678,11 @@ const convertArgoRollout = (source, context) => ({
     rows: convertRolloutSpec(getSpecField(source), context),
 });
 
-// EXTERNAL MODULE: ./lib/kube/objects/json-patch.js
-var json_patch = __webpack_require__(15561);
-// EXTERNAL MODULE: ./lib/kube/objects/selecting.js
-var selecting = __webpack_require__(38602);
-// EXTERNAL MODULE: ./lib/kube/objects/service-host.js
-var service_host = __webpack_require__(72100);
-;// CONCATENATED MODULE: ./lib/migrate/cutover/routes.js
+// EXTERNAL MODULE: ./lib/base/kube/json-patch.js
+var json_patch = __webpack_require__(38390);
+// EXTERNAL MODULE: ./lib/base/kube/service-host.js
+var service_host = __webpack_require__(38999);
+;// CONCATENATED MODULE: ./lib/config/migrate/cutover/routes.js
 
 
 
@@ -3705,35 +3691,33 @@ var service_host = __webpack_require__(72100);
 const BACKEND_LIST_KEYS = ['backendRefs', 'services', 'route', 'backends', 'alternateBackends'];
 const BACKEND_NAME_PATHS = [['destination', 'host'], ['serviceName'], ['service'], ['name']];
 const toFieldJsonPointer = ({ path }) => path.map((key) => `/${(0,json_patch/* escapePointerSegment */.mE)(String(key))}`).join('');
-const listBackendFields = (field) => BACKEND_LIST_KEYS.includes(getFieldKey(field)) && Array.isArray(field.value)
-    ? listFieldItems(field)
-    : listChildFields(field).flatMap(listBackendFields);
+const listBackendFields = (field) => BACKEND_LIST_KEYS.includes(field.key) && Array.isArray(field.value)
+    ? field.items()
+    : field.children().flatMap(listBackendFields);
 const buildBackendPatchOperations = (backend, { from, to, canary, canarySubset }, isSoleBackend) => {
-    const field = BACKEND_NAME_PATHS.map((path) => getSubfield(backend, ...path)).find((candidate) => readFieldText(candidate) !== '');
-    if (field === undefined || !['', 'Service'].includes(readFieldText(backend, 'kind')))
+    const field = BACKEND_NAME_PATHS.map((path) => backend.get(...path)).find((candidate) => candidate.text() !== '');
+    if (field === undefined || !['', 'Service'].includes(backend.text('kind')))
         return [];
     const { namespace } = backend.source;
-    const service = (0,service_host/* parseServiceHost */.T1)(readFieldText(field), readFieldText(backend, 'namespace') || (namespace ?? ''));
+    const service = (0,service_host/* parseServiceHost */.T1)(field.text(), backend.text('namespace') || (namespace ?? ''));
     if (service === null || service.namespace !== namespace)
         return [];
-    const guard = (0,json_patch/* buildTestOperation */.KK)(toFieldJsonPointer(field), readFieldText(field));
-    const isCanary = service.name === canary ||
-        (service.name === from && readFieldText(backend, 'destination', 'subset') === canarySubset);
+    const guard = json_patch/* JsonPatch */.zs.test(toFieldJsonPointer(field), field.text());
+    const isCanary = service.name === canary || (service.name === from && backend.text('destination', 'subset') === canarySubset);
     if (isCanary) {
-        if (isSoleBackend || (readFieldNumber(backend, 'weight') ?? 0) > 0)
+        if (isSoleBackend || (backend.number('weight') ?? 0) > 0)
             return [];
-        return [guard, (0,json_patch/* buildRemoveOperation */.C0)(toFieldJsonPointer(backend))];
+        return [guard, json_patch/* JsonPatch */.zs.remove(toFieldJsonPointer(backend))];
     }
     if (service.name !== from || from === to)
         return [];
-    return [guard, (0,json_patch/* buildAddOperation */.J9)(toFieldJsonPointer(field), (0,service_host/* replaceServiceInHost */.Xe)(readFieldText(field), to))];
+    return [guard, json_patch/* JsonPatch */.zs.add(toFieldJsonPointer(field), (0,service_host/* replaceServiceInHost */.Xe)(field.text(), to))];
 };
 /**
  * True if the backend is the only one in its route rule, so that removing it would leave the rule empty. Always false
  * in an OpenShift Route's `alternateBackends`, because the Route has another backend outside that list.
  */
-const isOnlyBackendOfRule = ({ source, path }) => path.at(-2) !== 'alternateBackends' &&
-    listFieldItems(getSubfield(getRootField(source), ...path.slice(0, -1))).length === 1;
+const isOnlyBackendOfRule = ({ source, path }) => path.at(-2) !== 'alternateBackends' && getRootField(source).items(...path.slice(0, -1)).length === 1;
 const listRouteObjectsToMigrate = ({ sources, catalogue }) => sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 /**
  * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.
@@ -3755,11 +3739,10 @@ const buildRoutePatchCommands = (routePatches) => selectNonEmptyRoutePatches(rou
 const explainRemainingServiceReference = (routePatches, service) => {
     const referringPatch = routePatches.find(({ route, operations }) => {
         const patchedRoute = getRootField({ ...route, content: (0,json_patch/* applyJsonPatch */.Zw)(route.content, operations) });
-        const actions = listChildFields(getSubfield(patchedRoute, 'metadata', 'annotations')).filter((annotation) => getFieldKey(annotation).includes('/actions.'));
-        const text = [
-            JSON.stringify(getSubfield(patchedRoute, 'spec').value),
-            ...actions.map((action) => readFieldText(action)),
-        ].join();
+        const actions = patchedRoute
+            .children('metadata', 'annotations')
+            .filter((annotation) => annotation.key.includes('/actions.'));
+        const text = [JSON.stringify(patchedRoute.get('spec').value), ...actions.map((action) => action.text())].join();
         return text.split(/[^a-z0-9-]+/).includes(service);
     });
     if (referringPatch === undefined)
@@ -3767,10 +3750,9 @@ const explainRemainingServiceReference = (routePatches, service) => {
     return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceKindAndName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/cutover/argo-state.js
+;// CONCATENATED MODULE: ./lib/config/migrate/cutover/argo-state.js
 // Finds the objects that must change to replace an Argo Rollout with a Deployment (the cutover), and the conditions
 // that make this unsafe.
-
 
 
 
@@ -3782,59 +3764,54 @@ const explainRemainingServiceReference = (routePatches, service) => {
 const ROLLOUTS_HASH_LABEL = 'rollouts-pod-template-hash';
 const MANAGED_BY_ROLLOUTS_ANNOTATION = 'argo-rollouts.argoproj.io/managed-by-rollouts';
 const getRolloutStrategy = (rollout) => getArgoStrategyField(getSpecField(rollout));
-const hasWorkloadRef = (rollout) => isFieldSet(getSubfield(getSpecField(rollout), 'workloadRef'));
-const getDestinationRuleSettings = (rollout) => getSubfield(getRolloutStrategy(rollout), 'trafficRouting', 'istio', 'destinationRule');
-const withoutRolloutsHashLabel = ({ value }) => Object.fromEntries(Object.entries((0,read_shape/* asStringMap */._T)(value)).filter(([key]) => key !== ROLLOUTS_HASH_LABEL));
+const hasWorkloadRef = (rollout) => getSpecField(rollout).isSet('workloadRef');
+const getDestinationRuleSettings = (rollout) => getRolloutStrategy(rollout).get('trafficRouting', 'istio', 'destinationRule');
+const withoutRolloutsHashLabel = ({ value }) => Object.fromEntries(Object.entries((0,selecting/* asStringMap */._T)(value)).filter(([key]) => key !== ROLLOUTS_HASH_LABEL));
 /** Returns the labels that Argo Rollouts adds to the stable or active pods. A Service may select by them. */
 const getStableMetadataLabels = (rollout) => {
     const strategy = getRolloutStrategy(rollout);
-    const key = getFieldKey(strategy) === 'canary' ? 'stableMetadata' : 'activeMetadata';
-    return (0,read_shape/* asStringMap */._T)(getSubfield(strategy, key, 'labels').value);
+    const key = strategy.key === 'canary' ? 'stableMetadata' : 'activeMetadata';
+    return (0,selecting/* asStringMap */._T)(strategy.get(key, 'labels').value);
 };
 const isPodOfRollout = (pod, rollout) => {
-    const metadata = getSubfield(getRootField(pod), 'metadata');
-    const owner = readFieldText(metadata, 'ownerReferences', 0, 'name');
-    const deploymentReplicaSet = `${getRolloutDeploymentName(getSpecField(rollout))}-${readFieldText(metadata, 'labels', 'pod-template-hash')}`;
-    return (owner === `${rollout.name}-${readFieldText(metadata, 'labels', ROLLOUTS_HASH_LABEL)}` ||
-        owner === deploymentReplicaSet);
+    const metadata = getRootField(pod).get('metadata');
+    const owner = metadata.text('ownerReferences', 0, 'name');
+    const deploymentReplicaSet = `${getRolloutDeploymentName(getSpecField(rollout))}-${metadata.text('labels', 'pod-template-hash')}`;
+    return owner === `${rollout.name}-${metadata.text('labels', ROLLOUTS_HASH_LABEL)}` || owner === deploymentReplicaSet;
 };
 /**
  * Lists the pods that a Service selects once Argo's hash label is removed from its selector. Terminated pods are
  * excluded.
  */
 const listPodsSelectedByService = (service, sources) => {
-    const selector = getSubfield(getSpecField(service), 'selector');
-    const isPodSelected = (pod) => (0,selecting/* matchesLabelSelector */.h6)({ matchLabels: withoutRolloutsHashLabel(selector), matchExpressions: [] }, (0,read_shape/* asStringMap */._T)(getSubfield(getRootField(pod), 'metadata', 'labels').value));
-    const isPodTerminated = (pod) => ['Succeeded', 'Failed'].includes(readFieldText(getRootField(pod), 'status', 'phase'));
-    if (listChildFields(selector).length === 0)
+    const selector = getSpecField(service).get('selector');
+    const isPodSelected = (pod) => (0,selecting/* matchesLabelSelector */.h6)({ matchLabels: withoutRolloutsHashLabel(selector), matchExpressions: [] }, (0,selecting/* asStringMap */._T)(getRootField(pod).get('metadata', 'labels').value));
+    const isPodTerminated = (pod) => ['Succeeded', 'Failed'].includes(getRootField(pod).text('status', 'phase'));
+    if (selector.children().length === 0)
         return [];
     return sources.filter((source) => isSourceOfKind(source, objects/* POD */.Sm) && !isPodTerminated(source) && isPodSelected(source));
 };
-const hasRolloutsHashSelector = (service) => isFieldSet(getSubfield(getSpecField(service), 'selector', ROLLOUTS_HASH_LABEL));
+const hasRolloutsHashSelector = (service) => getSpecField(service).isSet('selector', ROLLOUTS_HASH_LABEL);
 const findArgoCutoverBlocker = ({ rollout, deployment, sources, services, exclusiveServices, }) => {
-    const status = getSubfield(getRootField(rollout), 'status');
+    const status = getRootField(rollout).get('status');
     const strategy = getRolloutStrategy(rollout);
-    if (readFieldText(status, 'phase') === '')
+    if (status.text('phase') === '')
         return 'The Rollout has no `status.phase`. Its controller is missing, or too old to report when it has released the Services.';
-    if (readFieldText(status, 'phase') !== 'Healthy' ||
-        readFieldText(status, 'stableRS') !== readFieldText(status, 'currentPodHash'))
-        return `The Rollout is \`${readFieldText(status, 'phase')}\`, so its template may differ from the serving pods. Let the rollout finish, or revert it if it was aborted, then rerun \`migrate\`.`;
-    if (readFieldNumber(getSpecField(rollout), 'replicas') === 0)
+    if (status.text('phase') !== 'Healthy' || status.text('stableRS') !== status.text('currentPodHash'))
+        return `The Rollout is \`${status.text('phase')}\`, so its template may differ from the serving pods. Let the rollout finish, or revert it if it was aborted, then rerun \`migrate\`.`;
+    if (getSpecField(rollout).number('replicas') === 0)
         return 'The Rollout has no pods, so you can replace it with a Deployment directly.';
-    const plugins = listChildFields(getSubfield(strategy, 'trafficRouting', 'plugins')).filter((plugin) => !/gatewayapi|contour|openshift/i.test(getFieldKey(plugin)));
-    const unsupportedField = [
-        getSubfield(strategy, 'pingPong'),
-        getSubfield(strategy, 'trafficRouting', 'appMesh'),
-        ...plugins,
-    ].find(isFieldSet);
+    const plugins = strategy
+        .children('trafficRouting', 'plugins')
+        .filter((plugin) => !/gatewayapi|contour|openshift/i.test(plugin.key));
+    const unsupportedField = [strategy.get('pingPong'), strategy.get('trafficRouting', 'appMesh'), ...plugins].find((field) => field.isSet());
     if (unsupportedField !== undefined)
-        return `Cutover is not supported for \`${getFieldKey(unsupportedField)}\`.`;
+        return `Cutover is not supported for \`${unsupportedField.key}\`.`;
     const deploymentExists = findReferencedSource(sources, rollout, objects/* DEPLOYMENT */.uH, deployment.name) !== null;
     if (deploymentExists !== hasWorkloadRef(rollout))
         return `The Deployment \`${deployment.name}\` ${deploymentExists ? 'already exists next to the Rollout. Delete it if it is a leftover' : 'does not exist. Apply it'}, then rerun \`migrate\`.`;
     const overbroadService = services.find((service) => hasRolloutsHashSelector(service) &&
-        (!exclusiveServices.includes(service) ||
-            listChildFields(getSubfield(getSpecField(service), 'selector')).length === 1));
+        (!exclusiveServices.includes(service) || getSpecField(service).children('selector').length === 1));
     if (overbroadService !== undefined)
         return `Only Argo's hash limits \`${formatSourceKindAndName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
     if (hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0)
@@ -3845,25 +3822,25 @@ const collectArgoCutoverState = (rollout, context) => {
     const { sources } = context;
     const belongsToRollout = (pod) => isPodOfRollout(pod, rollout);
     // A Service that selects a different pod template hash belongs to another Rollout.
-    const hashes = ['', readFieldText(getRootField(rollout), 'status', 'stableRS')];
+    const hashes = ['', getRootField(rollout).text('status', 'stableRS')];
     const services = sources.filter((source) => isSourceOfKind(source, objects/* SERVICE */.YV) &&
-        hashes.includes(readFieldText(getSpecField(source), 'selector', ROLLOUTS_HASH_LABEL)) &&
+        hashes.includes(getSpecField(source).text('selector', ROLLOUTS_HASH_LABEL)) &&
         listPodsSelectedByService(source, sources).some(belongsToRollout));
-    const rule = findReferencedSource(sources, rollout, DESTINATION_RULE, readFieldText(getDestinationRuleSettings(rollout), 'name'));
-    const stable = rule === null ? '' : (readFieldText(getSpecField(rule), 'host').split('.')[0] ?? '');
-    const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
+    const rule = findReferencedSource(sources, rollout, DESTINATION_RULE, getDestinationRuleSettings(rollout).text('name'));
+    const stable = rule === null ? '' : (getSpecField(rule).text('host').split('.')[0] ?? '');
+    const canary = getRolloutStrategy(rollout).text('canaryService');
     // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
     const routes = listRouteObjectsToMigrate(context).filter((route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')));
     const routePatches = buildCutoverRoutePatches(routes, {
         from: stable,
         to: stable,
         canary,
-        canarySubset: readFieldText(getDestinationRuleSettings(rollout), 'canarySubsetName'),
+        canarySubset: getDestinationRuleSettings(rollout).text('canarySubsetName'),
     });
     // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
     // example in another namespace, may still refer to the Service.
     const isRouteRead = selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteObjectsToMigrate(context).length;
-    const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));
+    const hasRouter = getRolloutStrategy(rollout).isSet('trafficRouting');
     const isUnusedCanaryService = (source) => isSourceOfKind(source, objects/* SERVICE */.YV) &&
         source.name === canary &&
         explainRemainingServiceReference(routePatches, canary) === null;
@@ -3883,7 +3860,7 @@ const collectArgoCutoverState = (rollout, context) => {
     };
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/cutover/argo.js
+;// CONCATENATED MODULE: ./lib/config/migrate/cutover/argo.js
 
 
 
@@ -3900,9 +3877,9 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }) => {
     const spec = getSpecField(rollout);
     const strategy = getRolloutStrategy(rollout);
     const pickSetFields = (field, ...keys) => Object.fromEntries(keys
-        .map((key) => getSubfield(field, key))
-        .filter(isFieldSet)
-        .map((subfield) => [getFieldKey(subfield), subfield.value]));
+        .map((key) => field.get(key))
+        .filter((field) => field.isSet())
+        .map((subfield) => [subfield.key, subfield.value]));
     const rollingUpdate = pickSetFields(strategy, 'maxSurge', 'maxUnavailable');
     const labels = getStableMetadataLabels(rollout);
     const extraSpec = {
@@ -3932,12 +3909,12 @@ const buildPatchRolloutAndWaitCommands = (rollout, operation) => [
 ];
 const buildStartDeploymentCommands = (state) => {
     const { rollout, deployment, sources } = state;
-    const isScaledDownByArgo = !['', 'never'].includes(readFieldText(getSpecField(rollout), 'workloadRef', 'scaleDown'));
+    const isScaledDownByArgo = !['', 'never'].includes(getSpecField(rollout).text('workloadRef', 'scaleDown'));
     const commands = [`replicas=${formatKubectlGetSubstitution(rollout, 'status.replicas')}`];
     if (!hasWorkloadRef(rollout))
         commands.push(...buildCreateDeploymentCommands(state));
     if (isScaledDownByArgo) {
-        commands.push(...buildPatchRolloutAndWaitCommands(rollout, (0,json_patch/* buildAddOperation */.J9)('/spec/workloadRef/scaleDown', 'never')));
+        commands.push(...buildPatchRolloutAndWaitCommands(rollout, json_patch/* JsonPatch */.zs.add('/spec/workloadRef/scaleDown', 'never')));
     }
     commands.push(...findWorkloadAutoscalers(deployment, sources).map(buildPinAutoscalerCommand), ...buildScaleAndWaitCommands(deployment));
     return commands;
@@ -3945,11 +3922,11 @@ const buildStartDeploymentCommands = (state) => {
 /** Builds the commands that remove Argo's hash label from the subsets of a DestinationRule. */
 const buildRemoveSubsetHashLabelCommands = (destinationRule) => {
     const operations = [];
-    for (const subset of listFieldItems(getSubfield(getSpecField(destinationRule), 'subsets'))) {
-        const labels = getSubfield(subset, 'labels');
-        if (!isFieldSet(getSubfield(labels, ROLLOUTS_HASH_LABEL)))
+    for (const subset of getSpecField(destinationRule).items('subsets')) {
+        const labels = subset.get('labels');
+        if (!labels.isSet(ROLLOUTS_HASH_LABEL))
             continue;
-        operations.push((0,json_patch/* buildTestOperation */.KK)(toFieldJsonPointer(getSubfield(subset, 'name')), readFieldText(subset, 'name')), (0,json_patch/* buildAddOperation */.J9)(toFieldJsonPointer(labels), withoutRolloutsHashLabel(labels)));
+        operations.push(json_patch/* JsonPatch */.zs.test(toFieldJsonPointer(subset.get('name')), subset.text('name')), json_patch/* JsonPatch */.zs.add(toFieldJsonPointer(labels), withoutRolloutsHashLabel(labels)));
     }
     if (operations.length === 0)
         return [];
@@ -3960,7 +3937,7 @@ const buildRemoveSubsetHashLabelCommands = (destinationRule) => {
 const buildDetachRolloutCommands = ({ rollout, services, destinationRule, routePatches, }) => {
     const labels = getStableMetadataLabels(rollout);
     const strategy = { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} };
-    const commands = [...buildPatchRolloutAndWaitCommands(rollout, (0,json_patch/* buildAddOperation */.J9)('/spec/strategy', strategy))];
+    const commands = [...buildPatchRolloutAndWaitCommands(rollout, json_patch/* JsonPatch */.zs.add('/spec/strategy', strategy))];
     for (const service of services.filter(hasRolloutsHashSelector)) {
         commands.push(formatKubectlPatch(service, {
             metadata: { annotations: { [MANAGED_BY_ROLLOUTS_ANNOTATION]: null } },
@@ -3972,7 +3949,7 @@ const buildDetachRolloutCommands = ({ rollout, services, destinationRule, routeP
     for (const { route } of routePatches) {
         if (!isSourceOwnedBy(route, rollout))
             continue;
-        commands.push(formatKubectlPatch(route, [(0,json_patch/* buildRemoveOperation */.C0)('/metadata/ownerReferences')]));
+        commands.push(formatKubectlPatch(route, [json_patch/* JsonPatch */.zs.remove('/metadata/ownerReferences')]));
     }
     commands.push(...buildRoutePatchCommands(routePatches));
     if (destinationRule !== null)
@@ -4048,7 +4025,7 @@ const planArgoCutover = (rollout, context) => {
         before.push(`\`${formatSourceKindAndName(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`);
     }
     const after = [];
-    const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
+    const canary = getRolloutStrategy(rollout).text('canaryService');
     if (canary !== '' && unusedServices.length === 0) {
         const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
         after.push(explainRemainingServiceReference(routePatches, canary) ?? keptServiceNote);
@@ -4062,7 +4039,7 @@ const planArgoCutover = (rollout, context) => {
     return (0,units.ok)({ before, steps: buildArgoCutoverSteps(state), after });
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/cutover/flagger.js
+;// CONCATENATED MODULE: ./lib/config/migrate/cutover/flagger.js
 
 
 
@@ -4078,18 +4055,19 @@ const FLAGGER_FINALIZER = 'finalizer.flagger.app';
  */
 const PROVIDERS_WITHOUT_CUTOVER = ['appmesh', 'gloo', 'kuma', 'knative'];
 const NO_ROUTE_REASON = 'No route managed by Flagger was found. If Flagger runs without a router, set `provider: kubernetes` on the Canary, then rerun `migrate`.';
-const serializeNormalizedPodSpec = (deployment) => (0,shape/* toCanonicalJson */.s5)(getSubfield(getSpecField(deployment), 'template', 'spec').value).replaceAll('-primary"', '"');
+const serializeNormalizedPodSpec = (deployment) => (0,shape/* toCanonicalJson */.s5)(getSpecField(deployment).get('template', 'spec').value).replaceAll('-primary"', '"');
 const findFlaggerCutoverBlocker = (canary, target, primary) => {
-    const status = getSubfield(getRootField(canary), 'status');
-    if (!['Initialized', 'Succeeded', 'Failed'].includes(readFieldText(status, 'phase')) ||
-        readFieldNumber(status, 'canaryWeight'))
-        return `A rollout is in progress (\`${readFieldText(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
+    const status = getRootField(canary).get('status');
+    if (!['Initialized', 'Succeeded', 'Failed'].includes(status.text('phase')) || status.number('canaryWeight'))
+        return `A rollout is in progress (\`${status.text('phase')}\`). Rerun \`migrate\` when it has finished.`;
     if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary))
         return null;
     return `\`${formatSourceKindAndName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
-const listFlaggerTrackedConfigs = (canary) => listChildFields(getSubfield(getRootField(canary), 'status', 'trackedConfigs')).map(getFieldKey);
+const listFlaggerTrackedConfigs = (canary) => getRootField(canary)
+    .children('status', 'trackedConfigs')
+    .map((field) => field.key);
 const toConfigMapOrSecretRef = ({ namespace }, key, suffix = '') => ({
     type: key.startsWith('secret/') ? 'secret' : 'configmap',
     name: `${key.slice(key.indexOf('/') + 1)}${suffix}`,
@@ -4104,7 +4082,9 @@ const buildChecksumCompareCommand = (canary, key) => {
     return `test ${formatChecksumCommand('')} = ${formatChecksumCommand('-primary')}`;
 };
 const buildDeleteCanaryCommands = (canary) => {
-    const allFinalizers = listFieldItems(getSubfield(getRootField(canary), 'metadata', 'finalizers')).map((finalizer) => readFieldText(finalizer));
+    const allFinalizers = getRootField(canary)
+        .items('metadata', 'finalizers')
+        .map((finalizer) => finalizer.text());
     const commands = [];
     if (allFinalizers.includes(FLAGGER_FINALIZER)) {
         const finalizers = allFinalizers.filter((finalizer) => finalizer !== FLAGGER_FINALIZER);
@@ -4117,13 +4097,12 @@ const buildDeleteCanaryCommands = (canary) => {
  * Builds the commands that point the Services of Flagger's primary Deployment at the user's Deployment. The two
  * Deployments' selectors differ in one label.
  */
-const buildServiceSelectorPatches = ({ target, primary, sources }) => listChildFields(getSubfield(getSpecField(primary), 'selector', 'matchLabels')).flatMap((label) => {
-    const selector = {
-        [getFieldKey(label)]: readFieldText(getSpecField(target), 'selector', 'matchLabels', getFieldKey(label)),
-    };
+const buildServiceSelectorPatches = ({ target, primary, sources }) => getSpecField(primary)
+    .children('selector', 'matchLabels')
+    .flatMap((label) => {
+    const selector = { [label.key]: getSpecField(target).text('selector', 'matchLabels', label.key) };
     return sources
-        .filter((source) => isSourceOfKind(source, objects/* SERVICE */.YV) &&
-        readFieldText(getSpecField(source), 'selector', getFieldKey(label)) === readFieldText(label))
+        .filter((source) => isSourceOfKind(source, objects/* SERVICE */.YV) && getSpecField(source).text('selector', label.key) === label.text())
         .map((service) => formatKubectlPatch(service, { spec: { selector } }));
 });
 /**
@@ -4133,13 +4112,13 @@ const buildServiceSelectorPatches = ({ target, primary, sources }) => listChildF
 const buildCopyTrafficPolicyCommands = ({ canary, sources }) => {
     const apex = getApexServiceName(getSpecField(canary));
     const rule = findReferencedSource(sources, canary, DESTINATION_RULE, `${apex}-primary`);
-    const trafficPolicy = rule === null ? undefined : getSubfield(getSpecField(rule), 'trafficPolicy').value;
+    const trafficPolicy = rule === null ? undefined : getSpecField(rule).get('trafficPolicy').value;
     const hasApexRule = sources.some((source) => isSourceOfKind(source, DESTINATION_RULE) &&
-        [source.name, readFieldText(getSpecField(source), 'host').split('.')[0]].includes(apex));
+        [source.name, getSpecField(source).text('host').split('.')[0]].includes(apex));
     if (rule === null || trafficPolicy === undefined || hasApexRule)
         return [];
     const copy = {
-        apiVersion: readFieldText(getRootField(rule), 'apiVersion'),
+        apiVersion: getRootField(rule).text('apiVersion'),
         kind: DESTINATION_RULE.kind,
         metadata: { name: apex },
         spec: { host: apex, trafficPolicy },
@@ -4211,7 +4190,7 @@ const planFlaggerCutover = (canary, context, provider) => {
     const spec = getSpecField(canary);
     if (PROVIDERS_WITHOUT_CUTOVER.includes(provider))
         return (0,units/* problem */.CC)(`Cutover is not supported for the provider \`${provider}\`, which does not select pods through Services alone.`);
-    const targetName = readFieldText(spec, 'targetRef', 'name');
+    const targetName = spec.text('targetRef', 'name');
     const target = findReferencedSource(sources, canary, objects/* DEPLOYMENT */.uH, targetName);
     const primary = findReferencedSource(sources, canary, objects/* DEPLOYMENT */.uH, `${targetName}-primary`);
     if (target === null || primary === null)
@@ -4254,7 +4233,7 @@ const planFlaggerCutover = (canary, context, provider) => {
     });
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/k8s-deploy.js
+;// CONCATENATED MODULE: ./lib/config/migrate/k8s-deploy.js
 
 
 
@@ -4265,40 +4244,42 @@ const planFlaggerCutover = (canary, context, provider) => {
 // The inputs of Azure/k8s-deploy, each with its note for the migration report. Source: Azure/k8s-deploy 4fa6d56,
 // action.yml.
 const INPUT_MAPPINGS = [
-    ['action strategy', buildConvertedFieldRow, 'The steps.'],
-    ['token', buildConvertedFieldRow, "`github-token` defaults to the job's token."],
-    ['imagepullsecrets', buildManualStepRow, 'Add them to the manifest as `imagePullSecrets`.'],
+    ['action strategy', Row.converted, 'The steps.'],
+    ['token', Row.converted, "`github-token` defaults to the job's token."],
+    ['imagepullsecrets', Row.manual, 'Add them to the manifest as `imagePullSecrets`.'],
     [
         'baseline-and-canary-replicas',
-        buildChangedBehaviourRow,
+        Row.changed,
         'There is no baseline. The canary is compared with stable, and scaled to match its weight.',
     ],
-    ['traffic-split-annotations', buildManualStepRow, 'Add them to the TrafficSplit in your manifests.'],
+    ['traffic-split-annotations', Row.manual, 'Add them to the TrafficSplit in your manifests.'],
     [
         'route-method',
-        buildManualStepRow,
+        Row.manual,
         "The Service's selector is not switched. It needs a route that can split traffic, which the action discovers.",
     ],
-    ['version-switch-buffer', buildManualStepRow, 'Set `interval`, with a unit, for the time before the switch.'],
-    ['force server-side', buildManualStepRow, 'Pass this to the `kubectl apply` step for your other objects.'],
+    ['version-switch-buffer', Row.manual, 'Set `interval`, with a unit, for the time before the switch.'],
+    ['force server-side', Row.manual, 'Pass this to the `kubectl apply` step for your other objects.'],
     [
         'annotate-resources annotate-namespace pull-images',
-        buildUnsupportedFieldRow,
+        Row.unsupported,
         'The action leaves no run annotations on objects.',
     ],
     [
         'private-cluster resource-group name resource-type',
-        buildManualStepRow,
+        Row.manual,
         'Commands are not tunnelled through Azure. The runner must be able to reach the API server.',
     ],
-    ['skip-tls-verify', buildManualStepRow, 'TLS verification is configured in the kubeconfig.'],
-    ['kubectl-version', buildConvertedFieldRow, 'Not needed, because the action does not run kubectl.'],
+    ['skip-tls-verify', Row.manual, 'TLS verification is configured in the kubeconfig.'],
+    ['kubectl-version', Row.converted, 'Not needed, because the action does not run kubectl.'],
 ];
 /**
  * Reads a step's input with `env` expressions substituted, because the generated workflow does not define those
  * variables.
  */
-const readDeployStepInput = ({ job, step }, name) => readFieldText(step, 'with', name).replace(/\$\{\{\s*env\.([\w-]+)\s*\}\}/g, (match, key) => [step, job, getRootField(step.source)].map((scope) => readFieldText(scope, 'env', key)).find(Boolean) ?? match);
+const readDeployStepInput = ({ job, step }, name) => step
+    .text('with', name)
+    .replace(/\$\{\{\s*env\.([\w-]+)\s*\}\}/g, (match, key) => [step, job, getRootField(step.source)].map((scope) => scope.text('env', key)).find(Boolean) ?? match);
 const readMultilineStepInput = (deployStep, name) => readDeployStepInput(deployStep, name)
     .split('\n')
     .map((line) => line.trim())
@@ -4316,24 +4297,24 @@ const buildStepInputRow = (field, name, value) => {
     const inputs = { [name]: value };
     const isComputedByWorkflow = /\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value);
     if (!isComputedByWorkflow)
-        return { ...buildConvertedFieldRow(field, `\`${name}\``), inputs };
+        return { ...Row.converted(field, `\`${name}\``), inputs };
     const text = `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`;
-    return { ...buildManualStepRow(field, text), inputs };
+    return { ...Row.manual(field, text), inputs };
 };
 /** k8s-deploy sets each image on the containers that use the same image repository. */
 const convertImagesInput = (deployStep, deployment) => {
-    const field = getSubfield(deployStep.step, 'with', 'images');
+    const field = deployStep.step.get('with', 'images');
     const images = readMultilineStepInput(deployStep, 'images');
     if (images.length === 0)
         return deployment === null ? [buildImageInputRow(field, null, '')] : [];
-    const containers = deployment === null ? [] : listFieldItems(getSubfield(getSpecField(deployment), 'template', 'spec', 'containers'));
+    const containers = deployment === null ? [] : getSpecField(deployment).items('template', 'spec', 'containers');
     const containerImages = [];
     for (const container of containers) {
-        const repository = (0,image_name/* stripImageTagAndDigest */.VL)(readFieldText(container, 'image'));
+        const repository = (0,image_name/* stripImageTagAndDigest */.VL)(container.text('image'));
         const image = images.find((candidate) => (0,image_name/* stripImageTagAndDigest */.VL)(candidate) === repository);
         if (image === undefined)
             continue;
-        const name = readFieldText(container, 'name').replace(/[^\w-]/g, '');
+        const name = container.text('name').replace(/[^\w-]/g, '');
         containerImages.push(containers.length > 1 ? `${name}=${image}` : image);
     }
     if (containerImages.length > 0)
@@ -4341,60 +4322,60 @@ const convertImagesInput = (deployStep, deployment) => {
     const unmatchedImage = images.find((image) => deployment === null || (0,image_name/* stripImageTagAndDigest */.VL)(image).includes('${{'));
     if (unmatchedImage === undefined)
         return [
-            buildChangedBehaviourRow(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
+            Row.changed(field, 'No container in the Deployment uses these repositories, so the manifest is released unchanged.'),
         ];
     return [
         buildStepInputRow(field, 'image', unmatchedImage),
-        buildManualStepRow(field, 'The sources do not show which container gets which image. Check `image`.'),
+        Row.manual(field, 'The sources do not show which container gets which image. Check `image`.'),
     ];
 };
 const OTHER_OBJECTS_NOTE = "Only the Deployment's pod template is released. Apply other objects in an earlier step with `kubectl apply`.";
 const convertWorkloadInputs = (deployStep, deployment) => {
-    const field = getSubfield(deployStep.step, 'with', 'manifests');
+    const field = deployStep.step.get('with', 'manifests');
     const rows = [];
     if (deployment === null) {
         const noDeploymentNote = 'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
         rows.push({
-            ...buildManualStepRow(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
+            ...Row.manual(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
             inputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
         });
     }
     else {
         rows.push({
-            ...buildManualStepRow(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
+            ...Row.manual(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
             inputs: { manifest: deployment.file ?? '' },
         });
     }
     const namespace = readDeployStepInput(deployStep, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
     if (namespace !== '') {
-        rows.push(buildStepInputRow(getSubfield(deployStep.step, 'with', 'namespace'), 'namespace', namespace));
+        rows.push(buildStepInputRow(deployStep.step.get('with', 'namespace'), 'namespace', namespace));
     }
     rows.push(...convertImagesInput(deployStep, deployment));
     return rows;
 };
 /** Returns the job and all jobs that it depends on through `needs`, directly or indirectly. */
 const listJobWithDependencies = (job) => {
-    const names = new Set([getFieldKey(job)]);
-    const getJobField = (name) => getSubfield(getRootField(job.source), 'jobs', name);
+    const names = new Set([job.key]);
+    const getJobField = (name) => getRootField(job.source).get('jobs', name);
     for (const name of names) {
         // `needs` is either one job's name or a list of names.
-        const needs = getSubfield(getJobField(name), 'needs');
-        for (const dependency of [needs, ...listFieldItems(needs)])
-            names.add(readFieldText(dependency));
+        const needs = getJobField(name).get('needs');
+        for (const dependency of [needs, ...needs.items()])
+            names.add(dependency.text());
     }
-    return [...names].map(getJobField).filter(isFieldSet);
+    return [...names].map(getJobField).filter((field) => field.isSet());
 };
 /** Lists the GitHub environments of the jobs between two steps. Each of them may require a reviewer's approval. */
 const listGitHubEnvironmentsBetweenSteps = (previous, next) => {
-    const earlierJobs = listJobWithDependencies(previous.job).map(getFieldKey);
+    const earlierJobs = listJobWithDependencies(previous.job).map((field) => field.key);
     return listJobWithDependencies(next.job)
-        .filter((job) => !earlierJobs.includes(getFieldKey(job)))
-        .map((job) => getSubfield(job, 'environment'))
-        .filter(isFieldSet);
+        .filter((job) => !earlierJobs.includes(job.key))
+        .map((job) => job.get('environment'))
+        .filter((field) => field.isSet());
 };
 const convertStrategyToSteps = (first, deploySteps) => {
     const strategy = readDeployStepInput(first, 'strategy').toLowerCase();
-    const field = getSubfield(first.step, 'with', 'strategy');
+    const field = first.step.get('with', 'strategy');
     if (!['canary', 'blue-green'].includes(strategy))
         return convertStepsToConfigRows(field, []);
     const forwardSteps = deploySteps.filter((deployStep) => getDeployStepAction(deployStep) !== 'reject');
@@ -4405,16 +4386,14 @@ const convertStrategyToSteps = (first, deploySteps) => {
             continue;
         const percentage = parseFiniteNumber(readDeployStepInput(deployStep, 'percentage'));
         if (percentage) {
-            rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedFieldRow, 'The weights.']]));
+            rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', Row.converted, 'The weights.']]));
         }
         else {
-            rows.push(buildChangedBehaviourRow(getSubfield(deployStep.step, 'with', 'percentage'), 'The percentage is not a literal number, so the first step uses 5%.'));
+            rows.push(Row.changed(deployStep.step.get('with', 'percentage'), 'The percentage is not a literal number, so the first step uses 5%.'));
         }
         const next = forwardSteps[index + 1];
-        const gates = next === undefined
-            ? [getSubfield(deployStep.step, 'uses')]
-            : listGitHubEnvironmentsBetweenSteps(deployStep, next);
-        rows.push(...gates.map((gate) => buildChangedBehaviourRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
+        const gates = next === undefined ? [deployStep.step.get('uses')] : listGitHubEnvironmentsBetweenSteps(deployStep, next);
+        rows.push(...gates.map((gate) => Row.changed(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
         canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, approval: gates.length > 0 });
     }
     const steps = canarySteps.filter(({ weight }, index) => weight < 100 && weight !== canarySteps[index + 1]?.weight);
@@ -4423,39 +4402,39 @@ const convertStrategyToSteps = (first, deploySteps) => {
     return [...rows, ...convertStepsToConfigRows(field, steps)];
 };
 const convertTrafficSplitMethod = (deployStep) => {
-    const field = getSubfield(deployStep.step, 'with', 'traffic-split-method');
+    const field = deployStep.step.get('with', 'traffic-split-method');
     if (readDeployStepInput(deployStep, 'strategy').toLowerCase() !== 'canary')
-        return applyFieldMappings(getSubfield(deployStep.step, 'with'), [
-            ['traffic-split-method percentage', buildConvertedFieldRow, 'Not used with this strategy.'],
+        return applyFieldMappings(deployStep.step.get('with'), [
+            ['traffic-split-method percentage', Row.converted, 'Not used with this strategy.'],
         ]);
     if (readDeployStepInput(deployStep, 'traffic-split-method').toLowerCase() !== 'smi')
         return [buildReplicaSplitRow(field)];
     // The names of the SMI objects are from Azure/k8s-deploy, src/strategyHelpers/canary/smiCanaryHelper.ts.
     return [
-        buildManualStepRow(field, 'k8s-deploy created the TrafficSplit `SERVICE-workflow-rollout` and objects ending in `-stable`. Keep only the `-stable` backend, and set `route`, `service` and `deployment` to these objects.'),
+        Row.manual(field, 'k8s-deploy created the TrafficSplit `SERVICE-workflow-rollout` and objects ending in `-stable`. Keep only the `-stable` backend, and set `route`, `service` and `deployment` to these objects.'),
     ];
 };
 /** In k8s-deploy's `timeout`, a number without a unit means minutes. */
 const convertTimeoutInput = (timeout) => {
-    const text = readFieldText(timeout);
+    const text = timeout.text();
     if (parseFiniteNumber(text) === null)
         return mapDurationToConfig(timeout, 'ready-timeout');
-    return [mapFieldToConfig(timeout, { 'ready-timeout': `${text}m` })];
+    return [Row.config(timeout, { 'ready-timeout': `${text}m` })];
 };
 const convertDeployStep = (deployStep, deployment) => {
     if (getDeployStepAction(deployStep) !== 'deploy')
         return [
-            buildChangedBehaviourRow(deployStep.step, 'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.'),
+            Row.changed(deployStep.step, 'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.'),
         ];
-    const inputs = getSubfield(deployStep.step, 'with');
+    const inputs = deployStep.step.get('with');
     return [
         ...convertWorkloadInputs(deployStep, deployment),
         ...convertTrafficSplitMethod(deployStep),
-        ...convertTimeoutInput(getSubfield(inputs, 'timeout')),
+        ...convertTimeoutInput(inputs.get('timeout')),
         ...applyFieldMappings(inputs, INPUT_MAPPINGS),
         ...applyFieldMappings(deployStep.step, [
-            ['uses name id', buildConvertedFieldRow, 'The new step.'],
-            ['if env continue-on-error timeout-minutes', buildManualStepRow, 'Copy this to the new step.'],
+            ['uses name id', Row.converted, 'The new step.'],
+            ['if env continue-on-error timeout-minutes', Row.manual, 'Copy this to the new step.'],
         ]),
     ];
 };
@@ -4464,7 +4443,7 @@ const convertDeployStepsOfRelease = (first, deploySteps, deployment) => {
     const rows = [
         ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, deployment)),
         ...convertStrategyToSteps(first, deploySteps),
-        markConversionRowAsRemark(buildManualStepRow(first.step, workflowNote)),
+        Row.remark(Row.manual(first.step, workflowNote)),
     ];
     return [...rows, ...deploySteps.flatMap(({ step }) => buildUnrecognisedFieldRows(step, rows))];
 };
@@ -4482,12 +4461,9 @@ const isDeployStepOfSameRelease = (deployStep, [first, ...others]) => {
 };
 /** Returns one release for each Deployment that the k8s-deploy steps of a workflow or a composite action deploy. */
 const convertK8sDeployWorkflow = (source, context) => {
-    const deploySteps = [
-        ...listChildFields(getSubfield(getRootField(source), 'jobs')),
-        getSubfield(getRootField(source), 'runs'),
-    ]
-        .flatMap((job) => listFieldItems(getSubfield(job, 'steps')).map((step) => ({ job, step })))
-        .filter(({ step }) => /^azure\/k8s-deploy@/i.test(readFieldText(step, 'uses')));
+    const deploySteps = [...getRootField(source).children('jobs'), getRootField(source).get('runs')]
+        .flatMap((job) => job.items('steps').map((step) => ({ job, step })))
+        .filter(({ step }) => /^azure\/k8s-deploy@/i.test(step.text('uses')));
     const groups = [];
     for (const deployStep of deploySteps) {
         const matchingGroups = groups.filter((group) => isDeployStepOfSameRelease(deployStep, group));
@@ -4508,7 +4484,7 @@ const convertK8sDeployWorkflow = (source, context) => {
     });
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/kruise.js
+;// CONCATENATED MODULE: ./lib/config/migrate/kruise.js
 
 
 
@@ -4517,33 +4493,33 @@ const convertK8sDeployWorkflow = (source, context) => {
 // The Rollout's fields are defined in openkruise/rollouts 0.6.2, api/v1beta1/rollout_types.go. `objectRef` and `weight`
 // are from v1alpha1.
 const kruise_STRATEGY_FIELD_MAPPINGS = [
-    ['enableExtraWorkloadForCanary', buildConvertedFieldRow, 'The canary always has its own Deployment.'],
-    ['failureThreshold', buildUnsupportedFieldRow, 'The ready threshold is not configurable.'],
-    ['patchPodTemplateMetadata', buildUnsupportedFieldRow, 'Role-specific pod labels and annotations are not supported.'],
+    ['enableExtraWorkloadForCanary', Row.converted, 'The canary always has its own Deployment.'],
+    ['failureThreshold', Row.unsupported, 'The ready threshold is not configurable.'],
+    ['patchPodTemplateMetadata', Row.unsupported, 'Role-specific pod labels and annotations are not supported.'],
 ];
 const convertKruiseRouteName = (field, kind) => {
-    const name = readFieldText(field);
-    return name === '' ? [] : [mapFieldToConfig(field, { route: [`${kind}/${name}`] })];
+    const name = field.text();
+    return name === '' ? [] : [Row.config(field, { route: [`${kind}/${name}`] })];
 };
 const convertCustomNetworkRef = (networkRef) => {
-    const kind = readFieldText(networkRef, 'kind');
+    const kind = networkRef.text('kind');
     if (kind === 'DestinationRule')
-        return [buildConvertedFieldRow(networkRef, 'Copied for the canary.')];
+        return [Row.converted(networkRef, 'Copied for the canary.')];
     return [
-        ...convertKruiseRouteName(getSubfield(networkRef, 'name'), kind.toLowerCase()),
-        ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedFieldRow, '`route`']]),
+        ...convertKruiseRouteName(networkRef.get('name'), kind.toLowerCase()),
+        ...applyFieldMappings(networkRef, [['apiVersion kind', Row.converted, '`route`']]),
     ];
 };
 const convertKruiseTrafficRouting = (routing) => {
-    const ingress = getSubfield(routing, 'ingress');
+    const ingress = routing.get('ingress');
     return [
-        mapFieldToConfig(getSubfield(routing, 'service'), { service: readFieldText(routing, 'service') }),
-        ...convertKruiseRouteName(getSubfield(ingress, 'name'), readFieldText(ingress, 'classType') || 'nginx'),
-        ...applyFieldMappings(ingress, [['classType', buildConvertedFieldRow, '`route`']]),
-        ...convertKruiseRouteName(getSubfield(routing, 'gateway', 'httpRouteName'), 'httproute'),
-        ...listFieldItems(getSubfield(routing, 'customNetworkRefs')).flatMap(convertCustomNetworkRef),
+        Row.config(routing.get('service'), { service: routing.text('service') }),
+        ...convertKruiseRouteName(ingress.get('name'), ingress.text('classType') || 'nginx'),
+        ...applyFieldMappings(ingress, [['classType', Row.converted, '`route`']]),
+        ...convertKruiseRouteName(routing.get('gateway', 'httpRouteName'), 'httproute'),
+        ...routing.items('customNetworkRefs').flatMap(convertCustomNetworkRef),
         ...applyFieldMappings(routing, [
-            ['gracePeriodSeconds', buildChangedBehaviourRow, 'Each weight is verified as far as the router allows.'],
+            ['gracePeriodSeconds', Row.changed, 'Each weight is verified as far as the router allows.'],
         ]),
     ];
 };
@@ -4552,91 +4528,90 @@ const convertKruiseTrafficRouting = (routing) => {
  * exact or regex match on a single header.
  */
 const convertKruiseMatchToMatchInput = (condition, router) => {
-    const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
-    if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length !== 1)
+    const [header, ...otherHeaders] = condition.items('headers');
+    if (header === undefined || otherHeaders.length > 0 || condition.children().length !== 1)
         return null;
-    const [name, value, type] = [
-        readFieldText(header, 'name'),
-        readFieldText(header, 'value'),
-        readFieldText(header, 'type'),
-    ];
+    const [name, value, type] = [header.text('name'), header.text('value'), header.text('type')];
     // On ingress-nginx, Kruise reads this header's value as a cookie's name
     // (lua_configuration/trafficrouting_ingress/nginx.lua).
     if (router === 'nginx' && name === 'canary-by-cookie')
-        return convertHeaderMatcherToMatchInput('cookie', { exact: value }, router);
+        return toMatchInput('cookie', { exact: value }, router);
     if (type === 'RegularExpression')
-        return convertHeaderMatcherToMatchInput(name, { regex: value }, router);
-    return ['', 'Exact'].includes(type) ? convertHeaderMatcherToMatchInput(name, { exact: value }, router) : null;
+        return toMatchInput(name, { regex: value }, router);
+    return ['', 'Exact'].includes(type) ? toMatchInput(name, { exact: value }, router) : null;
 };
 const convertKruiseMatch = (condition, isFirstOfSeveralSteps, router) => {
     const match = isFirstOfSeveralSteps ? convertKruiseMatchToMatchInput(condition, router) : null;
     if (match !== null)
-        return mapFieldToConfig(condition, { match });
-    return buildManualStepRow(condition, `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`);
+        return Row.config(condition, { match });
+    return Row.manual(condition, `Not converted. ${SINGLE_MATCH_NOTE} Matched users get the canary in the first step.`);
 };
 /** Reads a step's traffic weight, or else its percentage of replicas. Returns null if that is missing or 0. */
 const readKruiseStepWeight = (step) => {
-    const replicasPercentage = /^\d+%$/.exec(readFieldText(step, 'replicas'))?.[0] ?? '';
-    const text = readFieldText(step, 'traffic') || readFieldText(step, 'weight') || replicasPercentage;
+    const replicasPercentage = /^\d+%$/.exec(step.text('replicas'))?.[0] ?? '';
+    const text = step.text('traffic') || step.text('weight') || replicasPercentage;
     return parseFiniteNumber(text.replace(/%$/, '')) || null;
 };
 /** Returns the `classType` of the Rollout's Ingress, or '' if it uses another kind of route. */
 const readKruiseIngressType = (routings) => {
-    const ingress = listFieldItems(routings)
-        .map((routing) => getSubfield(routing, 'ingress'))
-        .find(isFieldSet);
-    return ingress === undefined ? '' : readFieldText(ingress, 'classType') || 'nginx';
+    const ingress = routings
+        .items()
+        .map((routing) => routing.get('ingress'))
+        .find((field) => field.isSet());
+    return ingress === undefined ? '' : ingress.text('classType') || 'nginx';
 };
 const convertKruiseSteps = (stepsField, splitsByReplicas, router) => {
-    const sourceSteps = listFieldItems(stepsField);
+    const sourceSteps = stepsField.items();
     const steps = [];
     const rows = [];
     for (const [index, step] of sourceSteps.entries()) {
-        const matchRows = listFieldItems(getSubfield(step, 'matches')).map((condition) => convertKruiseMatch(condition, index === 0 && sourceSteps.length > 1, router));
-        const hasCohort = matchRows.some(({ status }) => status === 'carried');
-        const weight = hasCohort ? 0 : readKruiseStepWeight(step);
+        const matchRows = step
+            .items('matches')
+            .map((condition) => convertKruiseMatch(condition, index === 0 && sourceSteps.length > 1, router));
+        const hasHeaderRouting = matchRows.some(({ status }) => status === 'carried');
+        const weight = hasHeaderRouting ? 0 : readKruiseStepWeight(step);
         if (weight === null || weight === steps.at(-1)?.weight) {
-            rows.push(buildUnsupportedFieldRow(step, 'Not converted, because it sets no new weight.'));
+            rows.push(Row.unsupported(step, 'Not converted, because it sets no new weight.'));
             continue;
         }
         const weightProblem = findStepWeightProblem(weight, steps, splitsByReplicas);
         if (weightProblem !== null) {
-            rows.push(buildUnsupportedFieldRow(step, weightProblem));
+            rows.push(Row.unsupported(step, weightProblem));
             continue;
         }
-        const duration = readFieldDuration(step, 'pause', 'duration');
+        const duration = step.duration('pause', 'duration');
         steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
         rows.push(...matchRows);
         if (duration === null)
-            rows.push(buildChangedBehaviourRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE));
+            rows.push(Row.changed(step.get('pause'), APPROVAL_STEP_NOTE));
         else
-            rows.push(buildConvertedFieldRow(getSubfield(step, 'pause', 'duration'), '`interval`'));
+            rows.push(Row.converted(step.get('pause', 'duration'), '`interval`'));
         rows.push(...applyFieldMappings(step, [
-            ['traffic weight', buildConvertedFieldRow, 'The weights.'],
-            ['replicas', buildChangedBehaviourRow, 'The canary is scaled to match its weight.'],
-            ['requestHeaderModifier', buildUnsupportedFieldRow, 'Request headers cannot be modified for the canary.'],
+            ['traffic weight', Row.converted, 'The weights.'],
+            ['replicas', Row.changed, 'The canary is scaled to match its weight.'],
+            ['requestHeaderModifier', Row.unsupported, 'Request headers cannot be modified for the canary.'],
         ]));
     }
     return [...rows, ...convertStepsToConfigRows(stepsField, steps)];
 };
 const convertKruiseSpec = (spec, context) => {
-    const reference = [getSubfield(spec, 'workloadRef'), getSubfield(spec, 'objectRef', 'workloadRef')].find(isFieldSet);
+    const reference = [spec.get('workloadRef'), spec.get('objectRef', 'workloadRef')].find((field) => field.isSet());
     if (reference === undefined)
         return [buildIncompleteObjectRow(spec, '`workloadRef`')];
     const unsupportedRow = checkWorkloadKindSupported(reference);
     if (unsupportedRow !== null)
         return [unsupportedRow];
-    const blueGreen = getSubfield(spec, 'strategy', 'blueGreen');
-    const strategy = isFieldSet(blueGreen) ? blueGreen : getSubfield(spec, 'strategy', 'canary');
-    const routings = getSubfield(strategy, 'trafficRoutings');
-    const splitsByReplicas = listFieldItems(routings).length === 0;
+    const blueGreen = spec.get('strategy', 'blueGreen');
+    const strategy = blueGreen.isSet() ? blueGreen : spec.get('strategy', 'canary');
+    const routings = strategy.get('trafficRoutings');
+    const splitsByReplicas = routings.items().length === 0;
     const rows = [...convertDeploymentReference(reference, context), convertSourceNamespace(spec.source)];
     if (splitsByReplicas)
         rows.push(buildReplicaSplitRow(routings));
     else
-        rows.push(...listFieldItems(routings).flatMap(convertKruiseTrafficRouting));
-    rows.push(...convertKruiseSteps(getSubfield(strategy, 'steps'), splitsByReplicas, readKruiseIngressType(routings)), ...applyFieldMappings(strategy, kruise_STRATEGY_FIELD_MAPPINGS), ...applyFieldMappings(spec, [
-        ['disabled strategy.paused', buildChangedBehaviourRow, 'Disable the workflow, or send `command: pause`.'],
+        rows.push(...routings.items().flatMap(convertKruiseTrafficRouting));
+    rows.push(...convertKruiseSteps(strategy.get('steps'), splitsByReplicas, readKruiseIngressType(routings)), ...applyFieldMappings(strategy, kruise_STRATEGY_FIELD_MAPPINGS), ...applyFieldMappings(spec, [
+        ['disabled strategy.paused', Row.changed, 'Disable the workflow, or send `command: pause`.'],
     ]));
     return rows;
 };
@@ -4646,7 +4621,7 @@ const convertKruiseRollout = (source, context) => ({
     rows: convertKruiseSpec(getSpecField(source), context),
 });
 
-;// CONCATENATED MODULE: ./lib/migrate/print/files.js
+;// CONCATENATED MODULE: ./lib/config/migrate/print/files.js
 
 
 const CHECKOUT_ACTION_REF = 'actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1';
@@ -4699,7 +4674,7 @@ const buildMigrationFiles = (config, inputs, naming, hasRollback) => {
     return files;
 };
 
-;// CONCATENATED MODULE: ./lib/migrate/translate.js
+;// CONCATENATED MODULE: ./lib/config/migrate/translate.js
 
 
 
@@ -4728,8 +4703,8 @@ const withUnrecognisedFieldRows = (rows) => [
     ...rows,
     ...[...new Set(rows.map(({ field }) => field.source))]
         .filter(({ type }) => type !== WORKFLOW_SOURCE_TYPE)
-        .flatMap((source) => listChildFields(getRootField(source)))
-        .filter((field) => !NON_SETTING_KEYS.includes(getFieldKey(field)))
+        .flatMap((source) => getRootField(source).children())
+        .filter((field) => !NON_SETTING_KEYS.includes(field.key))
         .flatMap((field) => buildUnrecognisedFieldRows(field, rows)),
 ];
 const planCutoverFromController = (source, context, { unlistedByNamespace }) => {
@@ -4764,7 +4739,7 @@ const listUnusedSources = (sources, releases) => {
         if (why === null)
             continue;
         unusedSources.push({
-            place: formatFieldLocation(getRootField(source)),
+            place: getRootField(source).formatLocation(),
             why: `\`${formatSourceKindAndName(source)}\` ${why}`,
         });
     }
@@ -4812,21 +4787,19 @@ const convertAllReleases = (migrationSources, request) => {
     return { migrations, skipped };
 };
 
-// EXTERNAL MODULE: ./lib/model/rejection.js
-var rejection = __webpack_require__(99574);
-// EXTERNAL MODULE: ./lib/routers/index.js + 100 modules
-var routers = __webpack_require__(54168);
-// EXTERNAL MODULE: ./lib/bootstrap/compose.js + 169 modules
-var compose = __webpack_require__(14056);
-// EXTERNAL MODULE: ./lib/bootstrap/configure.js
-var configure = __webpack_require__(80718);
-// EXTERNAL MODULE: ./lib/bootstrap/early-warnings.js
-var early_warnings = __webpack_require__(82363);
-// EXTERNAL MODULE: ./lib/bootstrap/files/workspace-file.js
-var workspace_file = __webpack_require__(71142);
+// EXTERNAL MODULE: ./lib/config/text/path.js
+var text_path = __webpack_require__(29909);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/compose.js + 166 modules
+var compose = __webpack_require__(4365);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/configure.js
+var configure = __webpack_require__(4645);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/early-warnings.js
+var early_warnings = __webpack_require__(36258);
+// EXTERNAL MODULE: ./lib/front-ends/bootstrap/files/workspace-file.js
+var workspace_file = __webpack_require__(62103);
 // EXTERNAL MODULE: external "node:fs"
 var external_node_fs_ = __webpack_require__(73024);
-;// CONCATENATED MODULE: ./lib/bootstrap/files/workspace-folder.js
+;// CONCATENATED MODULE: ./lib/front-ends/bootstrap/files/workspace-folder.js
 
 
 
@@ -4856,7 +4829,7 @@ const listWorkspaceYamlFiles = (workspace, folder) => {
     return (0,workspace_file/* isInsideWorkspace */.cm)(workspace, fullPath) ? walkYamlFiles(workspace, folder).toSorted() : null;
 };
 
-;// CONCATENATED MODULE: ./lib/bootstrap/migrate.js
+;// CONCATENATED MODULE: ./lib/front-ends/bootstrap/migrate.js
 
 
 
@@ -4914,7 +4887,7 @@ const readMigrationSourcesFromFiles = ({ context }, paths) => {
             issues.push(buildSourceNotFoundFinding(result.problem));
     }
     if (issues.length > 0)
-        return (0,units/* problem */.CC)((0,rejection/* buildInvalidConfigRejection */.rK)(issues));
+        return (0,units/* problem */.CC)((0,rejection/* rejectInvalidConfig */.td)(issues));
     const readSourceFile = (path) => {
         const fileResult = (0,workspace_file/* readWorkspaceFile */.sL)(workspace, path, MAX_SOURCE_FILE_KIB);
         if (fileResult.kind === 'read')
@@ -4947,7 +4920,7 @@ const runMigrateCommand = async (run) => {
     const { values, unknown } = run.inputs;
     // `migrate` ignores the config file. That file belongs to an already migrated release, and its `deployment` key would
     // exclude every other Deployment from the migration.
-    const config = (0,read/* parseConfigToSpec */.O)({ inputs: values, unknownInputs: unknown, file: null }, configure/* ADAPTER_CATALOG */.mu);
+    const config = (0,config_read/* parseConfigToSpec */.O)({ inputs: values, unknownInputs: unknown, file: null }, configure/* ADAPTER_CATALOG */.mu);
     for (const finding of config.warnings) {
         if (finding.severity === 'note')
             run.log.headline((0,position/* formatFindingWithPosition */.sT)(finding));
@@ -4955,7 +4928,7 @@ const runMigrateCommand = async (run) => {
             run.log.warning((0,position/* formatFindingWithPosition */.sT)(finding));
     }
     if (config.kind !== 'control')
-        return (0,units/* problem */.CC)((0,rejection/* buildInvalidConfigRejection */.rK)((0,read/* listConfigErrors */.YH)(config)));
+        return (0,units/* problem */.CC)((0,rejection/* rejectInvalidConfig */.td)((0,config_read/* listConfigErrors */.YH)(config)));
     const { namespace, deployment } = config.control;
     const paths = (0,text_tree/* splitOnCommasAndLines */.sC)((0,text_tree/* createInputTree */.ni)('from', values['from']?.trim() || '.')).map(({ text }) => text);
     const readsCluster = paths.join().toLowerCase() === CLUSTER_SOURCE;
@@ -4982,7 +4955,7 @@ const runMigrateCommand = async (run) => {
         ? "Use `namespace: '*'` to search all namespaces"
         : 'Set `from` to other files, or to `cluster`';
     const notFoundFinding = buildSourceNotFoundFinding(`No Canary, Rollout or k8s-deploy step found${filterText}. ${advice}`);
-    return (0,units/* problem */.CC)((0,rejection/* buildInvalidConfigRejection */.rK)([
+    return (0,units/* problem */.CC)((0,rejection/* rejectInvalidConfig */.td)([
         notFoundFinding,
         ...translation.skipped.map(({ place, why }) => buildSourceNotFoundFinding(`\`${place}\`: ${why}`)),
     ]));
@@ -4994,23 +4967,13 @@ const toMigrationOutcome = (translation) => {
     return { kind: 'accepted', reason: { code: 'translated', text, metric: null }, rollouts: [], failed: false };
 };
 
-// EXTERNAL MODULE: ./lib/github/reporters.js + 1 modules
-var reporters = __webpack_require__(70028);
-// EXTERNAL MODULE: ./lib/report/comment.js + 9 modules
-var comment = __webpack_require__(69474);
-// EXTERNAL MODULE: ./lib/report/plain-text.js
-var plain_text = __webpack_require__(11984);
-// EXTERNAL MODULE: ./lib/report/result.js
-var result = __webpack_require__(7393);
-// EXTERNAL MODULE: ./lib/system/clock.js
-var clock = __webpack_require__(47699);
-// EXTERNAL MODULE: ./lib/action/runner/annotations.js + 1 modules
-var annotations = __webpack_require__(58365);
-// EXTERNAL MODULE: ./lib/action/runner/log.js
-var runner_log = __webpack_require__(72635);
-// EXTERNAL MODULE: ./lib/action/runner/outputs.js
-var runner_outputs = __webpack_require__(30259);
-;// CONCATENATED MODULE: ./lib/action/migrate.js
+// EXTERNAL MODULE: ./lib/front-ends/action/runner/annotations.js + 1 modules
+var annotations = __webpack_require__(98804);
+// EXTERNAL MODULE: ./lib/front-ends/action/runner/log.js
+var runner_log = __webpack_require__(84364);
+// EXTERNAL MODULE: ./lib/front-ends/action/runner/outputs.js
+var runner_outputs = __webpack_require__(52056);
+;// CONCATENATED MODULE: ./lib/front-ends/action/migrate.js
 
 
 
@@ -5030,11 +4993,11 @@ const runMigrateStep = async (step) => {
     const summaryFile = (0,reporters/* createJobSummaryWriter */.x$)({ context, warn: log.warning });
     await summaryFile.write(translation.ok
         ? renderMigrationSummary(translation.value)
-        : (0,comment/* renderJobSummary */.qE)(outcome, { now, journal: [], pods: [], podLines: false }));
+        : (0,comment/* renderJobSummary */.qE)(outcome, { now, journal: [], pods: [], showsPodLogs: false }));
     if (translation.ok)
         log.block('Migration report', (0,plain_text/* markdownToPlainText */.i)(renderMigrationLog(translation.value)));
     else
-        (0,annotations/* printOutcomeAnnotations */.c)(outcome, { now, fails: true }, runner_log/* printLine */.wi);
+        (0,annotations/* printOutcomeAnnotations */.c)(outcome, { now, failsStep: true }, runner_log/* printLine */.wi);
     const outputs = (0,result/* buildActionOutputs */.rJ)(outcome, { commentUrl: null, reportPath: summaryFile.path() });
     (0,runner_log/* tryWriteRunnerFile */.Jy)(log, 'outputs', () => (0,runner_outputs/* writeOutputs */.K)(outputs));
     log.headline(outputs.reason);
