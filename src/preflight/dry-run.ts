@@ -46,7 +46,7 @@ const listWorkloadOperationsToDryRun = ({ target, capabilities, steps }: Plan): 
   const stages: WorkloadStage[] = [];
   if (target.autoscaler !== null) stages.push({ kind: 'hold-autoscaler' });
   if (target.canaryService !== null) stages.push({ kind: 'canary-service' });
-  if (target.copiedResources.length > 0) stages.push({ kind: 'companions' });
+  if (target.copiedResources.length > 0) stages.push({ kind: 'copies' });
   if (!updatesStable) stages.push({ kind: 'pin' });
   if (target.preview?.pod != null) stages.push({ kind: 'preview' });
   stages.push({ kind: 'canary', replicas: capabilities.splitUnit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) });

@@ -87,7 +87,7 @@ const dryRunCopiedMonitorsAndServices = async (
   copiedResources: readonly CopiedResource[],
 ): Promise<string | null> => {
   const guard = createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
-  const writes = workload.planStage(cache, { ...target, copiedResources }, { kind: 'companions' }, guard);
+  const writes = workload.planStage(cache, { ...target, copiedResources }, { kind: 'copies' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const rejection = responses.filter((response) => response.kind !== 'ok').find(isDefiniteRejection);

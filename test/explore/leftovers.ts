@@ -1,6 +1,6 @@
-import { KEPT_ANNOTATIONS } from '../sandbox/application.ts';
 import type { Sandbox } from '../sandbox/index.ts';
 import { isReleaseHistory, LAST_RELEASE_KEY } from '../sandbox/last-release.ts';
+import { KEPT_ANNOTATIONS } from '../sandbox/released-app.ts';
 import { SHOP_NAMESPACE } from './shop.ts';
 
 const OBJECT_API_VERSIONS: Readonly<Record<string, string>> = {

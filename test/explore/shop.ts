@@ -1,7 +1,7 @@
-import { installApplication, NEW_DATA_OBJECTS, type WholeApp } from '../sandbox/application.ts';
 import { type Sandbox, startSandbox } from '../sandbox/index.ts';
 import { buildRoutedService } from '../sandbox/manifests.ts';
 import { servePodApp } from '../sandbox/pod-app.ts';
+import { installApplication, NEW_DATA_OBJECTS, type WholeApp } from '../sandbox/released-app.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import type { NewVersionBehaviour, ReleaseShape, Schedule } from './schedule.ts';
 import { buildGroupInputs, SECOND_SERVICE, withSecondServiceVersion, writeGroupConfigFiles } from './second-service.ts';

@@ -10,8 +10,8 @@ import { AWAITING_STABLE, HOLDING_WEIGHT } from '../acceptance/harness/log-lines
 import { startShopRelease } from '../acceptance/harness/rollout-control.ts';
 import { GOOD_IMAGE, openShop, type Shop, type ShopOptions, type StepInputs } from '../acceptance/harness/shop.ts';
 import { inTeam } from '../acceptance/harness/team.ts';
-import { installApplication, type ReleaseMethod } from '../sandbox/application.ts';
 import { buildShopWithSearch } from '../sandbox/manifests.ts';
+import { installApplication, type ReleaseMethod } from '../sandbox/released-app.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../sandbox/shop.ts';
 import { takeReleasedSnapshot } from './snapshot.ts';
 

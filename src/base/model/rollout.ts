@@ -115,8 +115,8 @@ export type WorkloadStage =
    * Creates the canary's copies of the user's objects. With `services: true` only Services are copied, and with `false`
    * only the other kinds. If unset, all are copied.
    */
-  | { readonly kind: 'companions'; readonly services?: boolean }
-  | { readonly kind: 'remove-companions' }
+  | { readonly kind: 'copies'; readonly services?: boolean }
+  | { readonly kind: 'remove-copies' }
   | { readonly kind: 'hold-autoscaler' | 'raise-autoscaler' | 'release-autoscaler' };
 
 /**
@@ -134,7 +134,7 @@ export type WriteIntent =
   | { readonly kind: 'workload'; readonly stage: WorkloadStage }
   | { readonly kind: 'whole-release'; readonly step: WholeReleaseStep }
   | { readonly kind: 'traffic'; readonly desired: Traffic }
-  | { readonly kind: 'way-back' }
+  | { readonly kind: 'rollback' }
   | { readonly kind: 'last-resort' }
   /**
    * Removes the annotations that the rollback patch requires, starting with the canary Service's. From then on,

@@ -20,6 +20,8 @@ interface KeyTable {
   readonly [field: string]: string | KeyTable | readonly [string, KeyTable] | undefined;
 }
 
+const IGNORED = '';
+
 const isKeyWithTable = (entry: KeyTable[string]): entry is readonly [string, KeyTable] => Array.isArray(entry);
 
 const lookUp = (table: KeyTable, field: string): readonly [key: string, inside: KeyTable | null] => {
@@ -32,9 +34,9 @@ const lookUp = (table: KeyTable, field: string): readonly [key: string, inside: 
 export const toStoredKeys = (value: unknown, table: KeyTable): unknown => {
   const translate = (item: unknown): unknown => {
     if (!isRecord(item)) return item;
-    const entries = Object.entries(item).map(([field, member]) => {
+    const entries = Object.entries(item).flatMap(([field, member]) => {
       const [key, inside] = lookUp(table, field);
-      return [key, inside === null ? member : toStoredKeys(member, inside)];
+      return key === IGNORED ? [] : [[key, inside === null ? member : toStoredKeys(member, inside)]];
     });
     return Object.fromEntries(entries);
   };
@@ -47,7 +49,8 @@ const invert = (table: KeyTable): KeyTable => {
     if (inside === null) return [key, field];
     return [key, key === field ? invert(inside) : [field, invert(inside)]];
   });
-  return Object.fromEntries(entries);
+  // A later version may store a key that is a field's name here. It must not be taken for that field.
+  return Object.fromEntries([...Object.keys(table).map((field) => [field, IGNORED]), ...entries]);
 };
 
 /** Returns a copy of stored JSON with the model's field names. The result must still be validated. */

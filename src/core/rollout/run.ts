@@ -1,4 +1,5 @@
 // Runs a rollout in a job: starts or takes one over, holds its lock, and drives it to its end.
+// Whether to resume or roll back an orphaned rollout is decided in releases/commands/recovery.ts.
 export { combineMembers } from './machine/group/view.ts';
 export { findNeededFailover } from './machine/phases/failover.ts';
 export { createInitialRollout } from './machine/start.ts';

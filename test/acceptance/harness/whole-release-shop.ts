@@ -1,15 +1,15 @@
 // Sets up the shop for whole releases, which use `helm`, `apply` or `followers`.
 import { expect } from 'vitest';
+import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
+import { type KubeObject, viewSpec, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
+import { HELM_SECRET_PREFIX } from '../../sandbox/helm.ts';
 import {
   installApplication,
   KEPT_ANNOTATIONS,
   MAIL_KEY,
   type ReleaseMethod,
   type WholeApp,
-} from '../../sandbox/application.ts';
-import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
-import { type KubeObject, viewSpec, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
-import { HELM_SECRET_PREFIX } from '../../sandbox/helm.ts';
+} from '../../sandbox/released-app.ts';
 import type { ActionBundleOptions } from '../../sandbox/runner/index.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { inShop, type ReleaseRun, type Shop, STABLE_IMAGE, type StepInputs } from './shop.ts';

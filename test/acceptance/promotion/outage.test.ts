@@ -1,8 +1,8 @@
 // Checks that following a report's advice causes no outage, and that a report never hides one.
 import { describe, expect, test } from 'vitest';
-import { installApplication, type WholeApp } from '../../sandbox/application.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
+import { installApplication, type WholeApp } from '../../sandbox/released-app.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { buildCommandInputs, evictAppPods, LONG_TIMEOUT, waitMs } from '../harness/lifecycle.ts';

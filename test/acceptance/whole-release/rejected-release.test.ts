@@ -1,6 +1,5 @@
 // Tests that a rejected release leaves data behind, but no access and no pods.
 import { describe, expect, test } from 'vitest';
-import { NEW_DATA_OBJECTS } from '../../sandbox/application.ts';
 import { viewSpec, type WorkloadSpec } from '../../sandbox/cluster/objects.ts';
 import {
   buildConfigMapManifest,
@@ -9,6 +8,7 @@ import {
   buildRoutedService,
   buildServiceManifest,
 } from '../../sandbox/manifests.ts';
+import { NEW_DATA_OBJECTS } from '../../sandbox/released-app.ts';
 import { waitMs } from '../harness/lifecycle.ts';
 import { buildBinding, buildRole, buildRules, RBAC, readRules } from '../harness/roles.ts';
 import { expectStatus } from '../harness/rollout-control.ts';

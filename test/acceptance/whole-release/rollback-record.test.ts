@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { NEW_DATA_OBJECTS } from '../../sandbox/application.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { HELM_SECRET_PREFIX } from '../../sandbox/helm.ts';
 import {
@@ -12,6 +11,7 @@ import {
   buildRoutedService,
   buildShopWithSearch,
 } from '../../sandbox/manifests.ts';
+import { NEW_DATA_OBJECTS } from '../../sandbox/released-app.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { buildRole, buildRules, readRules } from '../harness/roles.ts';
 import { expectStatus } from '../harness/rollout-control.ts';

@@ -1,8 +1,8 @@
 // Tests that `command: rollback` undoes a release made with `apply`, or fails.
 import { expect, test } from 'vitest';
-import { MAIL_KEY } from '../../sandbox/application.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { buildHookJobManifest, buildRoutedService } from '../../sandbox/manifests.ts';
+import { MAIL_KEY } from '../../sandbox/released-app.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
 import { GOOD_IMAGE } from '../harness/shop.ts';

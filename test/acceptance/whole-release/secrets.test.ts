@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { installApplication, NEW_DATA_OBJECTS } from '../../sandbox/application.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { buildPullRequestEvent } from '../../sandbox/github/events.ts';
+import { installApplication, NEW_DATA_OBJECTS } from '../../sandbox/released-app.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { expectStatus } from '../harness/rollout-control.ts';

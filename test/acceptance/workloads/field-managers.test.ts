@@ -1,6 +1,5 @@
 // The e2e suite `field-managers` applies the team's files afterwards, with the real kubectl and Helm.
 import { describe, expect, test } from 'vitest';
-import { NEW_DATA_OBJECTS } from '../../sandbox/application.ts';
 import { asAppliedBy } from '../../sandbox/cluster/managed-fields.ts';
 import type { JsonObject, KubeObject } from '../../sandbox/cluster/objects.ts';
 import {
@@ -9,6 +8,7 @@ import {
   buildRouteManifest,
   buildServiceManifest,
 } from '../../sandbox/manifests.ts';
+import { NEW_DATA_OBJECTS } from '../../sandbox/released-app.ts';
 import { buildShopObjects, ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { expectKsvcCleanedUp, inKnativeShop, KSVC_INPUTS } from '../harness/ksvc.ts';
 import { buildCommandInputs, buildNumberedRun, LIFECYCLE_SHOP_OPTIONS, runUntilHalted } from '../harness/lifecycle.ts';

@@ -41,7 +41,7 @@ const copyingWorkload: Workload = {
   ...mockWorkload,
   planStage: (_cache, { copiedResources }, { kind }) =>
     ok(
-      kind === 'companions'
+      kind === 'copies'
         ? copiedResources.map(
             ({ ref, body }): WriteRequest => ({ verb: 'create', ref, contentType: 'application/json', body }),
           )
@@ -104,9 +104,9 @@ describe('resources copied for the canary', () => {
     expect(await runIntent({ kind: 'traffic', desired: toTrafficSplit(700) })).toMatchObject({
       kind: 'done',
     });
-    expect(await runIntent({ kind: 'way-back' })).toMatchObject({ kind: 'done' });
+    expect(await runIntent({ kind: 'rollback' })).toMatchObject({ kind: 'done' });
     expect(cluster.get(SPLIT_ROUTE_REF)?.['spec']).toEqual({ weight: 0 });
-    expect(await runIntent({ kind: 'workload', stage: { kind: 'remove-companions' } })).toMatchObject({
+    expect(await runIntent({ kind: 'workload', stage: { kind: 'remove-copies' } })).toMatchObject({
       kind: 'refused',
     });
   });

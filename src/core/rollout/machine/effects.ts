@@ -88,7 +88,7 @@ const scheduleStateSave = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 export const isRollbackWrite = (intent: WriteIntent): boolean =>
-  intent.kind === 'way-back' || intent.kind === 'last-resort';
+  intent.kind === 'rollback' || intent.kind === 'last-resort';
 
 const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
   const intent = findStageDefinition(rollout)?.intent(rollout) ?? null;

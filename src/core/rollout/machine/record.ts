@@ -176,7 +176,7 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
     if (effect.lane === 'forward') return updatedRollout;
     return { ...updatedRollout, traffic: { ...updatedRollout.traffic, rollbackDoneAt: now } };
   }
-  const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
+  const refusals = effect.intent.kind === 'rollback' && outcome.kind === 'refused' ? 1 : 0;
   // If the last check before the promotion finds that stable cannot be updated, stable has not been changed yet, and
   // the rollout can still roll back.
   const wasCommitAborted = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';

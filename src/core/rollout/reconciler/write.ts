@@ -118,7 +118,7 @@ export const buildRequestsForIntent = (
       });
     case 'traffic':
       return buildTrafficRequests(context, rollout, intent.desired, cache);
-    case 'way-back':
+    case 'rollback':
       return ok(router.planRollback(cache, target, guard, originalRoutes));
     case 'last-resort':
       return ok(dropNullRequests([buildPatchPointingCanaryServiceAtStable(cache, target, guard)]));
@@ -284,8 +284,7 @@ const describeUnservedRoute = (route: ObjectRef): string =>
  * reading them, so that an unreadable copy cannot block a traffic shift.
  */
 const touchesCopiedResources = (intent: WriteIntent): boolean => {
-  if (intent.kind === 'workload')
-    return intent.stage.kind === 'companions' || intent.stage.kind === 'remove-companions';
+  if (intent.kind === 'workload') return intent.stage.kind === 'copies' || intent.stage.kind === 'remove-copies';
   return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
 };
 

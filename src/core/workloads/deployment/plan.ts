@@ -270,7 +270,7 @@ const planRequestsForStage = (
       );
     case 'give-back':
       return planExistingCanaryRestore(cache, target, stage.images, guard);
-    case 'companions':
+    case 'copies':
       return planCreationOfCanaryResourceCopies(
         cache,
         stage.services === undefined
@@ -278,7 +278,7 @@ const planRequestsForStage = (
           : { ...target, copiedResources: listCopiedResources(target, stage.services) },
         guard,
       );
-    case 'remove-companions':
+    case 'remove-copies':
       return planDeletionOfCanaryResourceCopies(cache, target, guard);
     case 'preview':
       return planPreviewCreation(cache, target, guard);

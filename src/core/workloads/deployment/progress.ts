@@ -173,8 +173,8 @@ export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, s
     }
     case 'give-back':
       return getCanaryRestoreProgress(cache, target, stage.images);
-    case 'companions':
-    case 'remove-companions':
+    case 'copies':
+    case 'remove-copies':
       return getCopiedResourcesProgress(cache, target, stage.kind);
     case 'preview':
       return getPreviewPodReadinessProgress(cache, target);

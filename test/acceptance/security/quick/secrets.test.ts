@@ -1,10 +1,10 @@
 // All secrets in this file are made up.
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { installApplication } from '../../../sandbox/application.ts';
 import type { KubeObject } from '../../../sandbox/cluster/objects.ts';
 import type { AuditEntry } from '../../../sandbox/cluster/requests.ts';
 import { buildPullRequestEvent } from '../../../sandbox/github/events.ts';
 import { startMockNotificationTargets } from '../../../sandbox/notification-targets.ts';
+import { installApplication } from '../../../sandbox/released-app.ts';
 import type { ActionBundleOptions } from '../../../sandbox/runner/index.ts';
 import { buildShopObjects } from '../../../sandbox/shop.ts';
 import { inControllerShop } from '../../harness/controller-shop.ts';

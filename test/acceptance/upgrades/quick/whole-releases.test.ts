@@ -1,8 +1,8 @@
 // Tests the current version against the cluster state that whole releases by released versions left behind.
 import { expect, test } from 'vitest';
 import { readReleasedSnapshot, restoreReleasedSnapshot } from '../../../released/snapshot.ts';
-import { installApplication, type ReleaseMethod, type WholeApp } from '../../../sandbox/application.ts';
 import { getImageTag } from '../../../sandbox/cluster/behaviour.ts';
+import { installApplication, type ReleaseMethod, type WholeApp } from '../../../sandbox/released-app.ts';
 import { buildShopObjects } from '../../../sandbox/shop.ts';
 import { GROUP_SERVICES } from '../../harness/group-shop.ts';
 import { expectStatus } from '../../harness/rollout-control.ts';

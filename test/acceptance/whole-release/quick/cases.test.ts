@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { MAIL_KEY } from '../../../sandbox/application.ts';
 import type { KubeObject } from '../../../sandbox/cluster/objects.ts';
+import { MAIL_KEY } from '../../../sandbox/released-app.ts';
 import { ERRORS_METRIC } from '../../../sandbox/shop.ts';
 import { expectFinding } from '../../harness/findings.ts';
 import { expectStatus, runCommandJob } from '../../harness/rollout-control.ts';

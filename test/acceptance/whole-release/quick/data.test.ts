@@ -1,7 +1,7 @@
 // Tests that whole releases do not lose data. The e2e suite `whole` runs the riskiest cases with real Helm.
 import { describe, expect, test } from 'vitest';
-import { NEW_DATA_OBJECTS } from '../../../sandbox/application.ts';
 import type { KubeObject } from '../../../sandbox/cluster/objects.ts';
+import { NEW_DATA_OBJECTS } from '../../../sandbox/released-app.ts';
 import { ERRORS_METRIC } from '../../../sandbox/shop.ts';
 import { expectFinding } from '../../harness/findings.ts';
 import { expectStatus, readSavedState, runCommandJob } from '../../harness/rollout-control.ts';

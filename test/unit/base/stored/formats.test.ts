@@ -108,6 +108,17 @@ describe('what a released version stored is written back with the same keys and 
     expect(parseMembers(serialiseState(saved.rollout, holder))).toMatchObject(stored);
   });
 
+  test("a stored key that is only the model's name for another key is ignored", () => {
+    const stored = JSON.parse(states[0]?.state ?? '');
+    const bounds = { namespace: 'shop', deployment: 'checkout', routeKinds };
+    const withOtherKeys = { ...stored, isUndoing: true, commands: 'x', plan: { ...stored.plan, policy: 1 } };
+
+    expect(deserialiseState(JSON.stringify(stored), bounds).kind).toBe('rollout');
+    expect(deserialiseState(JSON.stringify(withOtherKeys), bounds)).toEqual(
+      deserialiseState(JSON.stringify(stored), bounds),
+    );
+  });
+
   test.each(listAnnotated('release'))("the controller's release of $fixture", ({ object, stored }) => {
     const ref = { apiVersion: 'flagger.app/v1beta1', kind: 'Canary', plural: 'canaries', namespace: 'shop', name: 'a' };
     const note = readReleaseNote(object);

@@ -6,10 +6,18 @@ import { buildEventLogEntries } from '../../../../src/core/rollout/machine/descr
 import { runSimulatedRollout, type WalkOptions, type WalkTraceEntry } from './walk.ts';
 import { SIMULATION_START, type SimulatedFaults, type SimulatedWorld } from './world.ts';
 
+/** The transcripts name a write after its stage, and these stages keep the names under which they are stored. */
+const STAGE_BY_WRITE: Record<string, string> = {
+  rollback: 'way-back',
+  copies: 'companions',
+  'remove-copies': 'remove-companions',
+};
+const formatWrite = (kind: string): string => `write ${STAGE_BY_WRITE[kind] ?? kind}`;
+
 const formatWriteIntent = (intent: WriteIntent): string => {
   if (intent.kind === 'traffic') return `write weight ${formatWeight(intent.desired.canary)}`;
-  if (intent.kind !== 'workload') return `write ${intent.kind}`;
-  return intent.stage.kind === 'canary' ? `write canary of ${intent.stage.replicas}` : `write ${intent.stage.kind}`;
+  if (intent.kind !== 'workload') return formatWrite(intent.kind);
+  return intent.stage.kind === 'canary' ? `write canary of ${intent.stage.replicas}` : formatWrite(intent.stage.kind);
 };
 
 const formatEffect = (effect: Effect): string => {

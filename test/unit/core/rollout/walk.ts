@@ -108,8 +108,8 @@ export const runSimulatedRollout = (plan: Plan, faults: SimulatedFaults, options
     const { generation } = world;
     const at = world.now + drawLatencyMs();
     const isLost = random() < faults.fails;
-    const isRefused = random() < faults.refuses || (effect.intent.kind === 'way-back' && world.refusals > 0);
-    if (effect.intent.kind === 'way-back') world.refusals -= 1;
+    const isRefused = random() < faults.refuses || (effect.intent.kind === 'rollback' && world.refusals > 0);
+    if (effect.intent.kind === 'rollback') world.refusals -= 1;
     const rejection: WriteOutcome = {
       kind: 'refused',
       code: 'refused-by-cluster',

@@ -214,7 +214,7 @@ export const applySimulatedWrite = (
     world.rollbackMark ||= intent.kind === 'claim';
     return DONE;
   }
-  if (intent.kind === 'way-back' || intent.kind === 'last-resort') return applyRollbackWrite(world, intent, plan);
+  if (intent.kind === 'rollback' || intent.kind === 'last-resort') return applyRollbackWrite(world, intent, plan);
   if (isWriteAlreadyApplied(world, intent)) return DONE;
   if (world.holder !== token) return intent.kind === 'unclaim' ? DONE : CONFLICT;
   if (intent.kind === 'commit') world.rollbackMark = false;
@@ -244,7 +244,7 @@ const isWriteAlreadyApplied = (world: SimulatedWorld, intent: WriteIntent): bool
   if (intent.stage.kind === 'pin') return world.isPinned;
   if (intent.stage.kind === 'give-back') return world.pair !== 'adopted';
   if (intent.stage.kind === 'release-autoscaler') return !world.isHeld;
-  if (intent.stage.kind === 'remove-companions') return !world.hasCopy;
+  if (intent.stage.kind === 'remove-copies') return !world.hasCopy;
   return intent.stage.kind === 'remove-service' && !world.hasService;
 };
 
@@ -305,8 +305,8 @@ const applyWorkloadWrite = (
     if (hasCanaryTraffic) world.harm.push('the canary was withdrawn while it had traffic');
     world.canary = null;
   }
-  if (stage.kind === 'companions') world.hasCopy = true;
-  if (stage.kind === 'remove-companions') world.hasCopy = false;
+  if (stage.kind === 'copies') world.hasCopy = true;
+  if (stage.kind === 'remove-copies') world.hasCopy = false;
   if (stage.kind === 'hold-autoscaler') world.isHeld = true;
   if (stage.kind === 'release-autoscaler') {
     if (hasCanaryTraffic) world.harm.push('the autoscaler was released while the canary had traffic');

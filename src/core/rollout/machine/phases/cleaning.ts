@@ -70,7 +70,7 @@ export const cleanupStages: readonly StageDefinition[] = [
   }),
   defineStage('remove-companions', 'promote-failed', {
     applies: ({ plan }) => plan.target.copiedResources.length > 0,
-    intent: () => ({ kind: 'workload', stage: { kind: 'remove-companions' } }),
+    intent: () => ({ kind: 'workload', stage: { kind: 'remove-copies' } }),
     onFailure: 'go-on',
   }),
   defineStage('release-autoscaler', 'promote-failed', {

@@ -55,14 +55,14 @@ export const preparingStages: readonly StageDefinition[] = [
   // The objects that are copied for the canary, such as NetworkPolicies, must exist before the canary's pods start.
   defineStage('companions', 'refused-by-cluster', {
     applies: ({ plan }) => listCopiedResources(plan.target, false).length > 0,
-    intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: false } }),
+    intent: () => ({ kind: 'workload', stage: { kind: 'copies', services: false } }),
   }),
   // This stage gives the canary a copy of each Service through which stable's pods are scraped. That may fail on a
   // ResourceQuota that pre-flight could not read. Continuing is safe, because missing metric data never passes the
   // analysis.
   defineStage('scraped-services', 'refused-by-cluster', {
     applies: ({ plan }) => listCopiedResources(plan.target, true).length > 0,
-    intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: true } }),
+    intent: () => ({ kind: 'workload', stage: { kind: 'copies', services: true } }),
     onFailure: 'go-on',
   }),
   // On Knative, traffic is pinned to the stable revision before the canary is deployed. Otherwise the canary, as the

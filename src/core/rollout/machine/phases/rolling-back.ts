@@ -84,7 +84,7 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
 export const rollbackStages: readonly StageDefinition[] = [
   defineStage('way-back', 'weight-not-confirmed', {
     desiredTraffic: () => toTrafficSplit(0),
-    intent: (rollout) => ({ kind: needsRollbackByServiceSelector(rollout) ? 'last-resort' : 'way-back' }),
+    intent: (rollout) => ({ kind: needsRollbackByServiceSelector(rollout) ? 'last-resort' : 'rollback' }),
     waitingFor: describeRollbackWait,
     deadlineMs: () => 10 * 60_000,
     onFailure: 'halt',

@@ -110,10 +110,10 @@ export const planDeletionOfCanaryResourceCopies = (
 export const getCopiedResourcesProgress = (
   cache: ObjectCache,
   target: Target,
-  stage: 'companions' | 'remove-companions',
+  stage: 'copies' | 'remove-copies',
 ): StageProgress => {
-  const pendingCopy = target.copiedResources.find(({ ref }) => (cache.get(ref) === null) === (stage === 'companions'));
+  const pendingCopy = target.copiedResources.find(({ ref }) => (cache.get(ref) === null) === (stage === 'copies'));
   if (pendingCopy === undefined) return PROGRESS_DONE;
-  const desiredState = stage === 'companions' ? 'created' : 'removed';
+  const desiredState = stage === 'copies' ? 'created' : 'removed';
   return createPending(`${formatObjectRef(pendingCopy.ref)} to be ${desiredState}`);
 };

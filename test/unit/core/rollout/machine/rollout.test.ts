@@ -410,7 +410,7 @@ test('sends the rollback patch again if a late write undid it', () => {
 
   expect(afterUndonePoll.stage.write).toEqual({ kind: 'none' });
   expect(woken.effects.pending).toContainEqual(
-    expect.objectContaining({ kind: 'write', intent: { kind: 'way-back' } }),
+    expect.objectContaining({ kind: 'write', intent: { kind: 'rollback' } }),
   );
 });
 

@@ -101,7 +101,7 @@ describe('a sibling route that a router creates', () => {
   test('rolls back by setting the sibling route’s weight to 0', async () => {
     const cluster = createClusterWithRoute(buildSiblingSplitRoute(500));
 
-    expect(await runWriteIntent(cluster, { kind: 'way-back' })).toEqual({ kind: 'done', notes: [] });
+    expect(await runWriteIntent(cluster, { kind: 'rollback' })).toEqual({ kind: 'done', notes: [] });
     expect(cluster.get(SIBLING_ROUTE_REF)?.['spec']).toEqual({ weight: 0 });
   });
 

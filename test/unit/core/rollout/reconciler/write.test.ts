@@ -31,7 +31,7 @@ const createClusterAtWeight = (weight: number, annotations = OWN_FENCING_ANNOTAT
   });
 
 const SHIFT_INTENT: WriteIntent = { kind: 'traffic', desired: toTrafficSplit(500) };
-const ROLLBACK_INTENT: WriteIntent = { kind: 'way-back' };
+const ROLLBACK_INTENT: WriteIntent = { kind: 'rollback' };
 
 const runWriteIntent = (cluster: FakeCluster, intent: WriteIntent, cache: ObjectCache = ObjectCache.EMPTY) =>
   executeWriteIntent(

@@ -158,7 +158,7 @@ const planCopiedResources = ({ objects }: GeneratedNamespace) => {
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
   const fullTarget = resolveTargetOrThrow(objects, COPY_ALL_KINDS);
   const cache = buildCacheForTarget(fullTarget, objects);
-  const planned = deploymentWorkload.planStage(cache, fullTarget, { kind: 'companions' }, workloadGuard);
+  const planned = deploymentWorkload.planStage(cache, fullTarget, { kind: 'copies' }, workloadGuard);
   if (!planned.ok) throw new Error(planned.problem);
   return {
     target: fullTarget,

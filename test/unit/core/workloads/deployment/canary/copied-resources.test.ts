@@ -25,8 +25,8 @@ const TARGET: Target = {
   ...resolveTargetOrThrow(STABLE_OBJECTS),
   copiedResources: [buildCopiedResource('one-canary'), buildCopiedResource('two-canary')],
 };
-const CREATE_STAGE: WorkloadStage = { kind: 'companions' };
-const REMOVE_STAGE: WorkloadStage = { kind: 'remove-companions' };
+const CREATE_STAGE: WorkloadStage = { kind: 'copies' };
+const REMOVE_STAGE: WorkloadStage = { kind: 'remove-copies' };
 
 /** Builds a cache that also holds the copied resources, which are read only for the writes that concern them. */
 const buildCacheWithCopies = (target: Target, objects: readonly KubeObject[]) =>

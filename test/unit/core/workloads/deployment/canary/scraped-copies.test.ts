@@ -333,7 +333,7 @@ describe('the copy of a metrics Service', () => {
     const planned = deploymentWorkload.planStage(
       buildCacheForTarget(target, STABLE_OBJECTS),
       target,
-      { kind: 'companions' },
+      { kind: 'copies' },
       workloadGuard,
     );
 
