@@ -77,7 +77,7 @@ metadata: { name: ${ACCOUNT_NAME}, namespace: ${APP_NAMESPACE}, annotations: { k
 `,
     formatRoleYaml(listQuickStartPermissions(), APP_NAMESPACE),
     renderRoleBinding(APP_NAMESPACE),
-    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING_NAMESPACE}/${PROMETHEUS_PERMISSION.name}\`.\n${formatRoleYaml([PROMETHEUS_PERMISSION], MONITORING_NAMESPACE)}`,
+    `# resourceNames is NAME:PORT exactly as in the input \`prometheus: service://${MONITORING_NAMESPACE}/${PROMETHEUS_PERMISSION.resourceName}\`.\n${formatRoleYaml([PROMETHEUS_PERMISSION], MONITORING_NAMESPACE)}`,
     renderRoleBinding(MONITORING_NAMESPACE),
   ].join('---\n');
 

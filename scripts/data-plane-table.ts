@@ -4,10 +4,10 @@ import { routers } from '../src/adapters/routers/index.ts';
 import type { DataPlane } from '../src/base/ports/data-plane.ts';
 import { formatInlineCode, renderDocsTable } from './tables.ts';
 
-const formatStableRequirement = ({ needsReadyStable }: DataPlane): string => {
-  if (needsReadyStable === null) return 'no';
-  if (needsReadyStable === 'unknown') return '*unknown*';
-  const { status, workaround } = needsReadyStable;
+const formatStableRequirement = ({ readyStableRequirement }: DataPlane): string => {
+  if (readyStableRequirement === null) return 'no';
+  if (readyStableRequirement === 'unknown') return '*unknown*';
+  const { status, workaround } = readyStableRequirement;
   return workaround === undefined ? `yes: ${status}` : `yes: ${status}, unless ${workaround}`;
 };
 

@@ -4,7 +4,7 @@ import { INPUT_GROUPS } from '../src/config/inputs/inputs.ts';
 import { formatInlineCode } from './tables.ts';
 
 /** A literal default is shown as code; a description of one is left as it is. */
-const formatInputDefault = ({ default: text }: InputDefinition): string => {
+const formatInputDefault = ({ displayedDefault: text }: InputDefinition): string => {
   if (text === null) return 'none';
   return /^\S+$/.test(text) ? formatInlineCode(text) : text;
 };

@@ -148,8 +148,8 @@ const NOTE_FORMATTERS: readonly ((profile: GatewayProfile) => string)[] = [
   ({ acceptanceNote }) => `accepted ${acceptanceNote}`,
   formatGatewayLimits,
   ({ stickinessNote }) => `sticky sessions: ${stickinessNote}`,
-  ({ dataPlane: { preset }, metrics }) =>
-    preset === null ? metrics : `${formatInlineCode(`preset: ${preset}`)} (${metrics})`,
+  ({ dataPlane: { preset }, metricsNote }) =>
+    preset === null ? metricsNote : `${formatInlineCode(`preset: ${preset}`)} (${metricsNote})`,
 ];
 
 /** Renders the table of Gateway API implementations. Its notes list only the differences from the generic profile. */
@@ -158,7 +158,7 @@ const renderGatewayProfilesTable = (): string =>
     ['Implementation', 'Verification, settle time', 'Notes'],
     [...GATEWAY_PROFILES, GENERIC_GATEWAY_PROFILE].map((profile) => [
       profile.title,
-      `${VERIFICATION_LABELS[profile.acceptedLevel]}, ${formatDuration(profile.settleMs)}`,
+      `${VERIFICATION_LABELS[profile.acceptedVerification]}, ${formatDuration(profile.settleMs)}`,
       NOTE_FORMATTERS.filter(
         (note) => profile === GENERIC_GATEWAY_PROFILE || note(profile) !== note(GENERIC_GATEWAY_PROFILE),
       )

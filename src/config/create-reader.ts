@@ -40,7 +40,7 @@ export interface RawConfigText {
    * Returns true for a file outside the workspace that the job may still read, such as one in the runner's temporary
    * folder. If this is unset, no such file is allowed.
    */
-  readonly isJobFile?: (path: string) => boolean;
+  readonly isAllowedOutsideFile?: (path: string) => boolean;
   readonly findConversions?: FindConversions | undefined;
   readonly onManifestObjects?: ConfigReader['onManifestObjects'];
   /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
@@ -84,7 +84,7 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
     reportIneffectiveGate: report,
     warn: (rule, message) => warnings.push(downgradeToWarning(createFinding(rule, { where: '', message }))),
     readWorkspaceFile: text.readWorkspaceFile ?? (() => ({ kind: 'missing' })),
-    isJobFile: text.isJobFile ?? (() => false),
+    isJobFile: text.isAllowedOutsideFile ?? (() => false),
     findConversions: text.findConversions ?? (() => undefined),
     onManifestObjects: text.onManifestObjects,
     hasExternalController: text.hasExternalController === true,

@@ -59,15 +59,15 @@ const NOTIFIER_VALUE_PARSERS: Readonly<
  */
 const checkNotifierDependencies = (
   reader: ConfigReader,
-  { name, needs }: NotifierInput<InputName>,
+  { name, requiresOneOf }: NotifierInput<InputName>,
   place: SourcePosition,
 ): void => {
-  if (needs.length === 0 || needs.some((other) => reader.getInput(other) !== null)) return;
-  const requiredNames = needs.map((other) => `\`${other}\``).join(' or ');
+  if (requiresOneOf.length === 0 || requiresOneOf.some((other) => reader.getInput(other) !== null)) return;
+  const requiredNames = requiresOneOf.map((other) => `\`${other}\``).join(' or ');
   const hint = requiredNames.includes('channel')
     ? '. In YAML, `#` starts a comment, so write the channel name without it'
     : '';
-  if (needs.every((other) => getInputDefinition(other).secret))
+  if (requiresOneOf.every((other) => getInputDefinition(other).secret))
     reader.warn(
       'notifier-secret-missing',
       `\`${name}\` has no effect without ${requiredNames}. Check that the secret exists`,

@@ -53,11 +53,11 @@ const selectErrorFindings = (findings: readonly Finding[]): readonly Finding[] =
 /** True if there are errors, and all of them may clear after further scrapes. */
 const hasOnlyTransientErrors = (findings: readonly Finding[]): boolean => {
   const errors = selectErrorFindings(findings);
-  return errors.length > 0 && errors.every(({ clearsUp }) => clearsUp !== undefined);
+  return errors.length > 0 && errors.every(({ expectedRecovery }) => expectedRecovery !== undefined);
 };
 
 const needsSecondScrape = (findings: readonly Finding[]): boolean =>
-  selectErrorFindings(findings).some(({ clearsUp }) => clearsUp === 'soon');
+  selectErrorFindings(findings).some(({ expectedRecovery }) => expectedRecovery === 'soon');
 
 /** Returns the creation time of stable's oldest pod, or null if no pod was read. */
 export const findOldestStablePodCreationTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {

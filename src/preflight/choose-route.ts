@@ -228,7 +228,7 @@ interface ServiceInferenceInput {
 }
 
 interface RouteSource {
-  readonly path: TrafficPathKind;
+  readonly routeKind: TrafficPathKind;
   readonly ref: ReadRef;
   readonly listObjects: (cache: ObjectCache) => readonly KubeObject[];
 }
@@ -244,9 +244,9 @@ const listRouteObjectsToRead = (
 ): readonly RouteSource[] => {
   const router = findNamedRouter(routers, choice);
   if (choice?.kind !== 'objects' || router === null)
-    return routeKinds.map((path) => {
-      const ref = createListRef(path.type, namespace);
-      return { path, ref, listObjects: (cache) => cache.list(ref) };
+    return routeKinds.map((routeKind) => {
+      const ref = createListRef(routeKind.type, namespace);
+      return { routeKind, ref, listObjects: (cache) => cache.list(ref) };
     });
   const sources: RouteSource[] = [];
   for (const { kind: alias, name, namespace: routeNamespace } of choice.routes) {
@@ -254,7 +254,11 @@ const listRouteObjectsToRead = (
     const path = routeKinds.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
     if (path === undefined) continue;
     const ref = createObjectRef(path.type, routeNamespace ?? namespace, name);
-    sources.push({ path, ref, listObjects: (cache) => [cache.get(ref)].filter((object) => object !== null) });
+    sources.push({
+      routeKind: path,
+      ref,
+      listObjects: (cache) => [cache.get(ref)].filter((object) => object !== null),
+    });
   }
   return sources;
 };
@@ -282,8 +286,8 @@ export const withInferredService = async (
     test: (path: TrafficPathKind, object: KubeObject, service: ServiceHost) => boolean,
   ): readonly string[] =>
     names.filter((name) =>
-      sources.some(({ path, listObjects }) =>
-        listObjects(cache).some((object) => test(path, object, { namespace, name })),
+      sources.some(({ routeKind, listObjects }) =>
+        listObjects(cache).some((object) => test(routeKind, object, { namespace, name })),
       ),
     );
   // A route left over from Argo Rollouts has two Services that select the same pods. The Service with weight 0 is not

@@ -1,12 +1,7 @@
 // Finds the names of the settings that a release changes, so that reports can tell two versions of one image apart.
 
 import { listChangedPaths } from '../base/kube/changed-paths.ts';
-import {
-  type ConfigName,
-  isSameConfigMapOrSecret,
-  listConfigNames,
-  withConfigCopies,
-} from '../base/kube/config-names.ts';
+import { type ConfigName, isSameConfig, listConfigNames, withConfigCopies } from '../base/kube/config-names.ts';
 import { CONFIG_MAP, type KubeObject, SECRET } from '../base/kube/objects.ts';
 import { createObjectRef } from '../base/kube/refs.ts';
 import { withoutConfigVersion, withoutRestartMarkers } from '../base/kube/restarts.ts';
@@ -65,7 +60,7 @@ const listRenamedConfig = (before: UnknownRecord, after: UnknownRecord): readonl
     const others = listConfigNames(otherSpec);
     return new Map(
       listConfigNames(spec)
-        .filter((config) => !others.some((other) => isSameConfigMapOrSecret(config, other)))
+        .filter((config) => !others.some((other) => isSameConfig(config, other)))
         .map((config) => [`${config.kind}/${config.name.replace(/-[^-]+$/, '')}`, config]),
     );
   };

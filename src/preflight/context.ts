@@ -15,7 +15,7 @@ import type { JobDependencies, RouteSupport } from '../core/rollout/run.ts';
 export interface PreflightInput
   extends RouteSupport,
     Pick<JobDependencies, 'clock'>,
-    Partial<Pick<JobDependencies, 'log' | 'load'>> {
+    Partial<Pick<JobDependencies, 'log' | 'loadSender'>> {
   readonly spec: Spec;
   readonly namespace: string;
   readonly rolloutId: string;

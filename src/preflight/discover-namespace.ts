@@ -12,7 +12,7 @@ import { withInferredService } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { type RequestWithCopies, withDefaultPolicyCopies } from './default-copies.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
-import { checkNamespaceExistsIfListsAreEmpty } from './validate-namespace.ts';
+import { checkEmptyNamespace } from './validate-namespace.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 
 /**
@@ -32,13 +32,7 @@ export const discoverObjectsInNamespace = async (
   const discovery = await readNamespaceUntilTransientErrorsClear(input, request);
   if (discovery.kind === 'failed') return problem(toApiErrorFinding(discovery.problem, discovery.what, cluster.server));
   const { cache } = discovery;
-  const namespaceFinding = await checkNamespaceExistsIfListsAreEmpty(
-    cluster,
-    cache,
-    namespace,
-    signal,
-    spec.manifest !== null,
-  );
+  const namespaceFinding = await checkEmptyNamespace(cluster, cache, namespace, signal, spec.manifest !== null);
   if (namespaceFinding !== null) return problem(namespaceFinding);
   return ok({ request: await withInferredService(input, request, cache), cache, copyErrors });
 };
@@ -63,7 +57,7 @@ const findTransientError = (cache: ObjectCache, workload: Workload, request: Wor
   const errors = workload
     .resolve(cache, request)
     .findings.filter(({ severity, code }) => severity === 'error' && code !== 'ambiguous-service');
-  return errors.every(({ clearsUp }) => clearsUp !== undefined) ? (errors[0] ?? null) : null;
+  return errors.every(({ expectedRecovery }) => expectedRecovery !== undefined) ? (errors[0] ?? null) : null;
 };
 
 /**

@@ -85,7 +85,7 @@ export const buildPlannedWrites = ({
     else report('route-write-impossible', { where: 'plan', message: result.problem });
   }
   const claims = [...target.routes, ...workload.listFencedObjects(target)]
-    .map((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.rollbackPatch]))
+    .map((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.rollbackToken]))
     .filter((request) => request !== null);
   const requests = [
     ...claims,

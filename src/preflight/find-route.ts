@@ -66,7 +66,7 @@ export const discoverRoute = async (
 ): Promise<Result<RouteSelection, Finding>> => {
   const listResult = await listRouteCandidates(cluster, routers, service, signal);
   if (!listResult.ok) return problem(withSkipDiscoveryAdvice(listResult.problem));
-  const { unlisted, lists } = listResult.value;
+  const { forbiddenKindsNote, lists } = listResult.value;
   const candidates = listResult.value.candidates.filter((candidate) => isRequestedRoute(candidate, requestedRoutes));
   const [first, ...others] = candidates;
   if (first === undefined)
@@ -78,12 +78,12 @@ export const discoverRoute = async (
     !matchesRequestedRoutes(candidates, requestedRoutes) &&
     !areRoutesSplitTogether(candidates, service)
   )
-    return problem(buildAmbiguousRouteFinding(candidates, service, unlisted));
+    return problem(buildAmbiguousRouteFinding(candidates, service, forbiddenKindsNote));
   return ok({
     router: first.router,
     routes: candidates.map(({ ref }) => ref),
     routePrefixes: candidates.map(({ prefix }) => prefix),
     lists,
-    findings: unlisted === null ? [] : [buildUnlistedKindsFinding(unlisted)],
+    findings: forbiddenKindsNote === null ? [] : [buildUnlistedKindsFinding(forbiddenKindsNote)],
   });
 };

@@ -43,7 +43,7 @@ export const checkRouteToConflictingService = async (
   if (
     conflictingService === undefined ||
     conflictingService.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE ||
-    getWorkloadKind(unroutedTarget).canary === 'borrowed'
+    getWorkloadKind(unroutedTarget).canarySource === 'borrowed'
   )
     return [];
   const target = withChosenRoutes(unroutedTarget, selection);
@@ -141,7 +141,7 @@ export const findRouteIndependentErrors = async (
   const target: Target = { ...unroutedTarget, router: '', routes: [] };
   const readResult = await readObjects(cluster, input.workload.listReads(target, true), signal);
   if (readResult.kind === 'failed') return [];
-  const checks = input.clusterChecks.filter(({ withoutRoute }) => withoutRoute === true);
+  const checks = input.clusterChecks.filter(({ isRouteIndependent }) => isRouteIndependent === true);
   const context: RuleContext = { spec, target, plan: null, writtenFields: {}, routeKinds };
   const findings = await runClusterChecks(cluster, checks, context, discoveryCache.merge(readResult.cache), signal);
   return downgradeAllowedErrors(findings, spec.clusterOptions.allow).filter(({ severity }) => severity === 'error');

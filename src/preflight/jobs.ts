@@ -33,7 +33,7 @@ export const validateAndPlanCheckJobs = async (
     return { kind: 'rejected', findings: [...preflight.findings, ...jobFindings] };
   const plannedJobs = jobs
     .filter((_, index) => findingsByJob[index]?.length === 0)
-    .map(({ file, timeoutMs, at }): PlannedWorkflow => ({ file, timeoutMs, at, ref: '' }));
+    .map(({ file, timeoutMs, trigger }): PlannedWorkflow => ({ file, timeoutMs, trigger, ref: '' }));
   const warnings = jobFindings.map((jobFinding): Finding => ({ ...jobFinding, severity: 'warning' }));
   return {
     ...preflight,
@@ -51,12 +51,12 @@ const validateCheckJob = async (
   job: JobCheck,
 ): Promise<readonly Finding[]> => {
   const { target } = preflight.plan;
-  const values = buildJobValues(preflight.plan, -1);
-  const creation = buildCheckJobCreateRequest(job, { target, step: -1, values, stateUid: null });
+  const placeholderValues = buildJobValues(preflight.plan, -1);
+  const creation = buildCheckJobCreateRequest(job, { target, step: -1, placeholderValues, stateConfigMapUid: null });
   const findings: Finding[] = [];
   const report = reportTo(findings);
   for (const name of ['service', 'preview', 'image'] as const) {
-    if (values[name] !== '' || !JSON.stringify(job.manifest).includes(`{{${name}}}`)) continue;
+    if (placeholderValues[name] !== '' || !JSON.stringify(job.manifest).includes(`{{${name}}}`)) continue;
     const message = `\`{{${name}}}\` has no value in this release.`;
     report('check-job-placeholder', { where: job.file, message, advice: EMPTY_PLACEHOLDER_ADVICE[name] });
   }

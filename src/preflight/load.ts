@@ -63,7 +63,7 @@ export const planLoadTest = (
   if (requests.length < load.requests.length) return undefined;
   return {
     requests,
-    rounds: Math.min(
+    minRounds: Math.min(
       LOAD_ROUND_LIMITS.max,
       Math.max(LOAD_ROUND_LIMITS.min, Math.ceil((steps[0]?.intervalMs ?? 0) / LOAD_ROUND_MS)),
     ),
@@ -76,7 +76,7 @@ interface LoadCheckInput {
   readonly spec: Pick<Spec, 'load'>;
   readonly cluster: Cluster;
   readonly workload: Workload;
-  readonly load?: LoadSender;
+  readonly loadSender?: LoadSender;
   readonly signal: AbortSignal;
 }
 
@@ -90,7 +90,7 @@ interface LoadTrial {
  * change anything.
  */
 const sendTrialRequestsToStable = async (
-  { cluster, workload, load: sender, signal }: LoadCheckInput,
+  { cluster, workload, loadSender: sender, signal }: LoadCheckInput,
   target: Target,
   load: PlannedLoad,
   cache: ObjectCache,
@@ -126,7 +126,7 @@ const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
 const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoad, report: ReportFinding): void => {
   const redirects: string[] = [];
   for (const { request, response } of trials) {
-    if (request.status === null && response.kind === 'response' && REDIRECT_STATUSES.includes(response.status))
+    if (request.expectedStatus === null && response.kind === 'response' && REDIRECT_STATUSES.includes(response.status))
       redirects.push(`${formatLoadRequest(request)}: status ${response.status}`);
   }
   if (redirects.length === 0) return;

@@ -3,13 +3,7 @@
 
 import { readObjects } from '../base/calls/read-objects.ts';
 import { COPIED_RESOURCE_KINDS, listCopyPermissions } from '../base/kube/copied-kinds.ts';
-import {
-  getApiGroup,
-  HORIZONTAL_POD_AUTOSCALER,
-  ObjectCache,
-  type Permission,
-  SCALED_OBJECT,
-} from '../base/kube/objects.ts';
+import { getApiGroup, HPA_KIND, ObjectCache, type Permission, SCALED_OBJECT } from '../base/kube/objects.ts';
 import {
   formatRoleAndBindingYaml,
   formatServiceAccountYaml,
@@ -50,7 +44,7 @@ export interface NeededPermissions {
   /** The required, conditional and optional RBAC permissions, in all namespaces. */
   readonly permissions: readonly Permission[];
   /** The watchdog's own ServiceAccount, Role and RoleBinding as YAML, or null if there is no watchdog. */
-  readonly watchdog: string | null;
+  readonly watchdogRbacYaml: string | null;
 }
 
 /** Whether the namespace has objects of a kind. `unknown` means that the kind is served but cannot be listed. */
@@ -160,7 +154,7 @@ const listPossibleRoutePermissions = (
 };
 
 const AUTOSCALERS = [
-  { type: HORIZONTAL_POD_AUTOSCALER, verbs: ['get', 'create', 'patch', 'delete'] },
+  { type: HPA_KIND, verbs: ['get', 'create', 'patch', 'delete'] },
   { type: SCALED_OBJECT, verbs: ['get', 'patch'] },
 ] as const;
 
@@ -226,7 +220,7 @@ const listExternalControllerPermissions = (
  * Lists the metrics provider's optional RBAC permissions as conditional ones. They are needed if the runner cannot
  * reach pod IPs, which is only known at run time.
  */
-const listMetricsProviderPermissions = ({ providerPermissions }: PermissionDiscoveryInput): readonly Permission[] =>
+const listProviderPermissions = ({ providerPermissions }: PermissionDiscoveryInput): readonly Permission[] =>
   providerPermissions
     .filter(({ verbs }) => verbs.length === 0)
     .map((permission) => toConditionalPermission(permission, `if the runner cannot reach pod IPs: ${permission.why}`));
@@ -258,7 +252,7 @@ const buildWatchdogRbacYaml = (
   const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${formatServiceAccountYaml(serviceAccount, namespace)}---\n`;
   if (target !== null && routeSelection !== null)
     return `${serviceAccountManifest}${watchdog.formatRole({ target, watchdog: spec.watchdog })}`;
-  const statePermission = { name: buildStateObjectName(getStateOwner(spec)), verbs: ['get'], why: '' };
+  const statePermission = { resourceName: buildStateObjectName(getStateOwner(spec)), verbs: ['get'], why: '' };
   const patchedResources: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
     spec.route?.kind === 'replicas'
       ? [{ group: 'apps', resource: 'deployments' }]
@@ -315,10 +309,10 @@ export const discoverNeededPermissions = async (
     ...listPossibleAutoscalerPermissions(input, discovered, getPresence),
     ...listPolicyCopyPermissions(kinds, discovered, getPresence),
     ...listExternalControllerPermissions(input, getPresence),
-    ...listMetricsProviderPermissions(input),
+    ...listProviderPermissions(input),
   );
   return {
     permissions: await withoutPermissionsForUnservedKinds(input, permissions),
-    watchdog: buildWatchdogRbacYaml(input, discovered, routeRbac),
+    watchdogRbacYaml: buildWatchdogRbacYaml(input, discovered, routeRbac),
   };
 };

@@ -81,7 +81,7 @@ const reportUnreleasedObjects = (
  * Reports only the manifest objects that are known to differ from the cluster. This is used if the pod template is
  * unchanged: nothing is released then, although the user may have meant to release those objects.
  */
-export const checkChangedManifestObjects = async (
+export const checkChangedObjects = async (
   cluster: Cluster,
   namespace: string,
   manifest: Manifest | null,

@@ -38,14 +38,14 @@ export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDet
   return {
     plan,
     findings,
-    durationMs: estimateMinRolloutDuration(plan),
+    minDurationMs: estimateMinRolloutDuration(plan),
     writtenObjects: [
       ...listStateObjectChanges(plan),
       ...mergeObjectChanges(requests.map((request) => toObjectChange(request, routerFields))),
       ...listCleanupDeletions(plan, input.watchdog),
     ],
-    role: formatRolesPerNamespace(permissions, plan.target.namespace),
-    watchdogRole: input.watchdog?.formatRole(plan) ?? null,
+    rbacRoleYaml: formatRolesPerNamespace(permissions, plan.target.namespace),
+    watchdogRbacYaml: input.watchdog?.formatRole(plan) ?? null,
     peak: input.workload.computePeakResources(cache, plan),
     forecast,
   };
@@ -60,7 +60,7 @@ export const combinePlanDetails = (members: readonly PlanDetails[]): PlanDetails
     members.map((member) => ({ name: member.plan.target.deployment, messages: member.findings })),
     prefixFindingWithDeployment,
   );
-  return { ...lead, members, findings, durationMs: Math.max(...members.map(({ durationMs }) => durationMs)) };
+  return { ...lead, members, findings, minDurationMs: Math.max(...members.map(({ minDurationMs }) => minDurationMs)) };
 };
 
 export interface PlanDetailsInput {
@@ -100,7 +100,7 @@ const toObjectChange = (
   return {
     object: formatObjectRef(request.ref),
     action: request.verb,
-    fields: [...(routeFields ?? []), ...otherFields],
+    writtenPaths: [...(routeFields ?? []), ...otherFields],
   };
 };
 
@@ -110,7 +110,10 @@ const mergeObjectChanges = (changes: readonly ObjectChange[]): readonly ObjectCh
   for (const change of changes) {
     const key = `${change.action} ${change.object}`;
     const previous = byObject.get(key);
-    byObject.set(key, { ...change, fields: [...new Set([...(previous?.fields ?? []), ...change.fields])] });
+    byObject.set(key, {
+      ...change,
+      writtenPaths: [...new Set([...(previous?.writtenPaths ?? []), ...change.writtenPaths])],
+    });
   }
   return [...byObject.values()];
 };
@@ -119,7 +122,7 @@ const listStateObjectChanges = ({ target }: Plan): readonly ObjectChange[] =>
   ['ConfigMap', 'Lease'].map((kind) => ({
     object: `${kind} ${target.namespace}/${buildStateObjectName(getStateOwner(target))}`,
     action: 'create',
-    fields: [kind === 'Lease' ? 'spec' : 'data.state'],
+    writtenPaths: [kind === 'Lease' ? 'spec' : 'data.state'],
   }));
 
 const listCleanupDeletions = (
@@ -128,9 +131,10 @@ const listCleanupDeletions = (
 ): readonly ObjectChange[] => {
   const { namespace, canaryDeployment, canaryService, copiedResources } = target;
   const refs: ObjectRef[] = [];
-  if (getWorkloadKind(target).canary === 'created') refs.push(createObjectRef(DEPLOYMENT, namespace, canaryDeployment));
+  if (getWorkloadKind(target).canarySource === 'created')
+    refs.push(createObjectRef(DEPLOYMENT, namespace, canaryDeployment));
   if (canaryService !== null) refs.push(createObjectRef(SERVICE, namespace, canaryService));
   refs.push(...listRouterCreatedRefs(target), ...copiedResources.map(({ ref }) => ref));
   if (watchdogSpec !== null && watchdog !== null) refs.push(watchdog.getJobRef(target));
-  return refs.map((ref) => ({ object: formatObjectRef(ref), action: 'delete', fields: [] }));
+  return refs.map((ref) => ({ object: formatObjectRef(ref), action: 'delete', writtenPaths: [] }));
 };

@@ -106,9 +106,9 @@ const buildPlanFromCache = (
       Math.max(stable.replicas, stable.ready),
       getPinnedMinReplicas(target) ?? Number.POSITIVE_INFINITY,
     ),
-    stableTemplateHash: stable.restartFreeHash ?? stable.template,
+    stableTemplateHash: stable.restartFreeHash ?? stable.templateHash,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
-    uids: collectObjectUids(cache, [...target.routes, ...workload.listFencedObjects(target)]),
+    lockedObjectUids: collectObjectUids(cache, [...target.routes, ...workload.listFencedObjects(target)]),
     fieldOwners: recordFieldOwners(
       listBorrowedObjects(workload, target).map((ref) => ({ ref, live: findObjectOrListItem(cache, ref) })),
     ),

@@ -12,7 +12,7 @@ import { checkFirstRelease } from './first-release.ts';
 import { checkLoadRequests } from './load.ts';
 import { checkLogsPreset } from './logs.ts';
 import { discoverNeededPermissions, type NeededPermissions } from './needed-permissions.ts';
-import { checkChangedManifestObjects } from './other-resources.ts';
+import { checkChangedObjects } from './other-resources.ts';
 import { discoverServedRouteKinds, withDiscoveryCache } from './path-kinds.ts';
 import { planRollout } from './plan-rollout.ts';
 import { checkRbacPermissions } from './rbac.ts';
@@ -94,7 +94,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
     return { ...firstRelease, findings: withoutAllowedWarnings(firstRelease.findings, allow) };
   }
   if (!hasErrors(manifest.findings) && workload.isUnchanged(discoveryCache, request)) {
-    const changedObjects = await checkChangedManifestObjects(cluster, namespace, initialInput.spec.manifest, signal);
+    const changedObjects = await checkChangedObjects(cluster, namespace, initialInput.spec.manifest, signal);
     return { kind: 'unchanged', left: withoutAllowedWarnings([...manifest.findings, ...changedObjects], allow) };
   }
 
@@ -184,7 +184,7 @@ export const discoverReleasePermissions = async (rawInput: PreflightInput): Prom
  */
 export const buildPreflightContext = async (rawInput: PreflightInput): Promise<PreflightContext> => {
   const { workload } = rawInput.spec;
-  const routers = rawInput.routers.filter((router) => router.workload === workload);
+  const routers = rawInput.routers.filter((router) => router.workloadAdapter === workload);
   const clusterChecks = rawInput.clusterChecks.filter(
     ({ appliesToAllWorkloads }) => workload === undefined || appliesToAllWorkloads === true,
   );

@@ -30,13 +30,13 @@ const rejectPreset = (finding: Finding): PresetResolution => ({
 });
 
 /** Marks a finding as possibly transient, because the next scrapes may create the missing series. */
-const MAY_BE_TRANSIENT = { clearsUp: 'perhaps' } as const;
+const MAY_BE_TRANSIENT = { expectedRecovery: 'perhaps' } as const;
 
 export const formatMetricLocation = ({ name }: { readonly name: string }): string => `metric "${name}"`;
 
 /**
  * The reason why a preset is unusable: it has no usable series (`empty`), or cannot distinguish canary from stable
- * (`blendedSeries`).
+ * (`bothVersionsSeries`).
  */
 export type PresetMiss =
   | {
@@ -47,7 +47,7 @@ export type PresetMiss =
        * For each of the preset's naming variants that has series, the reason why those series would not show failed
        * requests.
        */
-      readonly noStatusReasons: readonly string[];
+      readonly hiddenFailureReasons: readonly string[];
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };
 
@@ -158,7 +158,7 @@ export const rejectUnusablePreset = (
     const advice = getAdviceForPresetMixingVersions(preset);
     return rejectPreset(createFinding('preset-cannot-separate', { where, message, advice }));
   }
-  const [noStatusReason] = miss.noStatusReasons;
+  const [noStatusReason] = miss.hiddenFailureReasons;
   if (noStatusReason !== undefined) {
     const message = `The metrics provider has request counts for the \`${preset.name}\` preset, but no usable status: ${noStatusReason}.`;
     const advice = 'Define a metric with your own `requests` and `failures`.';
@@ -173,8 +173,8 @@ export const rejectUnusablePreset = (
   return rejectPreset(createFinding('preset-no-data', { where, ...text, ...MAY_BE_TRANSIENT }));
 };
 
-const getAdviceForPresetMixingVersions = ({ kind, blendedSeries, advice }: Preset): string =>
-  blendedSeries === null && kind === 'router'
+const getAdviceForPresetMixingVersions = ({ kind, bothVersionsSeries, advice }: Preset): string =>
+  bothVersionsSeries === null && kind === 'router'
     ? "Use the pods' own metrics with `preset: http` or `preset: otel`."
     : advice;
 
@@ -183,7 +183,7 @@ const formatCodeList = (names: readonly string[]): string => names.map((name) =>
 export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]): PresetResolution => {
   const emptyMisses = misses.filter((miss) => miss.kind === 'empty');
   const counters = emptyMisses.flatMap((miss) => miss.counters);
-  const [noStatusReason] = emptyMisses.flatMap((miss) => miss.noStatusReasons);
+  const [noStatusReason] = emptyMisses.flatMap((miss) => miss.hiddenFailureReasons);
   const inseparableMisses = misses.filter((miss) => miss.kind === 'blended');
   const inseparableNotes = [...Map.groupBy(inseparableMisses, ({ why }) => why)].map(
     ([why, sameReasonMisses]) => `${formatCodeList(sameReasonMisses.map(({ preset }) => preset.name))}: ${why}`,
@@ -200,7 +200,7 @@ export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]
   const generalAdvice = `Check that stable receives traffic and is scraped, and that its series have \`namespace\` and \`pod\` labels. Otherwise, define a metric with your own \`requests\` and \`failures\`.${names}`;
   // A router with series that mix the versions is scraped, so its own advice comes first.
   const routerAdvice =
-    gap?.advice ?? inseparableMisses.find(({ preset, why }) => why === preset.blendedSeries?.why)?.preset.advice;
+    gap?.advice ?? inseparableMisses.find(({ preset, why }) => why === preset.bothVersionsSeries?.why)?.preset.advice;
   const advice = routerAdvice === undefined ? generalAdvice : `${routerAdvice} ${generalAdvice}`;
   const details = { where: formatMetricLocation(spec), message, advice };
   if (noStatusReason !== undefined) return rejectPreset(createFinding('preset-no-status', details));

@@ -16,8 +16,8 @@ const EMPTY_SIGNALS = {
   routeLabels: [],
   routes: [],
   probes: [],
-  scrapes: 'not-counted',
-  baseline: [],
+  scrapeCounting: 'not-counted',
+  baselineFailureRatios: [],
 } as const;
 
 type SharedMetricOptions = Pick<CountedSpec, 'onNoData' | 'dryRun' | 'replicaLabels' | 'signals'>;
@@ -49,7 +49,7 @@ export const buildErrorRateMetric = (
     failures: expandRoutePlaceholders(failures.replace(`"${HTTP_ERROR_PATTERN}"`, `"${statuses}"`), target),
   });
   const { ceiling, floor, slo } = spec;
-  const canaryOverride = canary === undefined ? {} : { canary: buildVersionSelectors(canary) };
+  const canaryOverride = canary === undefined ? {} : { canarySelectors: buildVersionSelectors(canary) };
   return {
     kind: 'counted',
     name,

@@ -24,7 +24,7 @@ export const ALL_POD_MATCHERS: readonly string[] = [
 ];
 
 interface AlternativePodLabels {
-  readonly pods: string;
+  readonly podMatchers: string;
   /**
    * A selector for the request counters of all presets, with these alternative pod labels. If this one query finds
    * nothing, the presets need not be queried one by one.
@@ -43,22 +43,22 @@ export const listAlternativePodLabels = (presets: readonly Preset[]): readonly A
     ),
   ];
   if (names.length === 0) return [];
-  return ALTERNATIVE_POD_MATCHERS.map((pods) => ({
-    pods,
-    anyCounterSelector: `{__name__=~"${names.join('|')}", ${pods}}`,
+  return ALTERNATIVE_POD_MATCHERS.map((podMatchers) => ({
+    podMatchers,
+    anyCounterSelector: `{__name__=~"${names.join('|')}", ${podMatchers}}`,
   }));
 };
 
 /** Returns the pod-based presets, with the standard pod labels replaced by these alternative ones. */
 export const withAlternativePodLabels = (
   presets: readonly Preset[],
-  { pods }: AlternativePodLabels,
+  { podMatchers }: AlternativePodLabels,
 ): readonly Preset[] => {
   const relabelVariant = ({ requests, failures, histogram, ...rest }: PresetVariant): PresetVariant => ({
     ...rest,
-    requests: requests.replace(STANDARD_POD_MATCHERS, pods),
-    failures: failures.replace(STANDARD_POD_MATCHERS, pods),
-    histogram: histogram?.replace(STANDARD_POD_MATCHERS, pods) ?? null,
+    requests: requests.replace(STANDARD_POD_MATCHERS, podMatchers),
+    failures: failures.replace(STANDARD_POD_MATCHERS, podMatchers),
+    histogram: histogram?.replace(STANDARD_POD_MATCHERS, podMatchers) ?? null,
   });
   return presets
     .map((preset) => ({ ...preset, variants: listPresetVariantsWithStandardPodLabels(preset).map(relabelVariant) }))

@@ -144,7 +144,7 @@ const estimatePrometheusScrapeInterval = (histories: readonly Sample[]): Ms => {
 export const withCountedScrapes = (
   metric: EvidenceSpec,
   histories: readonly Sample[],
-  directScrapes: NonNullable<Signals['directScrape']>['scrapes'] | null,
+  directScrapes: NonNullable<Signals['directScrape']>['scrapeCounting'] | null,
 ): EvidenceSpec => {
   const { signals } = metric;
   if (signals === undefined || signals.podLabel === null) return metric;
@@ -153,13 +153,14 @@ export const withCountedScrapes = (
     .some(({ id }) => hasMetricsPathLabel(parseSeriesLabels(id)));
   const { areScrapesAssumed: _outdated, ...certainSignals } = signals;
   const refined: Signals =
-    hasScrapeSeries && signals.routeLabels.length === 0 ? { ...certainSignals, scrapes: 'counted' } : signals;
-  const { scrapes } = refined;
+    hasScrapeSeries && signals.routeLabels.length === 0 ? { ...certainSignals, scrapeCounting: 'counted' } : signals;
+  const { scrapeCounting } = refined;
   // Without a history or a trial beside Prometheus, nothing but the action scrapes the pods.
-  if (scrapes === 'not-counted' || (scrapes === 'maybe' && directScrapes !== 'not-counted')) return metric;
+  if (scrapeCounting === 'not-counted' || (scrapeCounting === 'maybe' && directScrapes !== 'not-counted'))
+    return metric;
   if (directScrapes === null) return { ...metric, signals: refined };
   const prometheusMs = estimatePrometheusScrapeInterval(histories);
-  return { ...metric, signals: { ...refined, directScrape: { prometheusMs, scrapes: directScrapes } } };
+  return { ...metric, signals: { ...refined, directScrape: { prometheusMs, scrapeCounting: directScrapes } } };
 };
 
 /**
@@ -172,14 +173,16 @@ export const withStableBaselineFailureRatio = (
   bounds: readonly (number | null)[],
 ): EvidenceSpec => {
   if (metric.signals === undefined || history === null) return metric;
-  const baseline: number[] = [];
+  const baselineFailureRatios: number[] = [];
   for (const bound of bounds) {
     const intervals = listPodIntervals(history, bound);
     const overall = sumRequestCounts(intervals);
     if (overall.requests === 0) continue;
     const end = intervals.reduce((newest, { to }) => Math.max(newest, to), 0);
     const recent = sumRequestCounts(intervals.filter(({ to }) => to > end - RECENT_WINDOW_MS));
-    baseline.push(Math.max(overall.failures / overall.requests, recent.failures / Math.max(1, recent.requests)));
+    baselineFailureRatios.push(
+      Math.max(overall.failures / overall.requests, recent.failures / Math.max(1, recent.requests)),
+    );
   }
-  return { ...metric, signals: { ...metric.signals, baseline } };
+  return { ...metric, signals: { ...metric.signals, baselineFailureRatios } };
 };

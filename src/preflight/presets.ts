@@ -196,7 +196,7 @@ const findPresetVariantWithData = async (
   if (inseparableReason !== null && (spec.preset !== AUTO_PRESET || preset.variants.length > 0))
     return { kind: 'blended', preset, why: inseparableReason };
   const variants = preset.variants.filter((variant) => explainUnsuitablePresetSelectors(variant, target) === null);
-  const noStatusReasons: string[] = [];
+  const hiddenFailureReasons: string[] = [];
   for (const variant of variants) {
     const probeResult = await probe(buildErrorRateMetric(spec, spec.name, variant, target));
     if (probeResult.ok) {
@@ -204,16 +204,16 @@ const findPresetVariantWithData = async (
       continue;
     }
     if (!isMissingStatusFinding(probeResult.problem)) return { kind: 'query-failed', finding: probeResult.problem };
-    noStatusReasons.push(probeResult.problem.message.replace(/\.$/, ''));
+    hiddenFailureReasons.push(probeResult.problem.message.replace(/\.$/, ''));
   }
-  const { blendedSeries } = preset;
+  const { bothVersionsSeries } = preset;
   const counters = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
-  if (blendedSeries === null) return { kind: 'empty', preset, counters, noStatusReasons };
-  const selectors = { requests: blendedSeries.requests, failures: blendedSeries.requests };
+  if (bothVersionsSeries === null) return { kind: 'empty', preset, counters, hiddenFailureReasons };
+  const selectors = { requests: bothVersionsSeries.requests, failures: bothVersionsSeries.requests };
   const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
   if (!probeResult.ok) return { kind: 'query-failed', finding: probeResult.problem };
-  if (probeResult.value) return { kind: 'blended', preset, why: blendedSeries.why };
-  return { kind: 'empty', preset, counters, noStatusReasons };
+  if (probeResult.value) return { kind: 'blended', preset, why: bothVersionsSeries.why };
+  return { kind: 'empty', preset, counters, hiddenFailureReasons };
 };
 
 /**
@@ -222,7 +222,7 @@ const findPresetVariantWithData = async (
 export const explainWhyPresetMixesVersions = (preset: Preset, target: Target): string | null => {
   if (preset.variants.length === 0)
     return (
-      preset.blendedSeries?.why ??
+      preset.bothVersionsSeries?.why ??
       `${preset.title} does not break down its metrics by version for the routes of this rollout`
     );
   const reasons = preset.variants.map((variant) => explainUnsuitablePresetSelectors(variant, target));

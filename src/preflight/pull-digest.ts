@@ -61,11 +61,11 @@ const pickFields = (fields: unknown, names: readonly string[]): UnknownRecord =>
  */
 const buildImagePullPodSpec = (
   { stable, timeoutMs }: DigestPullContext,
-  { list, index }: ContainerEntry,
+  { podSpecField, index }: ContainerEntry,
   image: string,
 ): UnknownRecord => {
   const spec = asRecord(stable.template['spec']);
-  const { resources, securityContext } = asRecordArray(spec[list])[index] ?? {};
+  const { resources, securityContext } = asRecordArray(spec[podSpecField])[index] ?? {};
   const pickResources = (kind: string): UnknownRecord =>
     pickFields(asRecord(resources)[kind], ['cpu', 'memory', 'ephemeral-storage']);
   return {

@@ -121,7 +121,7 @@ export const findDeniedPermissions = async (
       group: permission.group,
       resource: permission.resource,
       namespace: permission.namespace ?? namespace,
-      name: permission.name ?? null,
+      name: permission.resourceName ?? null,
     })),
   );
   const response = await cluster.can(accessReviews, signal);
@@ -188,7 +188,8 @@ const checkNamespaceIsMissingOrMisspelt = async (
 
 const formatDeniedPermissions = (denied: readonly Permission[]): string => {
   const names = denied.map(
-    ({ resource, verbs, name }) => `${resource}${name === undefined ? '' : ` (${name})`}: ${verbs.join(', ')}`,
+    ({ resource, verbs, resourceName }) =>
+      `${resource}${resourceName === undefined ? '' : ` (${resourceName})`}: ${verbs.join(', ')}`,
   );
   const omittedText = names.length > MAX_NAMED_RESOURCES ? `; and ${names.length - MAX_NAMED_RESOURCES} more` : '';
   return `${names.slice(0, MAX_NAMED_RESOURCES).join('; ')}${omittedText}`;

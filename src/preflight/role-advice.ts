@@ -45,7 +45,7 @@ export const withCompleteRbacRoleInAdvice = async (
 export const mergeRbacRolesInAdvice = async (
   input: Pick<PermissionDiscoveryInput, 'cluster' | 'namespace' | 'signal'>,
   findings: readonly Finding[],
-  { permissions, watchdog }: NeededPermissions,
+  { permissions, watchdogRbacYaml }: NeededPermissions,
 ): Promise<readonly Finding[]> => {
   const errors = selectErrors(findings);
   const [firstRbacError, ...otherRbacErrors] = errors.filter(hasRoleAdvice);
@@ -55,7 +55,7 @@ export const mergeRbacRolesInAdvice = async (
   });
   const roleFinding = rbacFindings.find(hasRoleAdvice);
   if (roleFinding === undefined) return findings;
-  const advice = watchdog === null ? roleFinding.advice : `${roleFinding.advice}---\n${watchdog}`;
+  const advice = watchdogRbacYaml === null ? roleFinding.advice : `${roleFinding.advice}---\n${watchdogRbacYaml}`;
   if (firstRbacError === undefined) return [...findings, { ...roleFinding, advice }];
   const mergedFinding = { ...(firstRbacError.rule === roleFinding.rule ? roleFinding : firstRbacError), advice };
   return findings

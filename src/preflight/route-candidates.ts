@@ -48,7 +48,7 @@ export const discoverServedKinds = async (
 interface RouteLists {
   readonly objects: ReadonlyMap<string, readonly KubeObject[]>;
   /** The served kinds that the credentials lack RBAC permission to list. */
-  readonly unlisted: readonly ListRef[];
+  readonly forbiddenLists: readonly ListRef[];
 }
 
 /** Lists all route kinds concurrently. Each kind is listed once, even if several routers support it. */
@@ -62,14 +62,14 @@ const listRouteObjects = async (
     uniqueRefs.map(async (ref) => ({ ref, response: await cluster.list(ref, signal) })),
   );
   const objects = new Map<string, readonly KubeObject[]>();
-  const unlisted: ListRef[] = [];
+  const forbiddenLists: ListRef[] = [];
   for (const { ref, response } of responses) {
     if (response.kind === 'ok') objects.set(toCacheKey(ref), response.value);
-    else if (response.kind === 'forbidden') unlisted.push(ref);
+    else if (response.kind === 'forbidden') forbiddenLists.push(ref);
     else if (response.kind !== 'missing')
       return problem(toApiErrorFinding(response, `${ref.plural} in ${ref.namespace}`, cluster.server));
   }
-  return ok({ objects, unlisted });
+  return ok({ objects, forbiddenLists });
 };
 
 const findRouteKind = (
@@ -88,7 +88,7 @@ export interface RouteCandidates {
   /** Objects that reference the Service, even if their router does not recognise them as its routes. */
   readonly referencingRoutes: readonly RouteCandidate[];
   /** The sentence that names the kinds that RBAC forbids listing, or null if all kinds were listed. */
-  readonly unlisted: string | null;
+  readonly forbiddenKindsNote: string | null;
   readonly lists: ObjectCache['lists'];
 }
 
@@ -129,11 +129,11 @@ export const listRouteCandidates = async (
       .filter((object) => specMentionsService(object, service))
       .map(({ metadata }) => createCandidate(router, createObjectRef(type, service.namespace, metadata.name))),
   );
-  const forbiddenLists = listResult.value.unlisted.filter(
+  const forbiddenLists = listResult.value.forbiddenLists.filter(
     (ref) => preferredCandidates.length === 0 || !isFallbackRouteKind(routers, ref),
   );
-  const unlisted = describeMissingListPermissions(forbiddenLists, service.namespace);
-  return ok({ candidates, referencingRoutes, unlisted, lists: listResult.value.objects });
+  const forbiddenKindsNote = describeMissingListPermissions(forbiddenLists, service.namespace);
+  return ok({ candidates, referencingRoutes, forbiddenKindsNote, lists: listResult.value.objects });
 };
 
 const describeMissingListPermissions = (refs: readonly ListRef[], namespace: string): string | null => {

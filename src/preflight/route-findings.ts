@@ -66,7 +66,7 @@ const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): string =
 };
 
 const listUnsupportedControllerHints = (candidates: readonly RouteCandidate[]) =>
-  candidates.flatMap(({ router, object }) => (object === null ? [] : (router.describeOtherController?.(object) ?? [])));
+  candidates.flatMap(({ router, object }) => (object === null ? [] : (router.explainUnusableRoute?.(object) ?? [])));
 
 /**
  * Explains why routes that reference the Service were skipped, such as an Ingress without a class or with a controller
@@ -116,7 +116,7 @@ export const buildNoRouteFinding = async (
   cluster: Cluster,
   { routers, unsupportedRouters }: RouteSupport,
   service: StableService,
-  { unlisted, referencingRoutes }: RouteCandidates,
+  { forbiddenKindsNote, referencingRoutes }: RouteCandidates,
   signal: AbortSignal,
 ): Promise<Finding> => {
   const [unsupportedRoutes, versionNotes, otherNamespaceRoutes] = await Promise.all([
@@ -133,7 +133,7 @@ export const buildNoRouteFinding = async (
     });
   }
   const clauses = [`No route points to Service ${service.name}.`];
-  if (unlisted !== null) clauses.push(unlisted);
+  if (forbiddenKindsNote !== null) clauses.push(forbiddenKindsNote);
   clauses.push(...describeSkippedRoutes(referencingRoutes), ...versionNotes);
   const workarounds = [...new Set(listUnsupportedControllerHints(referencingRoutes).map(({ wayOut }) => wayOut))];
   if (workarounds.length === 0)
@@ -142,14 +142,14 @@ export const buildNoRouteFinding = async (
       'For an HTTPRoute or VirtualService in another namespace, use `KIND/NAMESPACE/NAME`.',
     );
   workarounds.push(REPLICAS_ROUTE_ADVICE);
-  for (const { evidence, route } of unsupportedRoutes) {
-    clauses.push(`${evidence}, but ${route.why}`);
-    workarounds.push(`${route.name}: ${route.advice}`);
+  for (const { evidence, router } of unsupportedRoutes) {
+    clauses.push(`${evidence}, but ${router.why}`);
+    workarounds.push(`${router.name}: ${router.advice}`);
   }
   return createFinding('route-none-found', {
     where: 'route',
     message: clauses.map(toSentence).join(' '),
     advice: workarounds.map(toSentence).join(' '),
-    ...(unlisted === null ? {} : { code: 'forbidden' }),
+    ...(forbiddenKindsNote === null ? {} : { code: 'forbidden' }),
   });
 };

@@ -26,7 +26,7 @@ export const runClusterChecks = async (
   const uniqueRefs = [...new Map(allRefs.map((ref) => [toCacheKey(ref), ref])).values()];
   const uncachedRefs = uniqueRefs.filter((ref) => !cache.lists.has(toCacheKey(ref)));
   const responses = await Promise.all(
-    uncachedRefs.map(async (ref) => ({ ref, response: await listObjectsInServedApiVersion(cluster, ref, signal) })),
+    uncachedRefs.map(async (ref) => ({ ref, response: await listServedObjects(cluster, ref, signal) })),
   );
   const lists = new Map<string, readonly KubeObject[]>();
   const unreadableLists: typeof responses = [];
@@ -47,11 +47,7 @@ export const runClusterChecks = async (
  * Lists a kind, retrying in another API version if the cluster serves only that. Without RBAC permissions, even a kind
  * that is not served returns 403, so API discovery decides whether it exists.
  */
-const listObjectsInServedApiVersion = async (
-  cluster: Cluster,
-  ref: ListRef,
-  signal: AbortSignal,
-): Promise<ListResponse> => {
+const listServedObjects = async (cluster: Cluster, ref: ListRef, signal: AbortSignal): Promise<ListResponse> => {
   const response = await cluster.list(ref, signal);
   if (response.kind !== 'missing' && response.kind !== 'forbidden') return response;
   const discovery = await cluster.discover([ref], signal);

@@ -47,7 +47,7 @@ export const findDefaultHttpPort = (
   const stable = cache.get(createObjectRef(DEPLOYMENT, namespace, deployment));
   // A released pod template was already validated by the API server, so the cast is safe.
   const podTemplate =
-    ((template ?? revisions?.released) as PodTemplate | undefined) ??
+    ((template ?? revisions?.newVersion) as PodTemplate | undefined) ??
     (stable && asBuiltInKind('Deployment', stable).spec?.template);
   const serviceObject = service === null ? null : cache.get(createObjectRef(SERVICE, namespace, service));
   const ports = (serviceObject && asBuiltInKind('Service', serviceObject).spec?.ports) ?? [];

@@ -14,10 +14,10 @@ export const withStickyCookie = (
   report: ReportFinding,
 ): UnroutedTarget => {
   if (spec.sticky !== true) return target;
-  if (router.sticky === undefined) {
+  if (router.stickyKindsText === undefined) {
     const supportingRouters = routers
-      .filter(({ sticky }) => sticky !== undefined)
-      .map(({ name, sticky }) => `\`${name}\` (${sticky})`);
+      .filter(({ stickyKindsText }) => stickyKindsText !== undefined)
+      .map(({ name, stickyKindsText }) => `\`${name}\` (${stickyKindsText})`);
     const message = `Router \`${router.name}\` does not support \`sticky\`.`;
     const advice = `Remove \`sticky\`. Supported routers: ${supportingRouters.join(', ')}.`;
     report('sticky-unsupported', { where: 'sticky', message, advice });

@@ -24,9 +24,9 @@ export const confirmSuspectQueries = async (
 };
 
 const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSampler): Promise<readonly Finding[]> => {
-  const { stableChecks = [] } = metric;
-  const sample = stableChecks.some(({ when }) => 'above' in when) ? await sampleStable(metric) : undefined;
-  const findings = stableChecks.map(async ({ severity, message, advice, when }): Promise<readonly Finding[]> => {
+  const { suspectedMistakes = [] } = metric;
+  const sample = suspectedMistakes.some(({ when }) => 'above' in when) ? await sampleStable(metric) : undefined;
+  const findings = suspectedMistakes.map(async ({ severity, message, advice, when }): Promise<readonly Finding[]> => {
     const details = { where: formatMetricLocation(metric), advice, severity, code: 'invalid-config' } as const;
     if ('isEmpty' in when) {
       const probe = await sampleStable({ ...metric, query: when.isEmpty });

@@ -14,7 +14,7 @@ import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 export const MAX_ROUTES_IN_MESSAGE = 3;
 
 interface InstalledUnsupportedRoute {
-  readonly route: UnsupportedRouter;
+  readonly router: UnsupportedRouter;
   readonly evidence: string;
 }
 
@@ -50,17 +50,17 @@ export const findUnsupportedRouteKinds = async (
     })),
   );
   const installedRoutes: InstalledUnsupportedRoute[] = [];
-  for (const route of refused) {
-    const routeKindLists = kindLists.filter((kindList) => kindList.route === route);
+  for (const router of refused) {
+    const routeKindLists = kindLists.filter((kindList) => kindList.route === router);
     const objects = routeKindLists.flatMap(({ kind, names }) => names.map((name) => `${kind.kind} ${name}`));
     const [first] = routeKindLists;
-    if (first === undefined || (objects.length === 0 && route.runsBesideRouters === true)) continue;
+    if (first === undefined || (objects.length === 0 && router.runsBesideRouters === true)) continue;
     const verb = objects.length === 1 ? 'references' : 'reference';
     const evidence =
       objects.length === 0
         ? `This cluster serves ${first.kind.plural}.${getApiGroup(first.kind)}`
         : `${objects.slice(0, MAX_ROUTES_IN_MESSAGE).join(', ')} (${getApiGroup(first.kind)}) ${verb} the Service`;
-    installedRoutes.push({ route, evidence });
+    installedRoutes.push({ router, evidence });
   }
   return installedRoutes;
 };
@@ -82,7 +82,7 @@ export const checkUnsupportedMesh = async (
 ): Promise<Finding | null> => {
   const meshKinds: { route: UnsupportedRouter; kind: ResourceKind; affectedRoute: ObjectRef }[] = [];
   for (const route of refused) {
-    const affectedRoute = routes.find((ref) => route.foreignKinds.includes(`${ref.plural}.${getApiGroup(ref)}`));
+    const affectedRoute = routes.find((ref) => route.sharedRouteKinds.includes(`${ref.plural}.${getApiGroup(ref)}`));
     if (affectedRoute !== undefined) meshKinds.push(...route.kinds.map((kind) => ({ route, kind, affectedRoute })));
   }
   if (meshKinds.length === 0) return null;

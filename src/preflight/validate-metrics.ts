@@ -249,7 +249,7 @@ const buildStableQueries = (
   return bindMetricQueries(metrics, workload, cache, target, options).map((query) => {
     const metric = metrics.find(({ name }) => name === query.metric);
     return query.kind === 'measured' && metric?.kind === 'measured'
-      ? { ...query, limits: { min: metric.min, max: metric.max, maxIncrease: metric.maxIncrease } }
+      ? { ...query, thresholds: { min: metric.min, max: metric.max, maxIncrease: metric.maxIncrease } }
       : query;
   });
 };
@@ -317,9 +317,9 @@ const checkLowTraffic = (spec: Spec, metric: EvidenceSpec, { history }: StableSa
   checkTrafficIsSufficient(formatMetricLocation(metric), findMetricSample(history, metric), spec, report);
 };
 
-/** Removes a metric's `stableChecks`, which only pre-flight needs and which are not saved in the plan. */
+/** Removes a metric's `suspectedMistakes`, which only pre-flight needs and which are not saved in the plan. */
 const withoutPreflightOnlyMetricFields = (metric: MetricSpec): MetricSpec => {
   if (metric.kind !== 'measured') return metric;
-  const { stableChecks: _, ...rest } = metric;
+  const { suspectedMistakes: _, ...rest } = metric;
   return rest;
 };

@@ -34,7 +34,7 @@ export const checkNamespaceExists = async (
  * permissions, a missing namespace gives empty lists rather than an error. `mayBeFirstRelease` is true if a manifest
  * could create the Deployment.
  */
-export const checkNamespaceExistsIfListsAreEmpty = async (
+export const checkEmptyNamespace = async (
   cluster: Pick<Cluster, 'read' | 'list'>,
   { lists }: Pick<ObjectCache, 'lists'>,
   namespace: string,

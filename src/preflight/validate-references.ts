@@ -56,8 +56,11 @@ export const checkConfigReferences = async (
   reportUncheckedReferences(uncheckedReferences, report);
 };
 
-const aboutReference = ({ where }: ConfigReference, { manifest }: TemplateSource): Pick<Finding, 'where' | 'code'> => ({
-  where: `${manifest?.file ?? 'the previous version'}: ${where}`,
+const aboutReference = (
+  { fieldPath }: ConfigReference,
+  { manifest }: TemplateSource,
+): Pick<Finding, 'where' | 'code'> => ({
+  where: `${manifest?.file ?? 'the previous version'}: ${fieldPath}`,
   code: manifest === null ? 'refused-by-cluster' : 'invalid-config',
 });
 
@@ -161,7 +164,7 @@ const checkConfigMapKeys = (
   if (response.kind !== 'ok' || reference.kind === 'Secret') return;
   const { data, binaryData } = asBuiltInKind('ConfigMap', response.value);
   const existingKeys = Object.keys({ ...data, ...binaryData });
-  const missingKeys = reference.keys.filter((key) => !existingKeys.includes(key));
+  const missingKeys = reference.requiredKeys.filter((key) => !existingKeys.includes(key));
   if (missingKeys.length === 0) return;
   const similarName = findSimilarName(missingKeys[0] ?? '', existingKeys);
   const message = `ConfigMap ${source.namespace}/${reference.name} has no key ${missingKeys.join(', ')}, and the new version's pods cannot start without it.`;

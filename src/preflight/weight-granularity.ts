@@ -32,21 +32,21 @@ const readWeightGranularityObjects = async (
 
 const reportTooFineWeights = (
   fineWeights: readonly BasisPoints[],
-  { granularity, why, advice, allow }: GranularityLimit,
+  { granularity, why, advice, allowName }: GranularityLimit,
   isFineWeightAllowed: boolean,
   report: ReportFinding,
 ): void => {
   const reason = why.replace(/\.$/, '');
   if (isFineWeightAllowed) {
     const message = `Keeping ${fineWeights.map(formatWeight).join(', ')}: ${reason}.`;
-    report('weight-granularity', { where: 'weights', message, allow, severity: 'error' });
+    report('weight-granularity', { where: 'weights', message, allow: allowName, severity: 'error' });
     return;
   }
   const changes = fineWeights.map(
     (weight) => `${formatWeight(weight)} is rounded to ${formatWeight(roundToRouterWeight(weight, granularity))}`,
   );
   const message = `Weight ${changes.join(', ')}: ${reason}.`;
-  report('weight-granularity', { where: 'weights', message, advice, allow });
+  report('weight-granularity', { where: 'weights', message, advice, allow: allowName });
 };
 
 /**
@@ -67,10 +67,10 @@ export const resolveWeightGranularity = async (
   if (initialLimit === null) return router.capabilities;
   const coarseCapabilities = { ...router.capabilities, granularity: initialLimit.granularity };
   if (listTooFineWeights(initialLimit).length === 0) return coarseCapabilities;
-  const hints = await readWeightGranularityObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
+  const hints = await readWeightGranularityObjects(cluster, router.listGranularityReads?.(cache, target) ?? [], signal);
   const confirmedLimit = router.findGranularityLimit?.(cache.merge(hints), target) ?? null;
   if (confirmedLimit === null) return router.capabilities;
-  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.clusterOptions.allow);
+  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allowName, spec.clusterOptions.allow);
   reportTooFineWeights(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed, report);
   return isFineWeightAllowed ? router.capabilities : coarseCapabilities;
 };

@@ -16,7 +16,7 @@ import type { PreflightResult } from './preflight.ts';
 interface WorkflowCheckInput {
   readonly spec: Pick<Spec, 'command' | 'workflows' | 'clusterOptions'>;
   /** The GitHub workflows client. Unset if there is no token. */
-  readonly workflows?: Workflows;
+  readonly workflowClient?: Workflows;
 }
 
 interface WorkflowCheckResult {
@@ -52,7 +52,7 @@ const getWorkflowPath = (file: string): string => `.github/workflows/${file}`;
 /** Validates the workflows in `checks` as far as possible without dispatching them. */
 export const validateWorkflowsInChecksInput = async ({
   spec,
-  workflows: github,
+  workflowClient: github,
 }: WorkflowCheckInput): Promise<WorkflowCheckResult> => {
   const { workflows: checks = [], command } = spec;
   const [first] = checks;

@@ -136,7 +136,7 @@ interface SharedCommentContent {
   readonly headline: InlineText;
   readonly subject: string;
   readonly commit: string;
-  readonly column: string;
+  readonly nameColumnTitle: string;
   readonly rows: readonly ReleaseStatusRow[];
   /** The advice that is shown if the release succeeded in some clusters or services and failed in others. */
   readonly mixedResultAdvice: string;
@@ -151,7 +151,7 @@ export const renderSharedStatusComment = ({
   headline,
   subject,
   commit,
-  column,
+  nameColumnTitle,
   rows,
   mixedResultAdvice,
 }: SharedCommentContent): string => {
@@ -160,7 +160,7 @@ export const renderSharedStatusComment = ({
     const blocks = [
       `### ${toMarkdown(headline)}`,
       toMarkdown(inlineText`${inlineCode(subject)} · commit ${inlineCode(commit.slice(0, 7))}`),
-      renderReleaseStatusTable(column, rows, hasFullDetails),
+      renderReleaseStatusTable(nameColumnTitle, rows, hasFullDetails),
     ];
     if (isMixed) blocks.push(mixedResultAdvice);
     if (rows.some(({ releaseStatus }) => releaseStatus === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
@@ -177,6 +177,6 @@ export const renderClustersComment = (report: ClustersReport): string =>
     ...report,
     headline: buildClustersHeadline(report),
     subject: `${report.namespace}/${report.deployment}`,
-    column: 'Cluster',
+    nameColumnTitle: 'Cluster',
     mixedResultAdvice: MIXED_OUTCOME_ADVICE,
   });

@@ -16,14 +16,14 @@ const MAX_SUMMARY_LENGTH = 32;
 const isChecksumAnnotation = (key: string): boolean => key.startsWith('annotations[checksum/');
 
 /** Returns a text such as `config: LOG_LEVEL, timeout +3`. */
-export const summariseConfigChanges = ({ listed, omitted }: ConfigChanges, isRollback: boolean): InlineText => {
+export const summariseConfigChanges = ({ listed, omittedCount }: ConfigChanges, isRollback: boolean): InlineText => {
   const allKeys = [...new Set(listed.map(({ key }) => key))];
   if (allKeys.length === 0) return inlineText`${isRollback ? 'restored' : 'changed'} config`;
   const keys = allKeys.every(isChecksumAnnotation) ? allKeys : allKeys.filter((key) => !isChecksumAnnotation(key));
   const shown = keys
     .filter((_key, index) => index === 0 || keys.slice(0, index + 1).join(', ').length <= MAX_SUMMARY_LENGTH)
     .map((key) => inlineCode(truncateWithEllipsis(key, MAX_SUMMARY_LENGTH)));
-  const moreCount = keys.length - shown.length + omitted;
+  const moreCount = keys.length - shown.length + omittedCount;
   return inlineText`${isRollback ? 'restored config' : 'config'}: ${joinInline(shown, ', ')}${moreCount === 0 ? '' : ` +${moreCount}`}`;
 };
 
@@ -41,7 +41,7 @@ export const describeConfigChanges = ({ plan, members }: PlannedRelease): readon
       const keys = changes.map(({ key }) => inlineCode(key));
       parts.push(inlineText`${joinInline(keys, ', ')} in ${source}`);
     }
-    if (configChanges.omitted > 0) parts.push(inlineText`and ${configChanges.omitted} more`);
+    if (configChanges.omittedCount > 0) parts.push(inlineText`and ${configChanges.omittedCount} more`);
     return [inlineText`Config changes${members ? ` of ${target.deployment}` : ''}: ${joinInline(parts, '; ')}`];
   });
 

@@ -188,18 +188,18 @@ const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string |
 
 const describeAffectedResources = (rollout: Rollout): InlineText => {
   const { target } = rollout.plan;
-  const { canary, updatesStable } = getWorkloadKind(target);
+  const { canarySource, updatesStable } = getWorkloadKind(target);
   const canaryDeployment = `Deployment ${target.namespace}/${target.canaryDeployment}`;
 
   const createdResources: string[] = [];
-  if (canary === 'created') createdResources.push(canaryDeployment);
+  if (canarySource === 'created') createdResources.push(canaryDeployment);
   if (target.canaryService !== null) createdResources.push(`Service ${target.namespace}/${target.canaryService}`);
   for (const ref of [...(target.routerObjects ?? []), ...listPreviewObjectRefs(target)])
     createdResources.push(formatObjectRef(ref));
 
   const modifiedResources: string[] = [];
   if (updatesStable) modifiedResources.push(`Deployment ${target.namespace}/${target.deployment}`);
-  if (canary === 'borrowed') modifiedResources.push(canaryDeployment);
+  if (canarySource === 'borrowed') modifiedResources.push(canaryDeployment);
   modifiedResources.push(...target.routes.map(formatObjectRef));
 
   const formatList = (names: readonly string[]): InlineText => joinInline(names.map(inlineCode), ', ');

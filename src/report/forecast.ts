@@ -30,7 +30,7 @@ const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory =
 
 export const hasBacktestFailed = (forecast: Forecast | null): boolean =>
   forecast?.backtest?.kind === 'replayed' &&
-  hasTooManyFalsePositives(forecast.backtest.rolledBack, forecast.backtest.releases);
+  hasTooManyFalsePositives(forecast.backtest.rollbackCount, forecast.backtest.runCount);
 
 /** Lists the metrics that can roll back a failing canary. Latency metrics cannot, because errors may be fast. */
 const listErrorRateForecasts = ({ metrics, analysis }: Plan, forecast: Forecast | null): readonly MetricForecast[] => {
@@ -55,7 +55,7 @@ export const findForecastBlindSpot = (plan: Plan, forecast: Forecast | null): st
   const metricsWithHistory = metrics.filter(hasMetricHistory);
   const cost = findLowestFailureCost(metricsWithHistory);
   if (cost === undefined) return 'its error rate analysis cannot detect a total failure';
-  const detections = metricsWithHistory.flatMap(({ steps }) => steps).flatMap(({ sights }) => sights);
+  const detections = metricsWithHistory.flatMap(({ steps }) => steps).flatMap(({ stepDetections }) => stepDetections);
   return detections.some(({ medianMs }) => medianMs !== null)
     ? null
     : `it needs ${formatDuration(cost.detectionMs)} to detect a total failure`;
@@ -119,14 +119,14 @@ const describeBacktestResult = (
         ? inlineText`No backtest: it compares stable's pods with each other, but stable has one pod or its series have no ${inlineCode('pod')} label.`
         : inlineText`No backtest: the history has no period as long as the rollout with traffic on two pods.`,
     ];
-  const { releases, rolledBack, heldCount, pods, windowMs } = backtest;
+  const { runCount, rollbackCount, heldCount, pods, windowMs } = backtest;
   const method = `each of ${pods} pods in turn as the canary, for ${formatDuration(windowMs)} at a time`;
-  const isTooMany = hasTooManyFalsePositives(rolledBack, releases);
-  const result = inlineText`${rolledBack} of ${formatCount(releases)} A/A runs would have been rolled back`;
+  const isTooMany = hasTooManyFalsePositives(rollbackCount, runCount);
+  const result = inlineText`${rollbackCount} of ${formatCount(runCount)} A/A runs would have been rolled back`;
   const resultText = isTooMany ? inlineText`${boldText(result)} (more than 1 in 30)` : result;
   const smallSampleNote =
-    releases < 30 ? inlineText` That is too few runs to confirm a false positive rate below 1 in 30.` : inlineText``;
-  const failedMetrics = Object.entries(backtest.byMetric).filter(([, count]) => count > 0);
+    runCount < 30 ? inlineText` That is too few runs to confirm a false positive rate below 1 in 30.` : inlineText``;
+  const failedMetrics = Object.entries(backtest.failedRunsByMetric).filter(([, count]) => count > 0);
   const dryRunNames = new Set(metricsWithHistory.filter(({ dryRun }) => dryRun).map(({ name }) => name));
   const metricTexts = failedMetrics.map(
     ([name, count]) => inlineText`${inlineCode(name)} in ${count}${dryRunNames.has(name) ? ' (dry run)' : ''}`,
@@ -237,7 +237,7 @@ const renderDetectionTableWithLegend = (metricsWithHistory: readonly MetricWithH
     String(index + 1),
     formatWeight(weight),
     formatDuration(durationMs),
-    ...columns.map((metric) => formatDetectionLimits(metric, metric.steps[index]?.sights ?? [])),
+    ...columns.map((metric) => formatDetectionLimits(metric, metric.steps[index]?.stepDetections ?? [])),
   ]);
   const totalDuration = formatDuration(steps.reduce((sum, { durationMs }) => sum + durationMs, 0));
   if (steps.length > 1)
@@ -284,7 +284,7 @@ const formatDetectionLimits = ({ failureRates }: MetricWithHistory, detections: 
 /** Explains only the notation that the table uses, with examples from its cells. */
 const explainDetectionNotation = (columns: readonly MetricWithHistory[]): readonly string[] => {
   const cells = columns
-    .flatMap(({ steps, detections }) => [...steps.map(({ sights }) => sights), detections])
+    .flatMap(({ steps, detections }) => [...steps.map(({ stepDetections }) => stepDetections), detections])
     .map(findDetectionLimits);
   const factor = cells
     .flatMap((cell) => Object.values(cell))
@@ -305,17 +305,19 @@ const explainDetectionNotation = (columns: readonly MetricWithHistory[]): readon
 const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText => {
   switch (advice.kind) {
     case 'first-weight':
-      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.improved)}.`;
+      return inlineText`A first weight of ${formatWeight(advice.weight)} would cut the cost of a total failure ${formatReductionInFailedRequests(advice.beforeChange, advice.afterChange)}.`;
     case 'interval': {
       const currentText =
-        advice.now === null ? inlineText`only a total failure is` : inlineText`only ${advice.now}x is`;
+        advice.beforeChange === null
+          ? inlineText`only a total failure is`
+          : inlineText`only ${advice.beforeChange}x is`;
       const totalMs = plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs * advice.factor, 0);
-      return inlineText`${formatLongerIntervalSetting(plan, advice)} (${formatDuration(totalMs)} in total) would reliably detect a ${advice.improved}x regression. Now ${currentText} detected.`;
+      return inlineText`${formatLongerIntervalSetting(plan, advice)} (${formatDuration(totalMs)} in total) would reliably detect a ${advice.afterChange}x regression. Now ${currentText} detected.`;
     }
     case 'little-traffic':
       return inlineText`There is too little traffic to reliably detect a ${advice.worse}x regression with steps of any practical length. This plan protects against a total failure.`;
     case 'sooner':
-      return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatReductionInFailedRequests(advice.now, advice.improved)}.`;
+      return inlineText`Scraping the pods directly every second (${inlineCode('scrape')}) would cut the cost of a total failure ${formatReductionInFailedRequests(advice.beforeChange, advice.afterChange)}.`;
   }
 };
 
@@ -325,10 +327,10 @@ const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText 
  */
 const formatLongerIntervalSetting = (
   { steps }: Plan,
-  { factor, firstMs }: ForecastAdvice & { readonly kind: 'interval' },
+  { factor, firstIntervalMs }: ForecastAdvice & { readonly kind: 'interval' },
 ): InlineText =>
   steps.every(({ intervalMs }) => intervalMs === steps[0]?.intervalMs)
-    ? inlineText`${inlineCode(`interval: ${formatDurationAsInput(firstMs)}`)}`
+    ? inlineText`${inlineCode(`interval: ${formatDurationAsInput(firstIntervalMs)}`)}`
     : inlineText`Intervals ${formatTwoSignificantDigits(factor)} times as long`;
 
 // --- Number formats ---------------------------------------------------------------

@@ -14,14 +14,9 @@ import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, MAX
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';
 import { renderDryRunResults } from './sections.ts';
-import {
-  findMostUrgentWait,
-  formatOldAndNewVersion,
-  getLastKnownWeight,
-  listRouteDisplayNames,
-  wasRolloutAborted,
-} from './subject.ts';
+import { findMostUrgentWait, getLastKnownWeight, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
 import { renderStepTable } from './table.ts';
+import { formatOldAndNewVersion } from './versions.ts';
 
 interface GroupRow {
   readonly deployment: string;

@@ -26,7 +26,8 @@ import {
 import { toMarkdownCodeBlock } from './escape.ts';
 import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { adviseKeepingStablePodReady, explainStableOutage } from './outage.ts';
-import { formatOldAndNewVersion, formatShortImageVersion, getLastKnownWeight, hasStableOldVersion } from './subject.ts';
+import { getLastKnownWeight } from './subject.ts';
+import { formatOldAndNewVersion, formatShortImageVersion, hasStableOldVersion } from './versions.ts';
 import { INCOMPLETE_RELEASE_ADVICE } from './whole-release.ts';
 
 type PinnedField = PinnedAutoscaler['fields'][number];
@@ -399,9 +400,9 @@ export const renderLastObservedState = (rollout: Rollout): string | null => {
   const { observation } = rollout;
   if (observation === null) return null;
   const traffic =
-    observation.traffic === null
+    observation.observedTraffic === null
       ? inlineText`Route: ${inlineMessage(observation.trafficProblem ?? 'could not be read')}`
-      : inlineText`Route: ${formatWeight(observation.traffic.canary)} to the canary`;
+      : inlineText`Route: ${formatWeight(observation.observedTraffic.canary)} to the canary`;
   const lines = [
     describeVersionStatus('Canary', observation.canary),
     describeVersionStatus('Stable', observation.stable),

@@ -1,8 +1,9 @@
 // Counts the user requests that failed on the canary.
 
+import { REQUESTS_KEY } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import { findDelayedErrorProvider } from '../base/model/provider-delay.ts';
-import { REQUESTS_KEY, type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
+import { type RouteCounts, sumMatchingCounts, sumOverRoutes } from '../base/model/readings.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError } from '../base/promql/statuses.ts';
@@ -56,7 +57,7 @@ const estimateUnansweredRequests = (
     const { answered, due } = countExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
     const { verifiedAt = null, endedAt = null } = record.steps[stepTraffic.step] ?? {};
     // A step that ended in a recheck had no traffic from the start of that recheck.
-    const withdrawnAt = rechecks.find(({ restoredAt }) => restoredAt === null)?.since ?? Number.POSITIVE_INFINITY;
+    const withdrawnAt = rechecks.find(({ restoredAt }) => restoredAt === null)?.startedAt ?? Number.POSITIVE_INFINITY;
     const ms = verifiedAt === null || endedAt === null ? stepTraffic.ms : Math.min(endedAt, withdrawnAt) - verifiedAt;
     return (due - answered) * Math.max(1, ms / stepTraffic.ms);
   });
@@ -68,8 +69,8 @@ const getCanaryTrafficEnd = ({ traffic, phase, record }: Rollout): Ms =>
   traffic.rollbackDoneAt ??
   (phase === 'promoted' ? (record.weightChanges?.findLast(({ weight }) => weight === 0)?.at ?? 0) : 0);
 
-const mayHaveSubtractedUsers = ({ hasSubtractedUsers, assumedScrapes = 0, total }: MetricState): boolean =>
-  hasSubtractedUsers === true || assumedScrapes > NEGLIGIBLE_SHARE * total.canary.requests;
+const mayHaveSubtractedUsers = ({ hasOverSubtracted, assumedScrapes = 0, total }: MetricState): boolean =>
+  hasOverSubtracted === true || assumedScrapes > NEGLIGIBLE_SHARE * total.canary.requests;
 
 /** Scrapes and probes are subtracted from the successes, and from the 503s of a pod that may still be starting. */
 const mayHaveSubtractedFailures = (metric: MetricState): boolean =>

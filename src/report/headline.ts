@@ -34,28 +34,25 @@ import { buildPlanHeadline, selectRiskiestPlan } from './plan-headline.ts';
 import {
   countSkippedSteps,
   findMostUrgentWait,
-  formatOldAndNewVersion,
   formatPausedBy,
-  formatRollbackTarget,
   formatSubjectName,
   getApprovalDeadline,
   getLastKnownWeight,
   getLatestStepRecord,
   getPauseDeadline,
   getRolloutElapsedMs,
-  hasStableOldVersion,
-  isStableOnNewVersion,
   isTrafficConfirmedOnStable,
   type ReportSubject,
   wasRolloutAborted,
 } from './subject.ts';
+import { formatOldAndNewVersion, formatRollbackTarget, hasStableOldVersion, isStableOnNewVersion } from './versions.ts';
 
 /**
  * Describes at which weight and after how long a release by Flagger or Argo Rollouts ended. Returns an empty string if
  * no job saw it end, because both are then unknown.
  */
 const describeFinalWeightAndDuration = (rollout: Rollout, now: Ms): string => {
-  if (rollout.controllerState?.wasWatched !== true) return '';
+  if (rollout.controllerState?.wasRecentlyPolled !== true) return '';
   const step = getLatestStepRecord(rollout);
   return `${step === null ? '' : ` at ${formatWeight(step.weight)}`} after ${formatDuration(getRolloutElapsedMs(rollout, now))}`;
 };
@@ -81,7 +78,7 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
   const statusText = inlineText`${inlineMessage(describeControllerStatus(rollout))}${stepText}`;
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${name}: ${to} promoted by ${title}${controllerState?.wasWatched === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
+      return inlineText`🟢 ${name}: ${to} promoted by ${title}${controllerState?.wasRecentlyPolled === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
     case 'rolled-back':
       if (reason?.code === 'superseded')
         return inlineText`⏹️ ${name}: ${to} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
@@ -160,7 +157,7 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { to }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
   if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)
-    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.reason.metric ?? 'metrics')}`;
+    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.rollbackReason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
     case 'preparing':
       return buildStartingHeadline(rollout, now);

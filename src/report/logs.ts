@@ -18,6 +18,6 @@ export const describeLogsResult = ({ analysis: { logs }, record }: Rollout): rea
   if (lastResult === undefined) return [];
   const name = boldText(inlineText`${LOGS_METRIC_NAME}`);
   if (logs !== undefined && results.some(({ odds }) => odds !== null))
-    return [inlineText`${name}: ${inlineMessage(formatLogErrorRates(logs.total))}.`];
+    return [inlineText`${name}: ${inlineMessage(formatLogErrorRates(logs.totalCounts))}.`];
   return [inlineText`${name} were not analysed: ${inlineMessage(lastResult.explanation)}.`];
 };

@@ -30,7 +30,7 @@ export const explainStableOutage = (rollout: Rollout): InlineText | null => {
  * if the router can reach the canary without a ready stable pod.
  */
 export const adviseKeepingStablePodReady = ({ plan }: Rollout): InlineText => {
-  const requirement = plan.capabilities.needsReadyStable;
+  const requirement = plan.capabilities.readyStableRequirement;
   if (requirement == null) return inlineText``;
   return inlineText` Keep one stable pod ready, because ${inlineMessage(describeStableRequirement(requirement))}.`;
 };

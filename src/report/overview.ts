@@ -27,7 +27,6 @@ import { formatIsoTimestamp, formatUtcTimeToMinute } from './numbers.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
 import {
   findMostUrgentWait,
-  formatOldAndNewVersion,
   formatPausedBy,
   formatSubjectName,
   getApprovalDeadline,
@@ -36,6 +35,7 @@ import {
   getPauseDeadline,
   wasRolloutAborted,
 } from './subject.ts';
+import { formatOldAndNewVersion } from './versions.ts';
 
 type AcceptedOutcome = RunOutcome & { readonly kind: 'accepted' };
 
@@ -221,7 +221,7 @@ export const isRolloutOrphaned = ({ rollout, lock }: RolloutEntry): boolean =>
 const getRolloutStatusIcon = (entry: RolloutEntry): string => {
   const { rollout } = entry;
   if (entry.failed) return '⛔';
-  if (rollout === null || isRolloutOrphaned(entry) || entry.seemsLost) return '⚠️';
+  if (rollout === null || isRolloutOrphaned(entry) || entry.isLockStale) return '⚠️';
   switch (rollout.phase) {
     case 'promoted':
       return '🟢';

@@ -7,7 +7,8 @@ import { formatDuration } from '../base/util/format.ts';
 import { findForecastBlindSpot, hasBacktestFailed } from './forecast.ts';
 import { type InlineText, inlineText } from './inline.ts';
 import { mergeRepeatedFindings } from './rejected.ts';
-import { formatOldAndNewVersion, formatSubjectName } from './subject.ts';
+import { formatSubjectName } from './subject.ts';
+import { formatOldAndNewVersion } from './versions.ts';
 
 /** Returns a clause that says why a canary that fails every request might be promoted, or null if it would not be. */
 const findBlindSpot = ({ plan, forecast }: PlanDetails): string | null => {
@@ -64,7 +65,7 @@ const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | 
 };
 
 export const buildPlanHeadline = ({ details }: RunOutcome & { readonly kind: 'planned' }): InlineText => {
-  const { plan, durationMs } = details;
+  const { plan, minDurationMs } = details;
   const deployment = formatSubjectName(plan.target.deployment, plan.run.cluster);
   const subject = inlineText`${deployment}: plan for ${formatOldAndNewVersion(plan).to}`;
   const risk = findPredictedRollback(details);
@@ -77,13 +78,13 @@ export const buildPlanHeadline = ({ details }: RunOutcome & { readonly kind: 'pl
   const warning = findMainPlanWarning(details);
   const [icon, warningSuffix] = warning === null ? ['🟢', ''] : ['⚠️', `, ${warning}`];
   const steps = plan.steps.length === 1 ? '1 step' : `${plan.steps.length} steps`;
-  return inlineText`${icon} ${subject} passed pre-flight${warningSuffix} · ${steps}, at least ${formatDuration(durationMs)}`;
+  return inlineText`${icon} ${subject} passed pre-flight${warningSuffix} · ${steps}, at least ${formatDuration(minDurationMs)}`;
 };
 
 /** In a release of several Deployments, the headline describes the plan that most needs attention. */
 export const selectRiskiestPlan = (details: PlanDetails): PlanDetails => {
-  const { members = [], durationMs } = details;
+  const { members = [], minDurationMs } = details;
   const member =
     members.find(findPredictedRollback) ?? members.find(findBlindSpot) ?? members.find(findMainPlanWarning);
-  return member === undefined ? details : { ...member, members, durationMs };
+  return member === undefined ? details : { ...member, members, minDurationMs };
 };

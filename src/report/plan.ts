@@ -33,7 +33,8 @@ import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-dia
 import { describePlannedPreview } from './preview.ts';
 import { getConfiguredQueries, isPromqlMetric } from './queries.ts';
 import { buildFindingSections } from './rejected.ts';
-import { formatOldAndNewVersion, formatStepSuffix, hasNewImage, listRouteDisplayNames } from './subject.ts';
+import { formatStepSuffix, listRouteDisplayNames } from './subject.ts';
+import { formatOldAndNewVersion, hasNewImage } from './versions.ts';
 import { buildHelmOrApplyChangesSection } from './whole-release.ts';
 import { describePlannedCheckWorkflows } from './workflows.ts';
 
@@ -71,9 +72,9 @@ const formatExactPercent = (ratio: number): string => `${roundOffFloatError(100 
  * Describes a metric's thresholds. They are not rounded, so that the plan shows exactly the numbers that are compared.
  */
 const describeThresholdLimits = (metric: MeasuredSpec): InlineText[] => {
-  const { min, max, maxIncrease, maxDecrease, writtenThresholds } = metric;
+  const { min, max, maxIncrease, maxDecrease, thresholdsWithUnits } = metric;
   const formatLimit = (key: 'min' | 'max', value: number): InlineText => {
-    const writtenText = writtenThresholds?.[key];
+    const writtenText = thresholdsWithUnits?.[key];
     if (writtenText === undefined) return inlineText`${value}`;
     return inlineText`${value} (${inlineCode(`${key}: ${writtenText}`)})`;
   };
@@ -143,15 +144,16 @@ const formatProviderDelaySuffix = (plan: Plan, step: number): string => {
 const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly InlineText[] => {
   const provider = plan.metrics.find((metric) => metric.provider !== undefined)?.provider;
   if (provider === undefined) return [];
-  const { name, bucketMs, delayMs, requests } = provider;
-  const totalRequests = requests * (PREFLIGHT_POLLS + Math.ceil((durationMs + getTotalBucketWaitMs(plan)) / bucketMs));
+  const { name, bucketMs, delayMs, apiRequestsPerPoll } = provider;
+  const totalRequests =
+    apiRequestsPerPoll * (PREFLIGHT_POLLS + Math.ceil((durationMs + getTotalBucketWaitMs(plan)) / bucketMs));
   const waitText =
     findDelayedProvider(plan) === null
       ? 'No step waits for it, because none of its metrics can trigger a rollback.'
       : 'Each step waits for its last bucket, so a bad release keeps its traffic at least that long.';
   return [
     inlineText`${inlineCode(`store: ${name}`)} counts in buckets of ${formatDuration(bucketMs)}, each read ${formatDuration(delayMs)} after it ends. ${waitText}`,
-    inlineText`It gets ${formatCount(requests)} ${requests === 1 ? 'request' : 'requests'} every ${formatDuration(bucketMs)}: about ${formatCount(totalRequests)} for this release.`,
+    inlineText`It gets ${formatCount(apiRequestsPerPoll)} ${apiRequestsPerPoll === 1 ? 'request' : 'requests'} every ${formatDuration(bucketMs)}: about ${formatCount(totalRequests)} for this release.`,
   ];
 };
 
@@ -161,7 +163,7 @@ const describeProviderDelayAndCost = (plan: Plan, durationMs: Ms): readonly Inli
  */
 export const buildPlanReportSections = (details: PlanDetails): readonly (ReportSection | null)[] => {
   const { plan, members } = details;
-  const watchdogRoles = (members ?? [details]).flatMap(({ watchdogRole }) => watchdogRole ?? []);
+  const watchdogRoles = (members ?? [details]).flatMap(({ watchdogRbacYaml }) => watchdogRbacYaml ?? []);
   const facts = [
     renderBulletList(describeConfigChanges(details)),
     buildHelmOrApplyChangesSection(plan.target.wholeRelease)?.body,
@@ -174,7 +176,7 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
     buildReportSection(null, [facts.filter(Boolean).join('\n')]),
     members ? buildRiskiestForecastSection(details) : null,
     ...(members?.map(buildMemberPlanSection) ?? buildCanaryPlanSections(details)),
-    ...buildRbacSections({ role: details.role, watchdogRole: watchdogRoles.join('---\n') || null }),
+    ...buildRbacSections({ rbacRoleYaml: details.rbacRoleYaml, watchdogRbacYaml: watchdogRoles.join('---\n') || null }),
   ].filter((section) => section !== null);
   // In a job summary, a section without a title would appear to belong to the heading above it.
   return [...sections.filter(({ title }) => title === null), ...sections.filter(({ title }) => title !== null)];
@@ -203,13 +205,13 @@ const buildMemberPlanSection = (member: PlanDetails): ReportSection | null =>
     ...buildCanaryPlanSections(member).map((section) => section?.body ?? null),
   ]);
 
-const summariseCanaryPlan = ({ plan, peak, forecast, durationMs }: PlanDetails): readonly InlineText[] =>
+const summariseCanaryPlan = ({ plan, peak, forecast, minDurationMs }: PlanDetails): readonly InlineText[] =>
   [
     summariseUniformSteps(plan),
     peak === null ? null : inlineText`Capacity: up to ${describePeakResources(peak)}`,
     summariseMetrics(plan),
     summariseForecast(plan, forecast),
-    ...describeProviderDelayAndCost(plan, durationMs),
+    ...describeProviderDelayAndCost(plan, minDurationMs),
     ...describeRolloutPolicies(plan),
   ].filter((line) => line !== null);
 
@@ -247,13 +249,15 @@ const buildCanaryPlanSections = (details: PlanDetails): readonly (ReportSection 
   buildReportSection(inlineText`Planned changes`, [renderPlannedChangesTable(details)]),
 ];
 
-const buildRbacSections = (details: Pick<PlanDetails, 'role' | 'watchdogRole'>): readonly (ReportSection | null)[] => [
-  buildReportSection(inlineText`RBAC permissions`, [toMarkdownCodeBlock(details.role, 'yaml')]),
-  details.watchdogRole === null
+const buildRbacSections = (
+  details: Pick<PlanDetails, 'rbacRoleYaml' | 'watchdogRbacYaml'>,
+): readonly (ReportSection | null)[] => [
+  buildReportSection(inlineText`RBAC permissions`, [toMarkdownCodeBlock(details.rbacRoleYaml, 'yaml')]),
+  details.watchdogRbacYaml === null
     ? null
     : buildReportSection(inlineText`RBAC permissions of the watchdog`, [
         'Its ServiceAccount needs these permissions. The action does not create them.',
-        toMarkdownCodeBlock(details.watchdogRole, 'yaml'),
+        toMarkdownCodeBlock(details.watchdogRbacYaml, 'yaml'),
       ]),
 ];
 
@@ -378,10 +382,10 @@ const renderPlannedChangesTable = (details: PlanDetails): string =>
   markdownTable(
     [
       ['Resource', 'Action', 'Fields'],
-      ...details.writtenObjects.map(({ object, action, fields }) => [
+      ...details.writtenObjects.map(({ object, action, writtenPaths }) => [
         toMarkdown(inlineText`${inlineCode(object)}`),
         action,
-        toMarkdown(joinInline(fields.map(inlineCode), ', ')),
+        toMarkdown(joinInline(writtenPaths.map(inlineCode), ', ')),
       ]),
     ],
     { align: ['l', 'l', 'l'], alignDelimiters: false },

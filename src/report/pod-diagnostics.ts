@@ -56,10 +56,10 @@ export const buildLogErrorsSection = (
   ]);
 };
 
-const formatLogErrorGroup = ({ line, count, isNew }: LogErrorGroup): string => {
+const formatLogErrorGroup = ({ firstMessage, count, isNew }: LogErrorGroup): string => {
   let comparison = '';
   if (isNew !== null) comparison = isNew ? ', new' : ', also on stable';
-  return `(${formatCount(count)}×${comparison}) ${truncateWithEllipsis(line, 1_000)}`;
+  return `(${formatCount(count)}×${comparison}) ${truncateWithEllipsis(firstMessage, 1_000)}`;
 };
 
 /**
@@ -88,7 +88,7 @@ const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): Inli
   if (diagnostics?.usage.canary == null) return null;
   const { canary, stable } = diagnostics.usage;
   const stableText = stable === null ? '' : `, stable ${formatCpuAndMemory(stable)}`;
-  return inlineText`Mean usage per pod at ${formatWeight(diagnostics.weight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`;
+  return inlineText`Mean usage per pod at ${formatWeight(diagnostics.lastStepWeight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`;
 };
 
 /** Describes whether the pods are scraped directly in addition to the metrics provider, and how. */

@@ -41,15 +41,15 @@ const buildPodNameRegex = (target: Target, version: VersionRole): string => {
     : `${prefix}[^aeiou]+`;
 };
 
-export const isPromqlMetric = ({ provider, endpoint }: MetricSpec): boolean =>
-  provider === undefined && endpoint === undefined;
+export const isPromqlMetric = ({ provider, directSource }: MetricSpec): boolean =>
+  provider === undefined && directSource === undefined;
 
 /** Returns a metric's queries as they are configured, keyed by their config key. */
 export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): Readonly<Record<string, string>> => {
   if (metric.kind === 'measured') return { query: metric.query };
   if (metric.kind === 'latency')
     return { histogram: (version === 'canary' && metric.canaryHistogram) || metric.histogram };
-  const { requests, failures } = (version === 'canary' && metric.canary) || metric;
+  const { requests, failures } = (version === 'canary' && metric.canarySelectors) || metric;
   return { requests, failures };
 };
 

@@ -85,11 +85,11 @@ const renderFindingWithAdvice = (finding: Finding): readonly (string | null)[] =
   const icon = SEVERITY_ICONS[finding.severity];
   const isLocationRedundant = finding.where === '' || finding.message.startsWith(finding.where);
   const where = isLocationRedundant ? inlineText`` : inlineText`${inlineCode(finding.where)}: `;
-  const { text, toPaste } = getFindingAdvice(finding);
+  const { text, snippet } = getFindingAdvice(finding);
   const message = withRuleId(text === '' ? finding.message : finding.message.replace(/\.$/, ''), finding.rule);
   const heading = toMarkdown(inlineText`${icon} ${where}${inlineMessage(message)}`);
   const line = text === '' ? heading : `${heading} ${toMarkdown(inlineText`→ ${inlineMessage(text)}`)}`;
-  return toPaste === '' ? [line] : [line, renderAdviceSnippet(toPaste)];
+  return snippet === '' ? [line] : [line, renderAdviceSnippet(snippet)];
 };
 
 /** Renders advice that is meant to be pasted as a code block, highlighted as YAML if it is a manifest. */

@@ -1,20 +1,16 @@
 // Reports the status codes, routes and latency of both versions, whether or not they affected the verdict.
 
+import { FAILED_KEY, LATENCY_SUM_KEY, parseCountKey, REQUESTS_KEY, toSlowCountKey } from '../base/model/count-keys.ts';
 import type { MetricState } from '../base/model/metric.ts';
 import type { LatencySpec } from '../base/model/metric-spec.ts';
 import {
   addRouteCounts,
-  FAILED_KEY,
   getRouteCount,
-  LATENCY_SUM_KEY,
   listCountedBounds,
   listCountedRoutes,
-  parseCountKey,
-  REQUESTS_KEY,
   type RouteCounts,
   sumMatchingCounts,
   sumOverRoutes,
-  toSlowCountKey,
 } from '../base/model/readings.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { hasStickySessions } from '../base/model/sticky.ts';
@@ -209,7 +205,7 @@ const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
 const describeLatencyComparison = (
   { phase }: Rollout,
   spec: LatencySpec,
-  { latency, counts }: MetricState,
+  { latencyProfiles, counts }: MetricState,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
   if (unitMs === null || counts === undefined || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
@@ -222,8 +218,8 @@ const describeLatencyComparison = (
   const isSlower =
     phase === 'promoted' &&
     spec.bound === null &&
-    latency !== undefined &&
-    findReportableSlowdown(spec, latency) !== null;
+    latencyProfiles !== undefined &&
+    findReportableSlowdown(spec, latencyProfiles) !== null;
   return [
     inlineText`${boldText(inlineText`Latency`)} over all steps: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
     isFaster && phase === 'promoted'
@@ -260,14 +256,14 @@ const warnIfCanaryServedTooFew = (
  */
 const warnIfCanaryServedTooMany = (
   { phase }: Rollout,
-  { responses = [], isPartial }: MetricState,
+  { responsesByStep = [], isPartial }: MetricState,
 ): InlineText | null => {
   if (phase === 'promoted' || isPartial === true) return null;
   const [canary, stable] = [
-    addRouteCounts(responses.map((step) => step.canary)),
-    addRouteCounts(responses.map((step) => step.stable)),
+    addRouteCounts(responsesByStep.map((step) => step.canary)),
+    addRouteCounts(responsesByStep.map((step) => step.stable)),
   ];
-  const due = responses.reduce((sum, step) => sum + step.expectedRequests, 0);
+  const due = responsesByStep.reduce((sum, step) => sum + step.expectedRequests, 0);
   const routeCounts = listCountedRoutes(stable)
     .filter((route) => route !== '')
     .map((route) => ({

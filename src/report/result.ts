@@ -307,7 +307,7 @@ export const buildActionOutputs = (
     readonly commentUrl: string | null;
     readonly reportPath: string | null;
     readonly cluster?: string;
-    readonly logged?: readonly Finding[];
+    readonly earlyFindings?: readonly Finding[];
   },
 ): ActionOutputs => {
   const { code, text, metric } = getOutcomeReason(outcome);
@@ -321,7 +321,7 @@ export const buildActionOutputs = (
     'failed-metric': metric ?? '',
     'comment-url': options.commentUrl ?? '',
     'report-path': options.reportPath ?? '',
-    result: JSON.stringify(buildResultOutput(outcome, options.cluster, options.logged)),
+    result: JSON.stringify(buildResultOutput(outcome, options.cluster, options.earlyFindings)),
   };
 };
 
@@ -357,7 +357,7 @@ const buildForecastResult = (forecast: Forecast | null): ResultForecast | null =
   return {
     placebo:
       backtest?.kind === 'replayed'
-        ? { releases: backtest.releases, rolledBack: backtest.rolledBack, held: backtest.heldCount }
+        ? { releases: backtest.runCount, rolledBack: backtest.rollbackCount, held: backtest.heldCount }
         : null,
     metrics: metrics.filter((metric) => metric.kind === 'known').map(buildMetricForecastResult),
   };

@@ -20,12 +20,12 @@ import { explainStableOutage } from './outage.ts';
 import { describeAffectedRoutes } from './responses.ts';
 import {
   findStepMetric,
-  formatRollbackTarget,
   getLatestStepRecord,
   isTrafficConfirmedOnStable,
   VERIFICATION_LEVEL_TEXTS,
   wasRolloutAborted,
 } from './subject.ts';
+import { formatRollbackTarget } from './versions.ts';
 
 export const ROLLBACK_DOCS_HINT = `See ${ROLLBACK_DOCS_PAGE}.`;
 
@@ -55,7 +55,7 @@ const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
       : inlineText`The rollback to ${from} was sent at ${formatTime(traffic.rollbackSentAt)} and is not confirmed yet.`;
   const recheck = rollout.analysis.rechecks?.at(-1);
   if (recheck?.outcome != null && recheck.restoredAt === null && isTrafficConfirmedOnStable(rollout))
-    return inlineText`All traffic is on ${from} again, since the recheck at ${formatTime(recheck.since)}.`;
+    return inlineText`All traffic is on ${from} again, since the recheck at ${formatTime(recheck.startedAt)}.`;
   // A step that passed had ended before the verdict.
   const step = getLatestStepRecord(rollout);
   const start = step?.verdict === 'passed' ? traffic.rollbackSentAt : (step?.endedAt ?? traffic.rollbackSentAt);

@@ -28,14 +28,13 @@ import { adviseKeepingStablePodReady } from './outage.ts';
 import { explainMetricFailure, renderRollbackSummary } from './rollback.ts';
 import {
   findMostUrgentWait,
-  formatOldAndNewVersion,
   formatPausedBy,
   getApprovalDeadline,
   getLatestStepRecord,
   getPauseDeadline,
   getRolloutElapsedMs,
-  isStableOnNewVersion,
 } from './subject.ts';
+import { formatOldAndNewVersion, isStableOnNewVersion } from './versions.ts';
 
 /**
  * Describes everything that an open rollout is waiting for, such as an approval or metric data. Each line gives the
@@ -117,7 +116,7 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
   const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.record.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
   const recheck = rollout.analysis.rechecks?.at(-1);
   if (recheck?.outcome === null) {
-    const recheckNote = inlineText`The weight is 0 because a recheck has not finished: ${inlineMessage(recheck.reason.text)}.`;
+    const recheckNote = inlineText`The weight is 0 because a recheck has not finished: ${inlineMessage(recheck.rollbackReason.text)}.`;
     return [notAnalysedNote, recheckNote, describePauseExpiry(rollout, since, now)];
   }
   return rollout.promotion.committedAt === null

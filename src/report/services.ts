@@ -39,6 +39,6 @@ export const renderServicesComment = (report: ServicesReport): string =>
     ...report,
     headline: buildServicesHeadline(report),
     subject: report.namespaces.join(', '),
-    column: 'Service',
+    nameColumnTitle: 'Service',
     mixedResultAdvice: MIXED_OUTCOME_ADVICE,
   });

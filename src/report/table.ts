@@ -66,7 +66,7 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
     notes.push(inlineText`❌ ${boldText(inlineText`${formatWeight(ALL_TRAFFIC)}`)}: failed at full load.`);
   if (rollout.plan.steps.length > rows.length) notes.push(describeRemainingSteps(rollout));
   if (metrics.length > 0) notes.push(inlineText`Each metric's column shows canary · stable within the step.`);
-  if (rollout.analysis.metrics.some(({ hasOtherBuckets }) => hasOtherBuckets))
+  if (rollout.analysis.metrics.some(({ lacksLatencyBound }) => lacksLatencyBound))
     notes.push(inlineText`For latency, ${OTHER_BUCKETS_NOTE}.`);
   if (notes.length > 0) blocks.push(toMarkdown(joinInline(notes, ' ')));
   return blocks.join('\n\n');

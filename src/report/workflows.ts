@@ -18,9 +18,9 @@ import { formatIsoTimestamp } from './numbers.ts';
 
 /** Describes which check workflows and Jobs will be started, when, and how long each may take. */
 export const describePlannedCheckWorkflows = ({ workflows = [], capabilities }: Plan): readonly InlineText[] =>
-  workflows.map(({ file, at, timeoutMs, ref }) => {
+  workflows.map(({ file, trigger, timeoutMs, ref }) => {
     const timingText = capabilities.splitUnit === 'requests' ? 'before the canary gets traffic' : 'at the first weight';
-    const repeatText = at === 'start' ? '' : ', and again at each weight';
+    const repeatText = trigger === 'start' ? '' : ', and again at each weight';
     const refText = isJobCheck({ file }) ? EMPTY_INLINE_TEXT : inlineText` on ${inlineCode(ref)}`;
     return inlineText`The ${describeCheckKind({ file })} ${inlineCode(file)} is started${refText} ${timingText}${repeatText}. It must pass within ${formatDuration(timeoutMs)} (${inlineCode('checks')}).`;
   });

@@ -88,7 +88,7 @@ const isRolledBack = ({ stablePods, weights, hasRouter }: Workload, pattern: Err
     for (let read = 1; ; read += 1) {
       const context = {
         step,
-        steps: weights.length,
+        stepCount: weights.length,
         trafficShare: hasRouter ? weight : null,
         rollbackOdds: ODDS_THRESHOLDS.balanced.rollbackOdds,
         isHeldLongEnough: heldReads >= MAX_HELD_READS,

@@ -280,14 +280,15 @@ describe('init chooses metrics', () => {
     }),
   );
 
-  test.each([{ hasLatency: false }, { rules: ['counter-several-workers'] }, { rules: ['metrics-low-traffic'] }])(
-    "the router's metrics stay if the app's have %j",
-    (flaw) => {
-      const router = { hasData: true, preset: 'traefik', hasLatency: true, rules: [] } as const;
+  test.each([
+    { hasLatency: false },
+    { findingRuleIds: ['counter-several-workers'] },
+    { findingRuleIds: ['metrics-low-traffic'] },
+  ])("the router's metrics stay if the app's have %j", (flaw) => {
+    const router = { hasData: true, preset: 'traefik', hasLatency: true, findingRuleIds: [] } as const;
 
-      expect(tellsMoreThanRouter({ ...router, preset: 'http', ...flaw }, router)).toBe(false);
-    },
-  );
+    expect(tellsMoreThanRouter({ ...router, preset: 'http', ...flaw }, router)).toBe(false);
+  });
 
   test(
     'without request metrics, init uses the logs unless --load is given',

@@ -72,13 +72,13 @@ export const openInitRepository = (
         ...{ isInteractive: false, isLive: false, out: print, err: print, draw: ignore, mask: ignore },
         paint: (_, text) => text,
       };
-      const context = { name: 'canary-rollout', workspace, terminal };
+      const context = { programName: 'canary-rollout', workspace, terminal };
       const run = createCliInvocation({
         ...context,
         command,
         secrets: createSecretMasker(),
-        parsed: options,
-        flags: { values, namedPaths: [], errors: [], warnings: [] },
+        parsedOptions: options,
+        flags: { values, explicitPaths: [], errors: [], warnings: [] },
         environment: { PATH: workspace, KUBECONFIG: shop.kubeconfigPath },
         cancelled: new AbortController().signal,
       });

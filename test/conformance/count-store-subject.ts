@@ -173,7 +173,13 @@ export const createVendorUnderTest = ({
   const { signal } = new AbortController();
   const stableQueries = bindVendorQueries(spec, namespace).filter(({ version }) => version === 'stable');
   return {
-    ...{ origin, add, bucketMs, hasPods: Boolean(settings['pod']), planned: spec.metrics[0]?.provider?.requests ?? 0 },
+    ...{
+      origin,
+      add,
+      bucketMs,
+      hasPods: Boolean(settings['pod']),
+      planned: spec.metrics[0]?.provider?.apiRequestsPerPoll ?? 0,
+    },
     latencyUnitMs: name === 'cloudwatch' ? 1000 : 1,
     requests: () => requests,
     counts: (buckets) => provider.sample(bindVendorQueries(spec, namespace), origin, advanceToBuckets(buckets), signal),

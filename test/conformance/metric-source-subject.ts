@@ -44,7 +44,7 @@ export const POLL_TO = POLL_FROM + 10_000;
 const COMMON_QUERY_FIELDS = { replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
 
 export const buildMeasuredQuery = ({ measured, endpoint }: ProviderFixture): BoundQuery => ({
-  ...(endpoint && { endpoint }),
+  ...(endpoint && { directSource: endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'latency',
   version: 'canary',
@@ -52,7 +52,7 @@ export const buildMeasuredQuery = ({ measured, endpoint }: ProviderFixture): Bou
   query: measured,
 });
 export const buildCountedQuery = ({ requests, failures, endpoint }: ProviderFixture): BoundQuery => ({
-  ...(endpoint && { endpoint }),
+  ...(endpoint && { directSource: endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'errors',
   version: 'stable',

@@ -56,7 +56,7 @@ export const simulateRouteRelease = (
   snapshot = removeFencingTokens(
     driver.restore(snapshot, original),
     [route],
-    [guard.holder.key, guard.rollbackPatch.key],
+    [guard.holder.key, guard.rollbackToken.key],
   );
   stages.push(captureStage('after', 0, snapshot));
   return { findings: router.check(driver.read(before), target), stages };

@@ -107,7 +107,7 @@ export const createRouterDriver = (
     filterExistingRefs(world, [...(kept ?? []), ...written]).reduce((snapshot, ref) => {
       const object = getSnapshotObject(snapshot, ref);
       const field = getFencingTokenField(object.kind);
-      const tokens = { [guard.holder.key]: guard.holder.value, [guard.rollbackPatch.key]: guard.rollbackPatch.value };
+      const tokens = { [guard.holder.key]: guard.holder.value, [guard.rollbackToken.key]: guard.rollbackToken.value };
       return withUpdatedObject(snapshot, ref, {
         ...object,
         metadata: { ...object.metadata, [field]: { ...object.metadata[field], ...tokens } },

@@ -72,7 +72,7 @@ export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
         expect(readTraffic(applyRequestsOrThrow(snapshot, requests, onWrite), original)).toEqual(
           buildMirrorTraffic(0, 0),
         );
-        const committed = removeFencingTokens(snapshot, userRefs, [guard.rollbackPatch.key]);
+        const committed = removeFencingTokens(snapshot, userRefs, [guard.rollbackToken.key]);
         for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
       }
     });

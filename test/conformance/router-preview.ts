@@ -125,7 +125,7 @@ const defineHeaderRoutingTests = (
           { ...fixture, target },
           { ...guard, holder: { ...guard.holder, value: 'token-2' } },
         ).claim(open);
-        const committed = removeFencingTokens(open, fencedRefs, [guard.rollbackPatch.key]);
+        const committed = removeFencingTokens(open, fencedRefs, [guard.rollbackToken.key]);
         for (const requests of [
           router.planRollback(driver.read(open), target, guard, original),
           // The deferred rollback is skipped at weight 0, because some routers add the canary backend only with the

@@ -23,7 +23,7 @@ export const buildStickyTraffic = (canary: number): Traffic => ({
 /** Defines the conformance tests for a router that supports `sticky`. */
 export const defineRouterStickyTests = (fixture: RouterFixture): void => {
   const { router, world, worlds, weights, written, kept = [] } = fixture;
-  if (router.sticky === undefined) return;
+  if (router.stickyKindsText === undefined) return;
   const target: Target = { ...fixture.target, sticky: TEST_STICKY_COOKIE };
   const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
@@ -98,7 +98,7 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
             const rolledBack = applyRequestsOrThrow(snapshot, requests, onWrite);
             expect(readTraffic(rolledBack, original)).toEqual(toTrafficSplit(0));
             expect(router.planRollback(driver.read(rolledBack), target, guard, original)).toEqual([]);
-            const committed = removeFencingTokens(snapshot, written, [guard.rollbackPatch.key]);
+            const committed = removeFencingTokens(snapshot, written, [guard.rollbackToken.key]);
             for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
           }
         }

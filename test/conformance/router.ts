@@ -51,7 +51,7 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
         return withUpdatedObject(updated, ref, { ...object, metadata: { ...object.metadata, labels } });
       }, snapshot),
       written,
-      [guard.holder.key, guard.rollbackPatch.key],
+      [guard.holder.key, guard.rollbackToken.key],
     );
 
   describe('objects that the router creates', () => {
@@ -71,7 +71,7 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
           const object = getSnapshotObject(after, request.ref);
           expect(object.metadata.labels?.[MANAGED_BY_LABEL]).toBe(MANAGED_BY_VALUE);
           expect(readFencingToken(object, guard.holder)).toBe(guard.holder.value);
-          expect(readFencingToken(object, guard.rollbackPatch)).toBe(guard.rollbackPatch.value);
+          expect(readFencingToken(object, guard.rollbackToken)).toBe(guard.rollbackToken.value);
           expect(fixture.splits(after).every(({ canary }) => canary === 0)).toBe(true);
         }
       }
@@ -91,14 +91,14 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
       const committed = removeFencingTokens(
         driver.set(started, firstWeight, original),
         [...kept, ...written],
-        [guard.rollbackPatch.key],
+        [guard.rollbackToken.key],
       );
 
       const recreated = driver.set(withDeletedObjects(committed, written), firstWeight, original);
 
       expect(driver.share(recreated, original)).toBe(firstWeight);
       for (const ref of written)
-        expect(readFencingToken(getSnapshotObject(recreated, ref), guard.rollbackPatch)).toBeNull();
+        expect(readFencingToken(getSnapshotObject(recreated, ref), guard.rollbackToken)).toBeNull();
       for (const request of router.planDeferredRollback(driver.read(recreated), target, guard))
         expect(tryApplyRequest(recreated, request, onWrite)).toBeNull();
     });
@@ -381,7 +381,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);
         const requests = router.planRollback(driver.read(snapshot), target, guard, original);
-        const committed = removeFencingTokens(snapshot, written, [guard.rollbackPatch.key]);
+        const committed = removeFencingTokens(snapshot, written, [guard.rollbackToken.key]);
 
         expect(requests.length).toBeGreaterThan(0);
         for (const request of requests) expect(tryApplyRequest(committed, request, onWrite)).toBeNull();
@@ -400,7 +400,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         }
         for (const request of router.planRollback(driver.read(snapshot), target, guard, original)) {
           expect(listTestedPaths(request)).not.toContain('/metadata/generation');
-          expect(listTestedPaths(request).some((path) => path.endsWith(guard.rollbackPatch.key))).toBe(true);
+          expect(listTestedPaths(request).some((path) => path.endsWith(guard.rollbackToken.key))).toBe(true);
           expect(listTestedPaths(request).some((path) => path.endsWith(guard.holder.key))).toBe(false);
         }
       });
@@ -506,7 +506,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
 
         for (const request of router.planDeferredRollback(driver.read(snapshot), target, guard)) {
           expect(
-            tryApplyRequest(removeFencingTokens(snapshot, written, [guard.rollbackPatch.key]), request, onWrite),
+            tryApplyRequest(removeFencingTokens(snapshot, written, [guard.rollbackToken.key]), request, onWrite),
           ).toBeNull();
           applyRequestsOrThrow(takenOver, [request], onWrite);
         }

@@ -50,7 +50,7 @@ const EXITS: readonly (readonly [what: string, pattern: RegExp, files: readonly 
   ],
   [
     'sends reports',
-    /\b(?:createReportingContext|createReporterGroup)\(|\breports\.(?:report|conclude)\(/,
+    /\b(?:createReportingContext|createReporterGroup)\(|\breporterGroup\.(?:report|conclude)\(/,
     [
       'front-ends/action/program.ts',
       'front-ends/bootstrap/compose.ts',
@@ -118,17 +118,18 @@ type Fields = StringFields<JobResult | ReleaseNote>;
 /** These fields hold names, ids or the user's configuration, and never a message from another program. */
 type IdentifierField =
   | ('actor' | 'aliases' | 'allow' | 'allowedBy' | 'annotationValue' | 'apiVersion' | 'appProtocol' | 'approvers')
-  | ('by' | 'bypassingObjects' | 'canaryHistogram' | 'changedBy' | 'cluster' | 'clusters' | 'commit')
-  | ('container' | 'copy' | 'countName' | 'currentWindow' | 'deployment' | 'deployments' | 'digest')
-  | ('earlierRecords' | 'environment' | 'failure' | 'failures' | 'fields' | 'file' | 'finishedTasks' | 'group')
-  | ('histogram' | 'id' | 'image' | 'imageIdAliases' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'keyOwner')
-  | ('kind' | 'labels' | 'lastTerminationReason' | 'limit' | 'max' | 'metric' | 'metrics' | 'min' | 'name')
-  | ('namespace' | 'object' | 'path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol' | 'query')
+  | ('by' | 'bypassingObjects' | 'canaryHistogram' | 'cluster' | 'clusters' | 'commit' | 'container' | 'copy')
+  | ('countKind' | 'currentWindow' | 'deployment' | 'deployments' | 'digest' | 'environment' | 'failure')
+  | ('failures' | 'file' | 'finishedTasks' | 'group' | 'histogram' | 'id' | 'idempotencyKey' | 'image')
+  | ('imageIdAliases' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'keyOwner' | 'kind' | 'labels')
+  | ('lastTerminationReason' | 'limit' | 'max' | 'metric' | 'metrics' | 'min' | 'name' | 'namespace' | 'object')
+  | ('path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol' | 'query' | 'rbacRoleYaml')
   | ('readinessChangedAt' | 'release' | 'replicaLabels' | 'reportedFingerprint' | 'repository' | 'requests')
-  | ('restartFreeHash' | 'role' | 'rolloutId' | 'route' | 'routeLabels' | 'routes' | 'rule' | 'runId' | 'runUrl')
-  | ('sender' | 'server' | 'service' | 'services' | 'source' | 'startFailure' | 'state' | 'statusLabel' | 'step')
-  | ('targetPort' | 'template' | 'terminationReasons' | 'trigger' | 'uid' | 'undoneDigest' | 'unit' | 'url')
-  | ('value' | 'version' | 'watchdogRole' | 'where' | 'workflow');
+  | ('restartFreeHash' | 'role' | 'rolloutId' | 'route' | 'routeChangedBy' | 'routeLabels' | 'routes' | 'rule')
+  | ('runUrl' | 'sender' | 'server' | 'service' | 'services' | 'source' | 'staleRollbackRecords' | 'startFailure')
+  | ('state' | 'statusLabel' | 'step' | 'targetPort' | 'template' | 'templateHash' | 'terminationReasons')
+  | ('trigger' | 'uid' | 'undoneDigest' | 'unit' | 'url' | 'value' | 'version' | 'watchdogRbacYaml' | 'where')
+  | ('workflow' | 'writtenPaths');
 
 // The compiler checks this test. If it names a field, add that field to `TEXT_FIELDS` or to `IdentifierField`.
 test('every string in an outcome or a saved state is a text or an identifier, and no enum is masked', () => {

@@ -4,7 +4,7 @@ import { routers } from '../../src/adapters/routers/index.ts';
 import { ObjectCache } from '../../src/base/kube/objects.ts';
 import type { ManagingTool } from '../../src/base/kube/owner.ts';
 import { createObjectRef } from '../../src/base/kube/refs.ts';
-import { buildGitOpsIgnoreSnippet } from '../../src/preflight/rules/gitops/ignore-snippets.ts';
+import { buildIgnoreSnippet } from '../../src/preflight/rules/gitops/ignore-snippets.ts';
 import { buildThreeStepPlan } from '../unit/core/rollout/plan.ts';
 
 const PAGE = 'docs/guides/gitops.md';
@@ -27,17 +27,17 @@ const yamlBlocks = [...readRepositoryFile(PAGE).matchAll(/^```yaml\n([\s\S]*?)^`
 
 describe(PAGE, () => {
   test.each(OWNERS)('the GitOps guide shows the snippet that the warning prints for $tool', (owner) => {
-    expect(yamlBlocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
+    expect(yamlBlocks).toContain(buildIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
   });
 
   test('the GitOps guide shows the annotation for Config Sync', () => {
     const owner: ManagingTool = { tool: 'config-sync', name: null, namespace: null, applicationSet: null };
 
-    expect(yamlBlocks).toContain(buildGitOpsIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
+    expect(yamlBlocks).toContain(buildIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
   });
 
   test('the GitOps guide shows no object snippet that the warning does not print', () => {
-    const printed = OWNERS.map((owner) => buildGitOpsIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
+    const printed = OWNERS.map((owner) => buildIgnoreSnippet(owner, ROUTE, CHANGED_FIELDS));
     const objects = yamlBlocks.filter((block) => /^kind: /m.test(block));
 
     expect(objects.filter((block) => !printed.includes(block))).toEqual([]);

@@ -132,8 +132,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the preview route matches every request',
     file: 'src/adapters/routers/base/preview/sibling.ts',
-    find: 'const content = adapter.copy(userRoute, service, headerRouting);',
-    put: "const content = adapter.copy(userRoute, service, { ...headerRouting, name: 'accept' });",
+    find: 'const content = adapter.buildPreviewRoute(userRoute, service, headerRouting);',
+    put: "const content = adapter.buildPreviewRoute(userRoute, service, { ...headerRouting, name: 'accept' });",
   },
   {
     name: 'external changes are ignored',
@@ -156,7 +156,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the rollback token is never removed',
     file: 'src/core/rollout/reconciler/fencing.ts',
-    find: 'if (object === null || readFencingToken(object, rollbackPatch) !== rollbackPatch.value) return null;',
+    find: 'if (object === null || readFencingToken(object, rollbackToken) !== rollbackToken.value) return null;',
     put: 'if (object !== null) return null;',
   },
   {

@@ -289,7 +289,9 @@ describe('the watchdog and a route that rejects the rollback patch', () => {
       GRPC_ROUTE_ID,
       CANARY_SERVICE_ID,
     ]);
-    expect(JSON.parse(result.patches.at(-1)?.patch ?? '')).toEqual(buildRouteWatchdogOrders().lastResort?.body);
+    expect(JSON.parse(result.patches.at(-1)?.patch ?? '')).toEqual(
+      buildRouteWatchdogOrders().fallbackSelectorPatch?.body,
+    );
     expect(Number(result.patches.at(-1)?.at) - Number(result.patches[0]?.at)).toBe(2);
   });
 
@@ -385,7 +387,10 @@ describe('untrusted text in the watchdog script', () => {
     if (first === undefined) throw new Error('no route');
     const hostileRequest = { ...first, body: [hostile] };
     const result = runWatchdogScript(
-      buildRouteWatchdogOrders({ rollbackPatches: [hostileRequest], lastResort: { ...first, body: [hostile] } }),
+      buildRouteWatchdogOrders({
+        rollbackPatches: [hostileRequest],
+        fallbackSelectorPatch: { ...first, body: [hostile] },
+      }),
       [runAtSecond(5, shRejectPatches(HTTP_ROUTE_ID)), 'if [ -e "$WORLD/owned" ]; then kill -KILL "$PPID"; fi'],
     );
 

@@ -109,7 +109,7 @@ const checkHostileTextIsEscaped = async (page: Page): Promise<void> => {
     stable: [{ ...entry, version: text }],
   };
   const snapshots = [{ ...lists, schemaVersion: 1 as const, cluster: text, scope: text, at: 0, problems: [], history }];
-  await page.setContent(renderStatusPage({ snapshots, history, expected: [], problems: [] }));
+  await page.setContent(renderStatusPage({ snapshots, history, expectedClusters: [], problems: [] }));
   expectDeepEqual(
     'untrusted text',
     'all entries are shown, and no text becomes an HTML element',

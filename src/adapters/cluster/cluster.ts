@@ -34,7 +34,7 @@ const PROMETHEUS_TEXT_ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 
 export interface ConnectedCluster extends Cluster {
   /** A line for the log that names the API server and where it was configured. */
-  readonly originLine: string;
+  readonly connectionLogLine: string;
   /** The name of the kubeconfig context in use. */
   readonly context: string | null;
   /** Warnings that the user may have meant a different cluster or context. */
@@ -55,7 +55,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
   return ok({
     defaultNamespace: sender.session().kubeconfig.namespace,
     server: sender.session().kubeconfig.server,
-    originLine: describeApiServerAndKubeconfig(sender.session().kubeconfig),
+    connectionLogLine: describeApiServerAndKubeconfig(sender.session().kubeconfig),
     context: sender.session().kubeconfig.context,
     warnings: sender.session().kubeconfig.warnings,
     exportKubeconfig: () => {
@@ -202,8 +202,8 @@ const buildApiWriteRequest = (request: WriteRequest, dryRun: boolean): ApiCall =
   const mediaTypes = { contentType: request.contentType, accept: 'application/json' };
   const query = {
     fieldManager: request.manager ?? FIELD_MANAGER,
-    force: request.isForced ? 'true' : null,
-    fieldValidation: request.isLenient ? 'Ignore' : 'Strict',
+    force: request.forcesConflicts ? 'true' : null,
+    fieldValidation: request.dropsUnknownFields ? 'Ignore' : 'Strict',
     dryRun: dryRun ? 'All' : null,
   };
   const body = toGoEscapedJson(request.body);

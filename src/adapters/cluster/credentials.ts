@@ -144,7 +144,7 @@ const runCredentialPlugin = async (exec: ExecPlugin, environment: ProcessEnviron
  * first request then reports the cause.
  */
 export const runPluginInteractively = (exec: ExecPlugin, environment: ProcessEnvironment): Credential | null => {
-  const interactive = exec.refusesInput !== true;
+  const interactive = exec.isNeverInteractive !== true;
   const { status, stdout } = spawnSync(exec.command, [...exec.args], {
     env: buildPluginEnvironment(exec, environment, interactive),
     stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],

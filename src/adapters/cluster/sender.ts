@@ -36,7 +36,7 @@ export interface ClusterOptions extends KubeconfigOptions {
   /** Called for every request, including retries. `proxied` requests are forwarded to a Service or pod. */
   readonly onRequest?: (kind: 'api' | 'proxied') => void;
   /** The timeout of each request attempt. The default is 10s. */
-  readonly deadlineMs?: number;
+  readonly attemptTimeoutMs?: number;
   /** True if a user is at the terminal, so the first run of a credential plugin may prompt. Renewals never prompt. */
   readonly isInteractive?: boolean;
 }
@@ -99,7 +99,7 @@ export const createApiRequestSender = (options: ClusterOptions): Result<ApiSende
     send: (call, signal) => {
       const isRetryable = (call.method === 'GET' || call.isReadOnly === true) && call.isSingleAttempt !== true;
       if (!isRetryable) return sendWithCredentialReload(call, signal);
-      return sendWithRetries(sendWithCredentialReload, call, signal, options.deadlineMs ?? REQUEST_TIMEOUT_MS);
+      return sendWithRetries(sendWithCredentialReload, call, signal, options.attemptTimeoutMs ?? REQUEST_TIMEOUT_MS);
     },
   });
 };
@@ -163,7 +163,7 @@ const sendRequestOnce = async (
   signal: AbortSignal,
 ): Promise<SendOutcome> => {
   options.onRequest?.(/\/(?:services|pods)\/[^/]+\/proxy\//.test(call.path) ? 'proxied' : 'api');
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.deadlineMs ?? REQUEST_TIMEOUT_MS)]);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.attemptTimeoutMs ?? REQUEST_TIMEOUT_MS)]);
   try {
     const response = await fetchApiResponse(session.kubeconfig, call, options.userAgent, deadline);
     const authHint = describeExpiredCredentials(session) ?? session.kubeconfig.authHint;

@@ -89,7 +89,7 @@ const isAbortByGitHubApp = ({ event, sender }: RunContext, command: string): boo
   command === 'abort' &&
   sender.kind === 'anybody' &&
   sender.user.type === 'Bot' &&
-  (event.startsWith('pull_request') || sender.isLongChain);
+  (event.startsWith('pull_request') || sender.isNestedWorkflowRun);
 
 const suggestTrustedWorkflowTriggers = (command: string): string =>
   `Run the workflow manually${command === 'rollback' ? '' : `, or comment \`/canary ${command}\` on the pull request`}`;
@@ -122,7 +122,7 @@ export const findReleaseDenialReason = async (
   if (sender.kind === 'writer') return null;
   if (PUBLIC_DISCUSSION_EVENTS.has(context.event)) return checkDiscussionEventSender(context, github, sender);
   if (!sender.mayBeFork || context.event !== 'workflow_run') return null;
-  if (sender.isLongChain && sender.user.type === 'Bot') return null;
+  if (sender.isNestedWorkflowRun && sender.user.type === 'Bot') return null;
   const denialReason = await checkSenderWriteAccess(context, github, sender);
   return denialReason === null
     ? null

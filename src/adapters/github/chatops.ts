@@ -19,7 +19,7 @@ export interface VerifiedComment {
    * The id of the comment's command, as `comment-ID`. It is saved with the rollout, so that each comment is processed
    * only once.
    */
-  readonly id: string;
+  readonly commandId: string;
   readonly commentId: number;
   readonly createdAt: Ms;
   /** The repository as `owner/name`. A pull request number is only unique within a repository. */
@@ -99,7 +99,7 @@ export const verifyCommentCommand = async (
   if (denialReason !== null) return refuseCommand(denialReason);
   return ok({
     author: person.login,
-    id: `comment-${id}`,
+    commandId: `comment-${id}`,
     commentId: id,
     createdAt: createdAt.value,
     repository: `${repository.owner}/${repository.name}`,
@@ -191,7 +191,7 @@ export const findCommentRolloutMismatch = (
     return `the open rollout is \`${plan.target.rolloutId}\`, not \`${comment.rolloutId}\``;
   }
   if (comment.createdAt <= record.startedAt) return 'the comment is older than the rollout. Write a new one';
-  return control.commands.some(({ id }) => id === comment.id)
+  return control.commands.some(({ id }) => id === comment.commandId)
     ? 'this comment was already processed. Write a new one'
     : null;
 };

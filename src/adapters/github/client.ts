@@ -108,7 +108,7 @@ export interface GitHubProblem {
 }
 
 /** True if retrying the same request later may succeed. */
-export const isTransientGitHubProblem = ({ kind }: GitHubProblem): boolean =>
+export const isTransientProblem = ({ kind }: GitHubProblem): boolean =>
   ['rate-limited', 'server', 'unreachable'].includes(kind);
 
 type Params = Readonly<Record<string, unknown>>;
@@ -188,20 +188,20 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
   // Node's error for an invalid header quotes its value, which would leak a token that contains a line break.
   const redact = createSecretRedactor([token]);
   const { request } = getOctokit(token, { baseUrl: apiUrl, userAgent: 'canary-rollout', log: SILENT_LOGGER });
-  const limit = createRateLimitTracker();
+  const rateLimit = createRateLimitTracker();
   const send = withEtagCache((route, parameters) =>
     timeouts.request((signal) => request(route, { ...parameters, request: { signal } })),
   );
   let lastRateLimitResponse: RateLimitResponse = { status: null, message: 'no requests remain' };
   const sendOnce = async (route: string, parameters: Params): Promise<Attempt> => {
-    if (limit.retryAt() !== null) return buildRateLimitedRequestResult(limit, lastRateLimitResponse);
+    if (rateLimit.retryAt() !== null) return buildRateLimitedRequestResult(rateLimit, lastRateLimitResponse);
     try {
       const { data, headers } = await send(route, parameters);
-      limit.observe(headers, false);
+      rateLimit.observe(headers, false);
       timeouts.onResponse();
       return { result: ok(data), retryMs: null };
     } catch (error) {
-      const failedAttempt = classifyRequestError(error, { retryMs, redact, limit });
+      const failedAttempt = classifyRequestError(error, { retryMs, redact, rateLimit });
       const requestProblem = failedAttempt.result.ok ? null : failedAttempt.result.problem;
       if (requestProblem?.kind === 'rate-limited') lastRateLimitResponse = requestProblem;
       if (requestProblem !== null && requestProblem.status !== null) timeouts.onResponse();
@@ -209,7 +209,7 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
     }
   };
   return {
-    isLow: limit.isLow,
+    isLow: rateLimit.isLow,
     call: async (route, parameters) => {
       const wasAwaited = timeouts.isAwaited();
       const firstAttempt = await sendOnce(route, parameters);
@@ -262,7 +262,7 @@ const canRetryRequest = (route: string, attempt: Attempt): boolean =>
 interface FailureContext {
   readonly retryMs: Ms;
   readonly redact: (text: string) => string;
-  readonly limit: RateLimit;
+  readonly rateLimit: RateLimit;
 }
 
 type RateLimitResponse = Pick<GitHubProblem, 'status' | 'message'>;
@@ -275,7 +275,7 @@ const buildRateLimitedRequestResult = (limit: RateLimit, response: RateLimitResp
   };
 };
 
-const classifyRequestError = (error: unknown, { retryMs, redact, limit }: FailureContext): Attempt => {
+const classifyRequestError = (error: unknown, { retryMs, redact, rateLimit }: FailureContext): Attempt => {
   const status = getJsonNumber(error, 'status');
   const headers = getJsonField(error, 'response', 'headers');
   if (status === null || headers === null) {
@@ -286,8 +286,8 @@ const classifyRequestError = (error: unknown, { retryMs, redact, limit }: Failur
   const responseMessage = getJsonString(error, 'response', 'data', 'message') ?? `HTTP ${status}`;
   const message = toSafeSingleLine(redact(responseMessage), 200);
   const isLimited = isRateLimited(status, headers, responseMessage);
-  limit.observe(headers, isLimited);
-  if (isLimited) return buildRateLimitedRequestResult(limit, { status, message });
+  rateLimit.observe(headers, isLimited);
+  if (isLimited) return buildRateLimitedRequestResult(rateLimit, { status, message });
   return {
     result: problem({ kind: classifyHttpStatus(status), status, message }),
     retryMs: status >= 500 ? retryMs : null,
@@ -322,11 +322,7 @@ interface ErrorTracker {
  * not …", such as "comment on the pull request". `permission` is the entry in the workflow's `permissions:` that the
  * requests need.
  */
-export const createGitHubErrorTracker = (
-  action: string,
-  permission: string,
-  warn: (text: string) => void,
-): ErrorTracker => {
+export const createErrorTracker = (action: string, permission: string, warn: (text: string) => void): ErrorTracker => {
   let hasWarned = false;
   let isAccessDenied = false;
   const warnOnce = (text: string): void => {

@@ -11,7 +11,7 @@ import {
   joinInline,
   toMarkdown,
 } from '../../report/inline.ts';
-import { createGitHubErrorTracker, type GitHubClient } from './client.ts';
+import { createErrorTracker, type GitHubClient } from './client.ts';
 import type { RunContext } from './context.ts';
 
 /** Reacts and replies to the `/canary` comment that triggered this run. Replies never affect the rollout. */
@@ -58,7 +58,7 @@ export const createCommentCommandResponder = ({
   if (client === null || repository === null || event === null || event.action === 'deleted') return NO_OP_THREAD;
   const { id, issue, author } = event.comment;
   if (id === null || issue === null || author.type !== 'User') return NO_OP_THREAD;
-  const errors = createGitHubErrorTracker('reply to the comment', 'pull-requests: write', warn);
+  const errors = createErrorTracker('reply to the comment', 'pull-requests: write', warn);
   const repoParameters = { owner: repository.owner, repo: repository.name };
   const sendRequest = async (route: string, parameters: Readonly<Record<string, unknown>>): Promise<void> => {
     if (errors.isAccessDenied()) return;
@@ -116,7 +116,7 @@ const buildReplyComment = (outcome: RunOutcome, request: CommandRequest, now: Ms
     pods: [],
     showsPodLogs: false,
     cluster: request.cluster,
-    actionUrl: request.context.actionUrl,
+    actionUrl: request.context.actionFilesUrl,
   });
 };
 

@@ -6,7 +6,7 @@ import { type ReportOptions, renderPullRequestComment } from '../../report/comme
 import { escapeCommentMarkerText } from '../../report/escape.ts';
 import type { OtherClusterReport } from '../../report/other-cluster.ts';
 import type { ReportSubject } from '../../report/subject.ts';
-import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from './client.ts';
+import { createErrorTracker, type GitHubClient, type GitHubProblem } from './client.ts';
 import type { RunContext } from './context.ts';
 import { getJsonNumber, getJsonString } from './json.ts';
 import { createCoalescingWriter } from './latest-only.ts';
@@ -88,7 +88,7 @@ export const createCommentReporter = (options: CommentReporterOptions): CommentR
           showsPodLogs,
           cluster,
           otherClusters,
-          actionUrl: options.context.actionUrl,
+          actionUrl: options.context.actionFilesUrl,
         }),
       isOnlyIfNew: isLockHeld(subject),
       isRejection: subject.kind === 'rejected',
@@ -110,7 +110,7 @@ interface CommentWriter {
 
 const createCommentWriter = (options: CommentReporterOptions): CommentWriter => {
   const { client, context, isRequired, warn } = options;
-  const errors = createGitHubErrorTracker('comment on the pull request', 'pull-requests: write', warn);
+  const errors = createErrorTracker('comment on the pull request', 'pull-requests: write', warn);
   const locateComment = createCommentLocator(options);
   let place: PullRequestRef | null = null;
   let hasNoPullRequest = false;
@@ -129,14 +129,14 @@ const createCommentWriter = (options: CommentReporterOptions): CommentWriter => 
     }
     const location = await locateComment(place, update, comment);
     if (!location.ok) return errors.recordProblem(location.problem);
-    const { existing, otherClusterComment, signature, mayWrite } = location.value;
+    const { existing, otherClusterComment, signatureLines, mayWrite } = location.value;
     if (!mayWrite) return;
     const deployment = formatReportTargetName(update.target);
     const otherClusters: readonly OtherClusterReport[] =
       otherClusterComment === null ? [] : [{ kind: 'comment', deployment, url: otherClusterComment.url }];
     const body = [
       buildCommentMarker(update.target),
-      ...signature,
+      ...signatureLines,
       otherClusters.length === 0 ? reportText : update.render(otherClusters),
     ].join('\n');
     const saveResult = await upsertComment(client, place, existing, body);
@@ -185,7 +185,7 @@ interface CommentLocation {
    * The hidden lines that identify the cluster and the run that wrote the pull request comment. They follow the
    * comment's first line, which identifies the Deployment.
    */
-  readonly signature: readonly string[];
+  readonly signatureLines: readonly string[];
   readonly mayWrite: boolean;
 }
 
@@ -229,11 +229,11 @@ const createCommentLocator = ({ client, context, clusterHash }: CommentReporterO
     const ownSignature =
       target.cluster === undefined ? await buildCommentSignatureForRun(clusterHash, target, context) : null;
     const isClusterIdentified = ownSignature !== null && ownSignature.cluster !== null;
-    const signature = ownSignature === null ? [] : formatCommentSignatureLines(ownSignature);
+    const signatureLines = ownSignature === null ? [] : formatCommentSignatureLines(ownSignature);
     const reuseComment = (comment: ExistingComment): CommentLocation => ({
       existing: comment,
       otherClusterComment,
-      signature,
+      signatureLines,
       mayWrite: !isOnlyIfNew,
     });
     if (lastComment !== null && (!isClusterIdentified || (lookupCount >= INITIAL_LOOKUP_COUNT && !isLast)))
@@ -251,7 +251,7 @@ const createCommentLocator = ({ client, context, clusterHash }: CommentReporterO
     const isRedundantRejection = isRejection && !isClusterIdentified && existing === null && comments.length > 0;
     const mayWrite = !isRedundantRejection && !(isOnlyIfNew && existing !== null);
     otherClusterComment = ownSignature === null ? null : findOtherClusterComment(comments, ownSignature);
-    return ok({ existing, otherClusterComment, signature, mayWrite });
+    return ok({ existing, otherClusterComment, signatureLines, mayWrite });
   };
 };
 

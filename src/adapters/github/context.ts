@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { computeShortHash } from '../../base/kube/fencing-tokens.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
-import { pickWorkflowRunAttemptFields, type RunAttempt, type RunOrder } from '../../base/model/run-order.ts';
+import { pickRunAttempt, type RunAttempt, type RunOrder } from '../../base/model/run-order.ts';
 import type { EnvironmentVariables } from '../../base/ports/host.ts';
 import { getActionSourceUrl } from '../../report/docs-links.ts';
 import type { GitHubClient } from './client.ts';
@@ -36,7 +36,7 @@ export interface RunContext extends RunAttempt {
   readonly comment: CommentEvent | null;
   readonly sender: EventSender;
   /** The URL of the action's own files at the running ref, for links to the documentation. */
-  readonly actionUrl: string | null;
+  readonly actionFilesUrl: string | null;
   readonly apiUrl: string;
   readonly workspace: string | null;
   readonly tempFolder: string | null;
@@ -66,7 +66,7 @@ export const readRunContext = (environment: EnvironmentVariables): RunContext =>
     workflowUrl: buildWorkflowUrl(environment),
     comment: event === 'issue_comment' ? parseCommentEvent(payload) : null,
     sender: classifyEventSender(event, payload),
-    actionUrl: getActionSourceUrl(environment),
+    actionFilesUrl: getActionSourceUrl(environment),
     apiUrl: emptyToNull(environment['GITHUB_API_URL']) ?? 'https://api.github.com',
     workspace: emptyToNull(environment['GITHUB_WORKSPACE']),
     tempFolder: emptyToNull(environment['RUNNER_TEMP']),
@@ -82,7 +82,7 @@ export const toSavedWorkflowRunInfo = (context: RunContext): RunInfo => ({
   repository: context.repository === null ? null : `${context.repository.owner}/${context.repository.name}`,
   actor: context.actor,
   pullRequest: context.pullRequest,
-  ...pickWorkflowRunAttemptFields(context),
+  ...pickRunAttempt(context),
 });
 
 const emptyToNull = (text: string | undefined): string | null => (text === undefined || text === '' ? null : text);

@@ -17,7 +17,7 @@ export type EventSender =
        * True if the run that triggered this one was itself triggered by `workflow_run`. The event that started such a
        * chain of runs is unknown, because GitHub reports only the previous run.
        */
-      readonly isLongChain: boolean;
+      readonly isNestedWorkflowRun: boolean;
     };
 
 /**
@@ -68,7 +68,7 @@ const buildUnverifiedSender = (eventDescription: string, person: unknown): Event
   eventDescription,
   user: parseGitHubUser(person),
   mayBeFork: false,
-  isLongChain: false,
+  isNestedWorkflowRun: false,
 });
 
 /**
@@ -112,9 +112,9 @@ const classifyUpstreamRunSender = (run: unknown): EventSender => {
   const event = getJsonString(run, 'event') ?? 'workflow_run';
   const user = parseGitHubUser(getJsonField(run, 'actor'));
   if (WRITE_ACCESS_EVENTS.has(event) || user.login === MERGE_QUEUE_LOGIN) return TRUSTED_SENDER;
-  const isLongChain = event === 'workflow_run';
-  const eventDescription = isLongChain
+  const isNestedWorkflowRun = event === 'workflow_run';
+  const eventDescription = isNestedWorkflowRun
     ? 'the event that started this chain of runs'
     : `\`${event}\`, which started the previous run`;
-  return { kind: 'anybody', eventDescription, user, mayBeFork: EVENTS_THAT_HIDE_FORKS.has(event), isLongChain };
+  return { kind: 'anybody', eventDescription, user, mayBeFork: EVENTS_THAT_HIDE_FORKS.has(event), isNestedWorkflowRun };
 };

@@ -6,7 +6,7 @@ import { deserialize, serialize } from 'node:v8';
 import { getState, saveState } from '@actions/core';
 import type { Reporter } from '../../base/ports/reporter.ts';
 import type { Ms } from '../../base/util/units.ts';
-import { type GitHubClient, type GitHubProblem, isTransientGitHubProblem } from './client.ts';
+import { type GitHubClient, type GitHubProblem, isTransientProblem } from './client.ts';
 import type { UnnamedClusterHooks } from './report-target.ts';
 import type { ReportSettings } from './reporters.ts';
 
@@ -58,12 +58,7 @@ export const withGitHubErrorListener = (client: GitHubClient, onProblem: OnProbl
   },
 });
 
-export const createUnsentReportTracker = ({
-  client,
-  settings,
-  clusterHash,
-  onFinalReports,
-}: OutboxOptions): GitHubOutbox => {
+export const trackUnsentReports = ({ client, settings, clusterHash, onFinalReports }: OutboxOptions): GitHubOutbox => {
   const clusterHashes = new Map<string, string | null>();
   const endedRollouts = new Map<string, Parameters<Reporter['report']>>();
   const replies: Parameters<GitHubClient['call']>[] = [];
@@ -82,7 +77,7 @@ export const createUnsentReportTracker = ({
     const isFinal = conclusion !== null || endedRollouts.size > 0;
     // After a 401 the reporters send nothing more to GitHub. The reports are kept for the action's post step, which may
     // get a new token.
-    hasFailed ||= problem.kind === 'unauthorised' || (isFinal && isTransientGitHubProblem(problem));
+    hasFailed ||= problem.kind === 'unauthorised' || (isFinal && isTransientProblem(problem));
     retryAt = problem.retryAt ?? retryAt;
   };
   const onReplyProblem: OnProblem = (problem, request) => {
@@ -106,7 +101,8 @@ export const createUnsentReportTracker = ({
       conclude: async (outcome, journal, pods) => {
         if (outcome.kind === 'finished') endedRollouts.delete(outcome.rollout.plan.target.rolloutId);
         conclusion = [outcome, journal, pods];
-        const reportsToGitHub = client !== null && (settings.comment !== 'false' || settings.commitStatus !== 'false');
+        const reportsToGitHub =
+          client !== null && (settings.commentMode !== 'false' || settings.commitStatusMode !== 'false');
         if (reportsToGitHub && outcome.kind === 'finished') onFinalReports(collectReports());
       },
     },

@@ -14,7 +14,7 @@ import { type ReportOptions, renderJobSummary } from '../../report/comment.ts';
 import { formatOtherClusterWarning, type OtherClusterReport } from '../../report/other-cluster.ts';
 import type { ReportSubject } from '../../report/subject.ts';
 import type { GitHubClient } from './client.ts';
-import { createReleaseGroupReporter } from './clusters/reporter.ts';
+import { createGroupReporter } from './clusters/reporter.ts';
 import { type CommentReporter, createCommentReporter } from './comment.ts';
 import type { RunContext } from './context.ts';
 import { createCoalescingWriter } from './latest-only.ts';
@@ -87,8 +87,8 @@ export interface ReportSettings {
   readonly target: ReportTarget;
   readonly clusters?: RunInfo['clusters'];
   readonly services?: RunInfo['services'];
-  readonly comment: ReportMode;
-  readonly commitStatus: ReportMode;
+  readonly commentMode: ReportMode;
+  readonly commitStatusMode: ReportMode;
   readonly podLogs: Spec['podLogs'];
   /**
    * True if the run executes a command such as `pause` or `abort` instead of a release. The command's own result must
@@ -124,8 +124,8 @@ export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
   const showsPodLogs = podLogs !== 'off';
   const summary = createJobSummaryReporter({ ...settings.target, context, showsPodLogs, now, warn, otherClusters });
   const summaryOnly = { all: [summary], commentUrl: () => null, reportPath: summary.path };
-  const wantsComment = settings.comment !== 'false';
-  const wantsStatus = settings.commitStatus !== 'false';
+  const wantsComment = settings.commentMode !== 'false';
+  const wantsStatus = settings.commitStatusMode !== 'false';
   if (!wantsComment && !wantsStatus) return summaryOnly;
   if (client === null || context.repository === null) {
     warn('`github-token` is not set, so the pull request comment and the commit status are skipped.');
@@ -143,7 +143,7 @@ export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
   const comment = wantsComment
     ? createCommentReporter({
         ...commonOptions,
-        isRequired: settings.comment === 'true',
+        isRequired: settings.commentMode === 'true',
         showsPodLogs: podLogs === 'comment',
       })
     : null;
@@ -168,7 +168,7 @@ const combineCommentAndStatusReporters = (
     reporter === null ? [] : [withReportThrottling(withFinalReportFilter(reporter, shouldReport), options.client)],
   );
   if (status === null) return { all: ownReporters, commentUrl: () => comment?.url() ?? null };
-  const combinedReporter = createReleaseGroupReporter({
+  const combinedReporter = createGroupReporter({
     ...options,
     ...settings,
     fallbackReporter: comment,
@@ -278,7 +278,7 @@ export const createJobSummaryReporter = (options: SummaryOptions): SummaryReport
           showsPodLogs,
           cluster,
           otherClusters,
-          actionUrl: options.context.actionUrl,
+          actionUrl: options.context.actionFilesUrl,
         }),
       );
     return rewrite();

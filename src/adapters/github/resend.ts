@@ -8,7 +8,7 @@ import {
   describeGitHubProblem,
   type GitHubClient,
   type GitHubProblem,
-  isTransientGitHubProblem,
+  isTransientProblem,
 } from './client.ts';
 import { isReleaseGroupStatusOrComment } from './clusters/groups.ts';
 import type { RunContext } from './context.ts';
@@ -42,7 +42,7 @@ export const resendUnsentReports = async (unsent: UnsentReports, options: Resend
   let lastProblem: GitHubProblem = { kind: 'rate-limited', status: null, message: '', retryAt: unsent.retryAt };
   for (const pauseMs of RETRY_DELAYS_MS) {
     const nextAttemptAt = Math.max(Date.now() + pauseMs, lastProblem.retryAt ?? 0);
-    if (nextAttemptAt > giveUpAt || !isTransientGitHubProblem(lastProblem)) break;
+    if (nextAttemptAt > giveUpAt || !isTransientProblem(lastProblem)) break;
     log.headline(`canary-rollout: the final report did not reach GitHub; retrying at ${formatTime(nextAttemptAt)}`);
     await sleep(Math.max(0, nextAttemptAt - Date.now()), undefined, { signal: cancelled }).catch(() => undefined);
     if (cancelled.aborted) break;
@@ -72,7 +72,7 @@ const trySendReports = async (
       // A failed read or a 404 alone is no reason to send the reports again. The reporters tolerate some failed reads,
       // and recreate a pull request comment that was deleted.
       const isWriteLost = !route.startsWith('GET ') && problem.kind !== 'not-found';
-      if (isWriteLost || isTransientGitHubProblem(problem) || problem.kind === 'unauthorised') problems.push(problem);
+      if (isWriteLost || isTransientProblem(problem) || problem.kind === 'unauthorised') problems.push(problem);
     },
   );
   const { all } = buildGitHubReporters({
@@ -93,7 +93,7 @@ const trySendReports = async (
       if (!response.ok && response.problem.kind === 'rate-limited') replies.push(reply);
     }
   });
-  return problems.findLast(isTransientGitHubProblem) ?? problems.at(-1) ?? null;
+  return problems.findLast(isTransientProblem) ?? problems.at(-1) ?? null;
 };
 
 /**
@@ -114,7 +114,7 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
       ref,
       per_page: 100,
     });
-    if (!current.ok && isTransientGitHubProblem(current.problem)) return current;
+    if (!current.ok && isTransientProblem(current.problem)) return current;
     const latest = asArray(current.ok ? getJsonField(current.value, 'statuses') : []).find(
       (status) => getJsonString(status, 'context') === context,
     );
@@ -131,7 +131,7 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
   const editCommentUnlessSuperseded: GitHubClient['call'] = async (route, parameters) => {
     const { body: _body, ...commentParameters } = parameters;
     const current = await client.call(route.replace('PATCH', 'GET'), commentParameters);
-    if (current.ok ? isNewerThanReport(current.value, 'updated_at') : isTransientGitHubProblem(current.problem))
+    if (current.ok ? isNewerThanReport(current.value, 'updated_at') : isTransientProblem(current.problem))
       return current;
     writtenKeys.add(parameters['comment_id']);
     return client.call(route, parameters);

@@ -5,7 +5,7 @@ import { truncateWithEllipsis } from '../../report/escape.ts';
  * GitHub rejects the whole status if it contains a character above U+FFFF, as most emoji are:
  * https://github.com/ouzi-dev/commit-status-updater/issues/527, https://github.com/wip/app/pull/138
  */
-export const toCommitStatusDescription = (line: string): string =>
+export const toDescription = (line: string): string =>
   truncateWithEllipsis(
     line.replace(/^\p{Extended_Pictographic}\ufe0f? /u, '').replace(/[\u{10000}-\u{10ffff}]/gu, '\ufffd'),
     140,
@@ -19,7 +19,7 @@ export const toCommitStatusDescription = (line: string): string =>
  * Reads from the description of a `failure` commit status whether the release was rejected, aborted or rolled back.
  * `text` must not include the Deployment prefix.
  */
-export const parseOutcomeFromFailedCommitStatus = (text: string): 'rejected' | 'aborted' | 'rolled-back' => {
+export const parseFailedStatus = (text: string): 'rejected' | 'aborted' | 'rolled-back' => {
   if (/^(?:nothing was touched|refused):/.test(text)) return 'rejected';
   return /^\S+(?: \+\d+)? aborted /.test(text) ? 'aborted' : 'rolled-back';
 };
@@ -32,4 +32,4 @@ export const isRollingBackOrNoOpDescription = (text: string): boolean =>
  * Removes a prefix such as `checkout in eu-west: `, for a table row that already shows the Deployment and the cluster.
  */
 export const withoutDeploymentPrefix = (line: string): string =>
-  toCommitStatusDescription(line).replace(/^[\w.-]+(?: in \S+)?: /, '');
+  toDescription(line).replace(/^[\w.-]+(?: in \S+)?: /, '');

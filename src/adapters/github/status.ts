@@ -11,7 +11,7 @@ import { toSafeSingleLine } from '../../report/escape.ts';
 import { formatCommitStatusDescription } from '../../report/headline.ts';
 import { getOutcomeStatus } from '../../report/result.ts';
 import type { ReportSubject } from '../../report/subject.ts';
-import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from './client.ts';
+import { createErrorTracker, type GitHubClient, type GitHubProblem } from './client.ts';
 import { type RunContext, resolvePullRequestHead } from './context.ts';
 import { getJsonField, getJsonNumber, getJsonString } from './json.ts';
 import { createCoalescingWriter } from './latest-only.ts';
@@ -22,11 +22,7 @@ import {
   resolveReportTarget,
   type UnnamedClusterHooks,
 } from './report-target.ts';
-import {
-  parseOutcomeFromFailedCommitStatus,
-  toCommitStatusDescription,
-  withoutDeploymentPrefix,
-} from './status-text.ts';
+import { parseFailedStatus, toDescription, withoutDeploymentPrefix } from './status-text.ts';
 
 export interface StatusReporterOptions extends UnnamedClusterHooks {
   readonly client: GitHubClient;
@@ -52,7 +48,7 @@ interface StatusUpdate {
  */
 export const createCommitStatusReporter = (options: StatusReporterOptions): Reporter => {
   const { client, warn } = options;
-  const errors = createGitHubErrorTracker('set the commit status', 'statuses: write', warn);
+  const errors = createErrorTracker('set the commit status', 'statuses: write', warn);
   const claimStatusName = createCommitStatusNameChooser(options);
   let resolvedContext: RunContext | null = null;
   let lastWrittenKey = '';
@@ -86,9 +82,7 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
     const runContext = findRunContextForReport(subject, options.context);
     if (state === null || runContext === null) return;
     const target = resolveReportTarget(subject, options.target);
-    const description = toCommitStatusDescription(
-      formatCommitStatusDescription(subject, options.now(), options.target.cluster),
-    );
+    const description = toDescription(formatCommitStatusDescription(subject, options.now(), options.target.cluster));
     const isLast = subject.kind !== 'running';
     await getSubmitter(`${runContext.sha} ${buildCommitStatusName(target)}`)({
       runContext,
@@ -172,7 +166,7 @@ export const appendReleaseStatusToRunUrl = (runUrl: string, releaseStatus: Clust
 const inferReleaseStatusFromCommitState = (state: string | null, text: string): ClusterReleaseStatus => {
   if (state === 'success') return 'done';
   if (state === 'error') return 'halted';
-  return state === 'failure' ? parseOutcomeFromFailedCommitStatus(text) : 'running';
+  return state === 'failure' ? parseFailedStatus(text) : 'running';
 };
 
 export const parseCommitStatus = (status: unknown): CommitStatus => {

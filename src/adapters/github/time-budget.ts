@@ -2,22 +2,22 @@ import type { Ms } from '../../base/util/units.ts';
 
 export interface GitHubTimeLimits {
   /** The timeout of a background request, which does not block the job. */
-  readonly backgroundMs: Ms;
+  readonly backgroundTimeoutMs: Ms;
   /** The timeout of a request that blocks the job. GitHub takes two to three seconds when it is slow. */
-  readonly blockingMs: Ms;
+  readonly blockingTimeoutMs: Ms;
   /** The total time for which a job may be blocked without any response from GitHub. */
-  readonly totalBlockedMs: Ms;
+  readonly maxBlockedMs: Ms;
   /**
-   * The part of `totalBlockedMs` that is reserved for one more request, in case GitHub has recovered. Requests that
+   * The part of `maxBlockedMs` that is reserved for one more request, in case GitHub has recovered. Requests that
    * were already running in the background time out this much earlier.
    */
   readonly reserveMs: Ms;
 }
 
 export const GITHUB_TIME_LIMITS: GitHubTimeLimits = {
-  backgroundMs: 10_000,
-  blockingMs: 3_500,
-  totalBlockedMs: 4_500,
+  backgroundTimeoutMs: 10_000,
+  blockingTimeoutMs: 3_500,
+  maxBlockedMs: 4_500,
   reserveMs: 1_000,
 };
 
@@ -61,9 +61,9 @@ export const createGitHubTimeouts = (
     countedUntil = at;
   };
   const computeDeadline = ({ sentAt, wasSentInBackground }: PendingRequest): Ms => {
-    if (blockedCallerCount === 0) return sentAt + limits.backgroundMs;
-    const remainingMs = limits.totalBlockedMs - silentMs - (wasSentInBackground ? limits.reserveMs : 0);
-    return Math.min(sentAt + limits.blockingMs, countedUntil + remainingMs);
+    if (blockedCallerCount === 0) return sentAt + limits.backgroundTimeoutMs;
+    const remainingMs = limits.maxBlockedMs - silentMs - (wasSentInBackground ? limits.reserveMs : 0);
+    return Math.min(sentAt + limits.blockingTimeoutMs, countedUntil + remainingMs);
   };
   const scheduleTimeout = (request: PendingRequest): void => {
     clearTimeout(request.timer);

@@ -8,7 +8,7 @@ import {
   type GitHubClient,
   type GitHubProblem,
   isGitHubEnterpriseServer,
-  isTransientGitHubProblem,
+  isTransientProblem,
 } from './client.ts';
 import { getJsonField, getJsonNumber, getJsonString } from './json.ts';
 
@@ -112,11 +112,11 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
   const pollRun = async (request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome> => {
     if (run === null) {
       const lookup = await findRunByCheckId(request);
-      if (!lookup.ok) return toFailedWorkflowRequestOutcome(lookup.problem);
+      if (!lookup.ok) return toFailedOutcome(lookup.problem);
       return lookup.value ?? { kind: 'running', run: null, waitsFor: RUN_NOT_FOUND_REASON };
     }
     const response = await call(`GET ${RUN_PATH}`, { run_id: run.id });
-    return response.ok ? parseRunOutcome(response.value) : toFailedWorkflowRequestOutcome(response.problem);
+    return response.ok ? parseRunOutcome(response.value) : toFailedOutcome(response.problem);
   };
 
   const { fetchDeclaredInputs, ...finder } = createWorkflowInspector(options);
@@ -138,13 +138,12 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
       lastConfirmedIds.delete(request.file);
       const lookup = isNew ? null : await findRunByCheckId(request);
       if (lookup?.ok === true && lookup.value !== null) return lookup.value;
-      if (lookup?.ok === false && isTransientGitHubProblem(lookup.problem))
-        return toFailedWorkflowRequestOutcome(lookup.problem);
+      if (lookup?.ok === false && isTransientProblem(lookup.problem)) return toFailedOutcome(lookup.problem);
       const response = await dispatch(request);
       if (!response.ok)
         return {
-          ...toFailedWorkflowRequestOutcome(response.problem),
-          final: !isTransientGitHubProblem(response.problem),
+          ...toFailedOutcome(response.problem),
+          final: !isTransientProblem(response.problem),
         };
       lastConfirmedIds.set(request.file, request.id);
       const id = getJsonNumber(response.value, 'workflow_run_id');
@@ -159,14 +158,12 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
       if (runToCancel === null) return { kind: 'cancelled' };
       const response = await call(`POST ${RUN_PATH}/cancel`, { run_id: runToCancel.id });
       // GitHub returns 409 if the workflow run has already finished.
-      return response.ok || response.problem.status === 409
-        ? { kind: 'cancelled' }
-        : toFailedWorkflowRequestOutcome(response.problem);
+      return response.ok || response.problem.status === 409 ? { kind: 'cancelled' } : toFailedOutcome(response.problem);
     },
   };
 };
 
-const toFailedWorkflowRequestOutcome = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
+const toFailedOutcome = (problem: GitHubProblem): Extract<WorkflowOutcome, { kind: 'unasked' }> => ({
   kind: 'unasked',
   why: describeGitHubProblem(problem, WORKFLOWS_PERMISSION),
   final: false,

@@ -7,7 +7,8 @@ import type { Rollout } from '../../base/model/rollout.ts';
 import { formatWeight } from '../../base/util/format.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
-import { describeReleasedVersion, formatStepSuffix } from '../../report/subject.ts';
+import { formatStepSuffix } from '../../report/subject.ts';
+import { describeReleasedVersion } from '../../report/versions.ts';
 import type { ReleaseRecord } from './release-record.ts';
 
 export interface DeploymentEvent {

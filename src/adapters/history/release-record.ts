@@ -8,7 +8,7 @@ import { isRollbackPlan } from '../../base/model/whole-release.ts';
 import { isRollbackRelease } from '../../core/rollout/run.ts';
 import { toSafeSingleLine } from '../../report/escape.ts';
 import { getOutcomeReason, getOutcomeStatus } from '../../report/result.ts';
-import { describeReleasedVersion, formatShortImageVersion } from '../../report/subject.ts';
+import { describeReleasedVersion, formatShortImageVersion } from '../../report/versions.ts';
 
 /** `status` and `reasonCode` are any text, so that a record with a later version's values is still listed. */
 export const releaseRecordSchema = z.object({

@@ -114,7 +114,7 @@ const createSlackBotClient = (
       ),
     );
   return {
-    secret: token,
+    signingSecret: token,
     // The channel ID from the response is saved, because `chat.postMessage` accepts a channel name but `chat.update`
     // needs the ID.
     post: async (message, outbox) => {
@@ -157,7 +157,7 @@ export const slackWebhookTarget: NotificationTarget = {
   open: ({ values: { 'slack-webhook': url, 'slack-mention': mention } }) => {
     if (url === undefined) return null;
     return createChatNotifier({
-      secret: url,
+      signingSecret: url,
       post: (message, outbox) =>
         outbox.post(url, { ...buildSlackPayload(message, mention), ...NO_LINK_PREVIEWS }).then(() => null),
     });

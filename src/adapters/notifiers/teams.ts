@@ -69,7 +69,7 @@ export const teamsTarget: NotificationTarget = {
       return outbox.post(url, { type: 'message', attachments, action, messageId });
     };
     return createChatNotifier({
-      secret: url,
+      signingSecret: url,
       // The default Power Automate flow for Teams webhooks returns no body, so its messages cannot be edited. A flow
       // that returns a message id is assumed to support edits.
       post: async (message, outbox) => {

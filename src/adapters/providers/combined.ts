@@ -96,7 +96,7 @@ interface PodDiscoveryResult {
   readonly findings: readonly Finding[];
   readonly planNotes: readonly Finding[];
   /** The queries that cannot be answered by scraping pods directly. */
-  readonly unassignedQueries: readonly BoundQuery[];
+  readonly unscrapableQueries: readonly BoundQuery[];
   /** The findings that explain why a metric cannot be scraped directly from pods, by metric name. */
   readonly findingsByMissingMetric: ReadonlyMap<string, readonly Finding[]>;
   /**
@@ -127,14 +127,14 @@ const checkQueriesAndAssignProviders = async (
   // name, and each query needs its own choice.
   for (const { metric } of queries) providerByMetric.delete(metric);
   const podDiscovery = await discoverMetricsOnPods(pods, providerByMetric, queries, signal);
-  const { unassignedQueries, findingsByMissingMetric, fallbackByMetric } = podDiscovery;
+  const { unscrapableQueries, findingsByMissingMetric, fallbackByMetric } = podDiscovery;
   const prometheusCheck =
-    prometheus === null || unassignedQueries.length === 0 ? null : await prometheus.check(unassignedQueries, signal);
+    prometheus === null || unscrapableQueries.length === 0 ? null : await prometheus.check(unscrapableQueries, signal);
   const failedQueries =
     prometheusCheck === null
-      ? unassignedQueries
-      : unassignedQueries.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
-  const prometheusQueries = unassignedQueries.filter(
+      ? unscrapableQueries
+      : unscrapableQueries.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
+  const prometheusQueries = unscrapableQueries.filter(
     (query) => isCounterQuery(query) && !failedQueries.includes(query),
   );
   if (prometheus !== null) {
@@ -213,13 +213,13 @@ const discoverMetricsOnPods = async (
     }
     if (discovery.metrics.some(isUsable)) intervals.push(intervalMs);
   }
-  const unassignedQueries = queries.filter(({ metric }) => !providerByMetric.has(metric));
-  for (const query of unassignedQueries)
+  const unscrapableQueries = queries.filter(({ metric }) => !providerByMetric.has(metric));
+  for (const query of unscrapableQueries)
     if (!isCounterQuery(query)) findingsByMissingMetric.set(query.metric, [buildNeedsPrometheusFinding(query)]);
   return {
     findings,
     planNotes,
-    unassignedQueries,
+    unscrapableQueries,
     findingsByMissingMetric,
     fallbackByMetric,
     intervalMs: findLongestInterval(intervals),

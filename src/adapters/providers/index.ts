@@ -31,7 +31,7 @@ export const METRICS_PROVIDERS = [
  * Lists the RBAC permissions that the metrics providers need. A provider that is reached by URL needs none. A
  * permission without a namespace applies to the rollout's namespace.
  */
-export const listMetricsProviderPermissions = ({
+export const listProviderPermissions = ({
   prometheus,
   scrape,
   scrapeRouter,

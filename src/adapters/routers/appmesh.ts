@@ -12,15 +12,13 @@ import { createRouteKind } from './base/kinds.ts';
 import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  buildBackendRemoval,
   classifyBackend,
-  cloneWith,
-  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter, type WeightedRouterDefinition } from './base/weighted/router.ts';
 import { hasStableBackend } from './base/weighted/rules.ts';
+import { buildBackendRemoval, cloneWith, insertAfterBackend } from './base/weighted/write-backends.ts';
 import { APP_MESH_DATA_PLANE } from './data-planes/envoy.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';
@@ -81,7 +79,7 @@ const createWeightedTargetParser =
     const key = toCanonicalJson([virtualNodeARN ?? null, namespace, name ?? null, port ?? null]);
     if (name === undefined) {
       if (virtualNodeARN === undefined) return null;
-      return { role: 'foreign', name: virtualNodeARN, pairKey: '', key, identityTests: [] };
+      return { role: 'foreign', name: virtualNodeARN, pairKey: '', key, identityPointers: [] };
     }
     return {
       // A VirtualNode is assumed to have the same name as its Service. A pod's sidecar proxy is configured from its
@@ -90,7 +88,7 @@ const createWeightedTargetParser =
       name,
       pairKey: String(port ?? null),
       key,
-      identityTests: ['/virtualNodeRef/name', '/port'],
+      identityPointers: ['/virtualNodeRef/name', '/port'],
     };
   };
 
@@ -106,8 +104,8 @@ const parseVirtualRouterRules: RouteAdapter['parseRules'] = (object, serviceName
     const pointer = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
     const backends = parseBackendList(targets, pointer, createWeightedTargetParser(namespace, serviceNames));
     if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with integer weights`;
-    const signature = toCanonicalJson([route.name, protocol, route[protocol]?.match]);
-    return { index, text, signature, backends, form: null };
+    const matchKey = toCanonicalJson([route.name, protocol, route[protocol]?.match]);
+    return { index, text, matchKey, backends, form: null };
   });
 };
 
@@ -147,13 +145,13 @@ const virtualRouterAdapter: RouteAdapter = {
   limits: { relative: { maxWeight: 100, weightTotal: 100 }, maxBackends: 10 },
   allowsZeroWeight: true,
   parseRules: parseVirtualRouterRules,
-  insert: (_rule, stable, { canary }, { canaryService }) => {
+  insertCanaryBackend: (_rule, stable, { canary }, { canaryService }) => {
     const stableTarget: WeightedTarget = stable.fields;
     const virtualNodeRef = { ...stableTarget.virtualNodeRef, name: canaryService };
     return [insertAfterBackend(stable, cloneWith(stable.fields, { virtualNodeRef, weight: canary }))];
   },
   remove: buildBackendRemoval,
-  rename: ({ pointer }, { service }) =>
+  pointBackendAtStable: ({ pointer }, { service }) =>
     service === null ? [] : [JsonPatch.add(`${pointer}/virtualNodeRef/name`, service)],
   check: checkVirtualRouter,
   readStatus: verifyVirtualRouterStatus,
@@ -173,12 +171,7 @@ const buildVirtualNodeRef = ({ namespace }: Target, service: string | null): Obj
  */
 const CONNECTION_SETTINGS = ['listeners', 'backends', 'backendDefaults'] as const;
 
-const checkVirtualNodeSettings = (
-  stable: KubeObject,
-  canary: KubeObject,
-  ref: ObjectRef,
-  report: ReportFinding,
-): void => {
+const checkVirtualNode = (stable: KubeObject, canary: KubeObject, ref: ObjectRef, report: ReportFinding): void => {
   const stableSpec = getVirtualNodeSpec(stable);
   const canarySpec = getVirtualNodeSpec(canary);
   const fields = CONNECTION_SETTINGS.filter(
@@ -214,7 +207,7 @@ const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated
   }
   const stableRef = buildVirtualNodeRef(target, target.service);
   const stableNode = stableRef === null ? null : cache.get(stableRef);
-  if (stableNode !== null) checkVirtualNodeSettings(stableNode, canaryNode, canaryRef, report);
+  if (stableNode !== null) checkVirtualNode(stableNode, canaryNode, canaryRef, report);
 };
 
 /** The router for AWS App Mesh. Each VirtualNode must have the same name as its Service. */

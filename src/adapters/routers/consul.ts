@@ -15,10 +15,10 @@ import {
   type BackendDescription,
   type BackendListFormat,
   classifyBackend,
-  createListWriters,
   parseBackendList,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
+import { createListWriters } from './base/weighted/write-backends.ts';
 import { CONSUL_DATA_PLANE } from './data-planes/envoy.ts';
 
 // Source paths in this file's comments refer to control-plane/ in github.com/hashicorp/consul-k8s at a507b1d
@@ -82,7 +82,7 @@ const createConsulSplitParser =
       name,
       pairKey: '',
       key: [name, split.serviceSubset, split.namespace, split.partition].join('/'),
-      identityTests: ['/service', '/serviceSubset'],
+      identityPointers: ['/service', '/serviceSubset'],
     };
   };
 
@@ -90,7 +90,7 @@ const createConsulSplitParser =
  * A Consul split without a weight has weight 0, even if it is the only split. The field is a float32 that is omitted
  * when it is zero.
  */
-const SPLIT_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 0, decimals: 2 };
+const SPLIT_LIST_FORMAT: BackendListFormat = { weightField: 'weight', getDefaultWeight: () => 0, decimals: 2 };
 
 const parseServiceSplitterRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const backends = parseBackendList(
@@ -101,7 +101,7 @@ const parseServiceSplitterRules: RouteAdapter['parseRules'] = (object, serviceNa
   );
   return backends === null
     ? problem('spec.splits is not a list of services whose weights have at most two decimals')
-    : ok([{ index: 0, text: 'spec.splits', signature: 'splits', backends, form: null }]);
+    : ok([{ index: 0, text: 'spec.splits', matchKey: 'splits', backends, form: null }]);
 };
 
 /**
@@ -155,11 +155,7 @@ const checkMigrateEntryAnnotation = (route: WeightedRoute, report: ReportFinding
  * Rejects a ServiceSplitter whose split for stable sets a subset, a partition or another namespace. A copy of that
  * split would not route to the canary correctly.
  */
-const checkStableSplitSubsetAndNamespace = (
-  route: WeightedRoute,
-  serviceNames: ServiceNames,
-  report: ReportFinding,
-): void => {
+const checkStableSplit = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
   const splits = getServiceSplitterSpec(route.object).splits ?? [];
   for (const [index, split] of splits.entries()) {
@@ -187,11 +183,7 @@ const checkStableSplitSubsetAndNamespace = (
  * Requests to a Consul service are split only by the ServiceSplitter with the same name
  * (agent/consul/discoverychain/compile.go).
  */
-const checkSplitterNameMatchesService = (
-  route: WeightedRoute,
-  { service }: ServiceNames,
-  report: ReportFinding,
-): void => {
+const checkSplitterName = (route: WeightedRoute, { service }: ServiceNames, report: ReportFinding): void => {
   if (route.ref.name === service) return;
   const text = `: only requests to Consul service ${route.ref.name} are split. Requests to service ${service} stay on stable`;
   report('route-partial-split', {
@@ -204,8 +196,8 @@ const checkServiceSplitter: RouteCheck = (route, serviceNames, isRolloutStarted,
   if (!isRolloutStarted) checkSplitterSynced(route, report);
   checkMigrateEntryAnnotation(route, report);
   if (isRolloutStarted) return;
-  checkStableSplitSubsetAndNamespace(route, serviceNames, report);
-  checkSplitterNameMatchesService(route, serviceNames, report);
+  checkStableSplit(route, serviceNames, report);
+  checkSplitterName(route, serviceNames, report);
 };
 
 /**

@@ -24,16 +24,10 @@ import type {
   ServiceNames,
   WeightedRoute,
 } from './base/weighted/adapter.ts';
-import {
-  type BackendDescription,
-  classifyBackend,
-  cloneWith,
-  createListWriters,
-  insertAfterBackend,
-  parseBackendList,
-} from './base/weighted/entries.ts';
+import { type BackendDescription, classifyBackend, parseBackendList } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
 import { hasStableBackend } from './base/weighted/rules.ts';
+import { cloneWith, createListWriters, insertAfterBackend } from './base/weighted/write-backends.ts';
 import { CONTOUR_DATA_PLANE } from './data-planes/envoy.ts';
 
 // The HTTPProxy API reference: https://projectcontour.io/docs/1.33/config/api/
@@ -226,7 +220,7 @@ const readPreviewRoute = (
     identityTests: entries.map(({ at, name }) => JsonPatch.test(`${at}/name`, name)),
     pointAtService: (targetService) =>
       entries.map(({ at, name }) => JsonPatch.add(`${at}/weight`, name === targetService ? 1 : 0)),
-    remove: [JsonPatch.remove(pointer)],
+    removeOperations: [JsonPatch.remove(pointer)],
   };
 };
 
@@ -238,7 +232,7 @@ const readPreviewRoute = (
 const previewRules: PreviewRulesAdapter = {
   // A header condition has no prefix, so both types use `regex` (internal/dag/conditions.go). The CRD before 1.26
   // lacks that field, and strict field validation then rejects the write.
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   // Preview routes are added early and route to stable at first. Envoy may receive a route before the cluster that it
   // references, and returns 503 in the meantime (test/e2e/stack/README.md).
   isCreatedDisabled: true,
@@ -296,7 +290,7 @@ const createHttpProxyBackendParser =
       name,
       pairKey: toCanonicalJson([port ?? null, protocol ?? null]),
       key: toCanonicalJson([name, port ?? null]),
-      identityTests: ['/name', '/port'],
+      identityPointers: ['/name', '/port'],
     };
   };
 
@@ -312,7 +306,7 @@ const parseHttpProxyBackends = (
   serviceNames: ServiceNames,
 ): readonly Backend[] | null => {
   const entries = parseBackendList(list, pointer, createHttpProxyBackendParser(namespace, serviceNames), {
-    weight: 'weight',
+    weightField: 'weight',
     getDefaultWeight: () => 0,
   });
   if (entries === null) return null;
@@ -334,18 +328,18 @@ const parseHttpProxyRules: RouteAdapter['parseRules'] = (object, serviceNames) =
     const services = isRecord(routes[index]) ? (route.services ?? []) : null;
     const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);
     if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
-    const signature = toCanonicalJson(route.conditions ?? []);
-    routeRules.push({ section: 'routes', index, text, signature, backends, form: null });
+    const matchKey = toCanonicalJson(route.conditions ?? []);
+    routeRules.push({ specField: 'routes', index, text, matchKey, backends, form: null });
   }
   if (!tcpproxy) return ok(routeRules);
   const text = 'spec.tcpproxy.services';
   const backends = parseHttpProxyBackends(tcpproxy.services ?? [], '/spec/tcpproxy/services', namespace, serviceNames);
   if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
-  routeRules.push({ section: 'tcpproxy', index: routes.length, text, signature: 'tcpproxy', backends, form: null });
+  routeRules.push({ specField: 'tcpproxy', index: routes.length, text, matchKey: 'tcpproxy', backends, form: null });
   return ok(routeRules);
 };
 
-const isTcpProxyRule = ({ section }: RouteRule): boolean => section === 'tcpproxy';
+const isTcpProxyRule = ({ specField }: RouteRule): boolean => specField === 'tcpproxy';
 
 const findValidCondition = ({ object }: Pick<WeightedRoute, 'object'>): DetailedCondition | null =>
   findStatusCondition(object['status'], 'Valid');
@@ -433,7 +427,7 @@ const checkHttpProxy: RouteCheck = (route, _serviceNames, isRolloutStarted, repo
   if (stableRules.length === 0) checkRouteDelegation(route, report);
 };
 
-const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }) => [
+const insertCanaryBackend: RouteAdapter['insertCanaryBackend'] = (_rule, stable, { canary }, { canaryService }) => [
   insertAfterBackend(
     stable,
     cloneWith(expandServiceNamePlaceholder(stable.fields), { name: canaryService, weight: canary }),
@@ -447,7 +441,7 @@ const httpProxyAdapter: RouteAdapter = {
   missingWeightIsZero: true,
   parseRules: parseHttpProxyRules,
   ...createListWriters('name', ({ text }) => text),
-  insert: insertCanaryBackend,
+  insertCanaryBackend,
   check: checkHttpProxy,
   readStatus: verifyHttpProxyStatus,
 };

@@ -15,7 +15,7 @@ import { withPreviewRoutes } from './base/preview/sibling.ts';
 import type { SiblingRouteAdapter, UserRoute } from './base/sibling/adapter.ts';
 import { asRouteChangedWarnings, createSiblingRouter } from './base/sibling/router.ts';
 import { truncateQuotedText } from './base/status.ts';
-import { cloneWith } from './base/weighted/entries.ts';
+import { cloneWith } from './base/weighted/write-backends.ts';
 import { EMISSARY_DATA_PLANE } from './data-planes/envoy.ts';
 
 /**
@@ -139,9 +139,9 @@ const mayShareHost = (spec: MappingSpec, otherSpec: MappingSpec): boolean => {
  * https://www.getambassador.io/docs/emissary/latest/topics/using/headers/headers
  */
 const previewRoute: PreviewRouteAdapter = {
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'Mapping',
-  copy: (object, _service, headerRouting) => {
+  buildPreviewRoute: (object, _service, headerRouting) => {
     const { weight: _weight, stats_name, ...spec } = getMappingSpec(object);
     const header = headerRouting.kind === 'header' ? headerRouting.name : 'Cookie';
     if (hasHeaderCondition(spec, header)) return problem(`it already matches on the header ${header}`);
@@ -161,10 +161,10 @@ const previewRoute: PreviewRouteAdapter = {
    * Reports another Mapping with the same prefix that outranks the user's Mapping, but not the preview's copy of it.
    * That Mapping would lose the requests that also match the preview.
    */
-  describeObstacle: ({ object, siblings }, headerRouting) => {
+  describeObstacle: ({ object, otherRoutes }, headerRouting) => {
     const spec = getMappingSpec(object);
     const copy = withPreviewHeaderMatch(spec, headerRouting);
-    const conflictingMapping = siblings.find((sibling) => {
+    const conflictingMapping = otherRoutes.find((sibling) => {
       const otherSpec = getMappingSpec(sibling);
       return (
         otherSpec.prefix === spec.prefix &&
@@ -261,8 +261,8 @@ const findMappingPathsToService: SiblingRouteAdapter['findLocations'] = (object,
   if (serviceHost?.name !== service || serviceHost.namespace !== namespace) return ok([]);
   return ok([
     {
-      text: formatHostAndPrefix(spec),
-      signature: toCanonicalJson([listMatchFieldValues(spec), address.scheme.toLowerCase(), address.port]),
+      displayName: formatHostAndPrefix(spec),
+      matchKey: toCanonicalJson([listMatchFieldValues(spec), address.scheme.toLowerCase(), address.port]),
     },
   ]);
 };
@@ -348,7 +348,7 @@ const checkMappingActive = (userRoute: UserRoute, report: ReportFinding): void =
  */
 const checkMappingGroupConflict = (userRoute: UserRoute, report: ReportFinding): void => {
   const group = computeMappingGroupKey(userRoute.object);
-  const conflictingMapping = userRoute.siblings.find(
+  const conflictingMapping = userRoute.otherRoutes.find(
     (sibling) => computeMappingGroupKey(sibling) === group && getMappingSpec(sibling).shadow !== true,
   );
   if (conflictingMapping === undefined) return;
@@ -368,28 +368,28 @@ const mappingAdapter: SiblingRouteAdapter = {
   kind: MAPPING,
   weightTotal: 100,
   maxNameLength: 253,
-  readsSiblings: true,
+  needsOtherRoutes: true,
   findLocations: findMappingPathsToService,
   listBackends: (object) => [asString(getMappingSpec(object).service) ?? ''],
   routesToService: (object) => (getMappingSpec(object).weight === 0 ? false : null),
   // The labels are copied because Emissary's Hosts select Mappings by label.
-  copy: (object, { canaryService }) => ({
+  buildCanaryRoute: (object, { canaryService }) => ({
     labels: buildLabelsForCanaryObject(object),
     fields: { spec: buildCanaryMappingSpec(object, canaryService) },
   }),
   // `ambassador_id` selects one of several Emissary installations:
   // https://www.getambassador.io/docs/emissary/latest/topics/running/running#ambassador_id
-  sharedFields: (object) => [
+  listSharedFields: (object) => [
     {
-      text: 'spec.ambassador_id',
+      fieldPath: 'spec.ambassador_id',
       pointer: '/spec/ambassador_id',
       value: (getMappingSpec(object).ambassador_id ?? null) as Json,
     },
   ],
   weightPointer: WEIGHT_POINTER,
   zeroWeight: 0,
-  write: (share) => [[WEIGHT_POINTER, share / 100]],
-  read: (object) => {
+  buildWeightFields: (share) => [[WEIGHT_POINTER, share / 100]],
+  readCanaryWeight: (object) => {
     const weight = asCount(getMappingSpec(object).weight);
     return weight === null ? null : weight * 100;
   },

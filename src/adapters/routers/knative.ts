@@ -10,7 +10,7 @@ import {
   isSameKnativeTemplate,
   KNATIVE_SERVICE_KIND,
   type KnativeTrafficEntry,
-  parseKnativeTrafficEntries,
+  parseTrafficEntries,
   pinTrafficEntryToRevision,
   readKnativeTraffic,
   type TrafficEntryIndexes,
@@ -66,7 +66,7 @@ interface KnativeRoute extends TrafficEntryIndexes {
 }
 
 const findOriginalTrafficTarget = (original: Json | undefined, ref: ObjectRef): KnativeTrafficEntry | null =>
-  parseKnativeTrafficEntries(asRecord(original)[toCacheKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
+  parseTrafficEntries(asRecord(original)[toCacheKey(ref)] ?? [])?.find(({ percent }) => percent > 0) ?? null;
 
 const readKnativeRoute = (cache: ObjectCache, target: Target, original?: Json): Result<KnativeRoute, string> => {
   const [ref] = target.routes;
@@ -113,7 +113,7 @@ const buildTrafficListPatch = (
     JsonPatch.add(TRAFFIC_POINTER, list),
   ]);
 
-const trafficEntryToJson = ({ fields }: KnativeTrafficEntry): Json => JSON.parse(JSON.stringify(fields));
+const trafficEntryToJson = ({ rawEntry }: KnativeTrafficEntry): Json => JSON.parse(JSON.stringify(rawEntry));
 
 /** Returns the Knative Service's traffic list with `newEntries` in place of the entries for stable and the canary. */
 const replaceStableAndCanaryEntries = (
@@ -181,7 +181,7 @@ const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard
   const route = routeResult.value;
   const { entries, stable, canary, total, ref } = route;
   if (canary < 0 && !route.stableEntryServesCanary) return [];
-  const rollbackTokenTest = buildFencingTokenTest(ref, guard.rollbackPatch);
+  const rollbackTokenTest = buildFencingTokenTest(ref, guard.rollbackToken);
   const currentEntry = entries[stable < 0 ? canary : stable];
   if (currentEntry === undefined) return [];
   if (stable >= 0 && canary >= 0 && currentEntry.revision !== '')
@@ -207,7 +207,7 @@ const planDeferredKnativeRollback: TrafficRouter['planDeferredRollback'] = (cach
   const canaryIndex = canary < 0 ? stable + 1 : canary;
   return [
     JsonPatch.request(ref, [
-      buildFencingTokenTest(ref, guard.rollbackPatch),
+      buildFencingTokenTest(ref, guard.rollbackToken),
       ...buildRollbackOperations(route.value, target, canaryIndex),
     ]),
   ];
@@ -228,10 +228,10 @@ const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, orig
   const { entries, object, total } = route;
   const currentEntry = entries[route.stable < 0 ? route.canary : route.stable];
   const isPromoted =
-    readFencingToken(object, guard.rollbackPatch) !== guard.rollbackPatch.value && getCanaryPercent(route) > 0;
+    readFencingToken(object, guard.rollbackToken) !== guard.rollbackToken.value && getCanaryPercent(route) > 0;
   const isLatestRejected =
     getLatestReadyRevision(object) === target.canaryDeployment ||
-    isSameKnativeTemplate(getKnativeTemplate(object), target.revisions?.released);
+    isSameKnativeTemplate(getKnativeTemplate(object), target.revisions?.newVersion);
   if (currentEntry === undefined || (currentEntry.revision === '' && route.canary < 0)) return [];
   const originalEntry = findOriginalTrafficTarget(original, route.ref);
   const name = isPromoted ? target.canaryDeployment : (target.revisions?.stable ?? '');
@@ -239,7 +239,7 @@ const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, orig
     originalEntry !== null &&
     (originalEntry.revision === '' ? isPromoted || !isLatestRejected : originalEntry.revision === name);
   const entry = canUseOriginalEntry
-    ? { ...originalEntry.fields, percent: total }
+    ? { ...originalEntry.rawEntry, percent: total }
     : pinTrafficEntryToRevision(originalEntry ?? currentEntry, name, total);
   const list = replaceStableAndCanaryEntries(route, [entry as Json]);
   if (toCanonicalJson(list) === toCanonicalJson(entries.map(trafficEntryToJson))) return [];
@@ -344,7 +344,7 @@ export const knativeRouter: TrafficRouter = {
   title: 'Knative Serving: the revisions of a Service',
   dataPlanes: [KNATIVE_DATA_PLANE],
   kinds: [KNATIVE_ROUTE_KIND],
-  workload: 'knative',
+  workloadAdapter: 'knative',
   capabilities: {
     splitUnit: 'requests',
     granularity: 100,

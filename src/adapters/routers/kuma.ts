@@ -21,14 +21,12 @@ import { withPreviewRoutes } from './base/preview/sibling.ts';
 import type { RouteAdapter, RouteCheck, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  buildBackendRemoval,
   classifyBackend,
-  cloneWith,
-  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
+import { buildBackendRemoval, cloneWith, insertAfterBackend } from './base/weighted/write-backends.ts';
 import { KUMA_DATA_PLANE } from './data-planes/envoy.ts';
 
 /**
@@ -133,7 +131,7 @@ const buildKumaPreviewHeaderMatch = (headerRouting: HeaderRouting): KumaHeaderMa
 };
 
 interface LocatedRule {
-  readonly text: string;
+  readonly fieldPath: string;
   readonly pointer: string;
   readonly destination: KumaDestination;
   readonly rule: KumaRule;
@@ -150,7 +148,7 @@ const listPolicyRulesWithPaths = (object: KubeObject): readonly LocatedRule[] | 
     if (!Array.isArray(rules)) return null;
     for (const [ruleIndex, rule] of rules.entries()) {
       locatedRules.push({
-        text: `spec.to[${destinationIndex}].rules[${ruleIndex}]`,
+        fieldPath: `spec.to[${destinationIndex}].rules[${ruleIndex}]`,
         pointer: `/spec/to/${destinationIndex}/rules/${ruleIndex}`,
         destination,
         rule: asRecord(rule),
@@ -200,9 +198,9 @@ const isKumaGeneratedLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\//.tes
  */
 const previewRoute: PreviewRouteAdapter = {
   // A regex becomes Envoy's full RE2 match (pkg/plugins/policies/meshhttproute/xds).
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'MeshHTTPRoute',
-  copy: (object, service, headerRouting) => {
+  buildPreviewRoute: (object, service, headerRouting) => {
     const namespace = object.metadata.namespace ?? '';
     const condition = buildKumaPreviewHeaderMatch(headerRouting);
     const spec = getMeshRouteSpec(object);
@@ -263,7 +261,7 @@ const createKumaBackendRefParser =
         { ...backendRef.labels, [DISPLAY_NAME_LABEL]: null },
       ]),
       key: toCanonicalJson(rest),
-      identityTests: serviceRef === null ? ['/port'] : [`/${serviceRef.field}`, '/port'],
+      identityPointers: serviceRef === null ? ['/port'] : [`/${serviceRef.field}`, '/port'],
     };
   };
 
@@ -271,15 +269,15 @@ const parseKumaRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) =
   const locatedRules = listPolicyRulesWithPaths(object);
   if (locatedRules === null) return problem('spec.to is not a list of destinations with a list of rules each');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return parseRouteRules(locatedRules, ({ text, pointer, destination, rule }, index) => {
+  return parseRouteRules(locatedRules, ({ fieldPath, pointer, destination, rule }, index) => {
     const backends = parseBackendList(
       listBackendRefs(rule),
       `${pointer}/default/backendRefs`,
       createKumaBackendRefParser(namespace, serviceNames),
     );
-    if (backends === null) return `${text}.default.backendRefs is not a list of backends with integer weights`;
-    const signature = toCanonicalJson([destination.targetRef, destination.hostnames, rule.matches]);
-    return { index, text, signature, backends, form: null };
+    if (backends === null) return `${fieldPath}.default.backendRefs is not a list of backends with integer weights`;
+    const matchKey = toCanonicalJson([destination.targetRef, destination.hostnames, rule.matches]);
+    return { index, text: fieldPath, matchKey, backends, form: null };
   });
 };
 
@@ -302,8 +300,8 @@ const checkRulesWithoutBackendRefs = (
   serviceNames: ServiceNames,
   report: ReportFinding,
 ): void => {
-  for (const { text } of listStableRulesWithoutBackendRefs(route.object, serviceNames)) {
-    const problem = `: ${text} has no backendRefs, so its traffic to Service ${serviceNames.service} cannot be weighted`;
+  for (const { fieldPath } of listStableRulesWithoutBackendRefs(route.object, serviceNames)) {
+    const problem = `: ${fieldPath} has no backendRefs, so its traffic to Service ${serviceNames.service} cannot be weighted`;
     report('kuma-no-backend-refs', {
       ...aboutRoute(route, problem),
       advice: `Add \`backendRefs: [{ kind: MeshService, name: ${serviceNames.service}, namespace: ${serviceNames.namespace}, port: PORT }]\`.`,
@@ -321,9 +319,9 @@ const checkMeshServiceSubsets = (route: WeightedRoute, serviceNames: ServiceName
     const serviceRef = resolveMeshServiceRef({ ...backendRef, kind: 'MeshService' }, route.ref.namespace);
     return classifyBackend(serviceRef, serviceNames) === 'stable';
   };
-  for (const { rule, text } of listPolicyRulesWithPaths(route.object) ?? []) {
+  for (const { rule, fieldPath } of listPolicyRulesWithPaths(route.object) ?? []) {
     if (!listBackendRefs(rule).some(isSubsetOfStable)) continue;
-    const problem = `: ${text} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
+    const problem = `: ${fieldPath} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
     report('kuma-subset', {
       ...aboutRoute(route, problem),
       advice: 'Reference the whole Service with `kind: MeshService`.',
@@ -375,7 +373,7 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   parseRules: parseKumaRouteRules,
   routesOutsideRules: (object, serviceNames) =>
     listStableRulesWithoutBackendRefs(object, serviceNames).length > 0 || null,
-  insert: (_rule, stable, { canary }, { namespace, canaryService }) => {
+  insertCanaryBackend: (_rule, stable, { canary }, { namespace, canaryService }) => {
     const serviceRef = resolveMeshServiceRef(stable.fields, namespace);
     const entry: Record<string, unknown> = { ...stable.fields };
     if (serviceRef !== null && canaryService !== null) {
@@ -384,7 +382,7 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
     return [insertAfterBackend(stable, cloneWith(entry, { weight: canary }))];
   },
   remove: buildBackendRemoval,
-  rename: ({ pointer, fields }, { namespace, service }) => {
+  pointBackendAtStable: ({ pointer, fields }, { namespace, service }) => {
     const serviceRef = resolveMeshServiceRef(fields, namespace);
     if (serviceRef === null || service === null) return [];
     return [JsonPatch.add(`${pointer}/${serviceRef.field}`, serviceRef.valueForService(service))];

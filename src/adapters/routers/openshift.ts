@@ -21,10 +21,10 @@ import {
   type BackendDescription,
   type BackendListFormat,
   classifyBackend,
-  cloneWith,
   parseBackendList,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
+import { cloneWith } from './base/weighted/write-backends.ts';
 import { OPENSHIFT_DATA_PLANE } from './data-planes/others.ts';
 
 const DISABLE_COOKIES_ANNOTATION = 'haproxy.router.openshift.io/disable_cookies';
@@ -56,7 +56,7 @@ const getOpenShiftRouteSpec = (object: KubeObject): OpenShiftRouteSpec => asReco
 
 interface RouterAdmission {
   readonly router: string;
-  readonly admitted: UnknownRecord | null;
+  readonly admittedCondition: UnknownRecord | null;
 }
 
 /**
@@ -68,12 +68,12 @@ const listRouterAdmissions = ({ object }: WeightedRoute): readonly RouterAdmissi
   const ingresses: readonly RouteIngress[] = asArray(status.ingress).map(asRecord);
   return ingresses.map((ingress) => ({
     router: truncateQuotedText(ingress.routerName ?? '?'),
-    admitted: findStatusCondition(ingress, 'Admitted'),
+    admittedCondition: findStatusCondition(ingress, 'Admitted'),
   }));
 };
 
-const formatNotAdmittedMessage = (route: WeightedRoute, { router, admitted }: RouterAdmission): string => {
-  const detail = formatControllerMessage(admitted ?? {});
+const formatNotAdmittedMessage = (route: WeightedRoute, { router, admittedCondition }: RouterAdmission): string => {
+  const detail = formatControllerMessage(admittedCondition ?? {});
   return `router ${router} has not admitted ${formatObjectRef(route.ref)}${detail === '' ? '' : `: ${detail}`}`;
 };
 
@@ -83,7 +83,7 @@ const checkRouteAdmitted = (route: WeightedRoute, report: ReportFinding): void =
   if (admissions.length === 0)
     report('route-not-accepted', { where, message: `no router has admitted ${where}. Check that a router serves it` });
   for (const admission of admissions) {
-    if (isConditionTrue(admission.admitted)) continue;
+    if (isConditionTrue(admission.admittedCondition)) continue;
     report('route-not-accepted', { where, message: formatNotAdmittedMessage(route, admission) });
   }
 };
@@ -190,7 +190,9 @@ const checkSessionAffinity = (route: WeightedRoute, report: ReportFinding): void
 };
 
 const verifyRouteAdmission: NonNullable<RouteAdapter['readStatus']> = (route) => {
-  const rejection = listRouterAdmissions(route).find(({ admitted }) => admitted?.['status'] === 'False');
+  const rejection = listRouterAdmissions(route).find(
+    ({ admittedCondition }) => admittedCondition?.['status'] === 'False',
+  );
   if (rejection === undefined) return null;
   return {
     kind: 'refused',
@@ -218,7 +220,7 @@ const OPENSHIFT_ROUTE = createRouteKind('route.openshift.io/v1', 'Route', 'route
  * The OpenShift API defaults an omitted weight to 100:
  * https://docs.openshift.com/container-platform/latest/rest_api/network_apis/route-route-openshift-io-v1.html
  */
-const BACKEND_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 100 };
+const BACKEND_LIST_FORMAT: BackendListFormat = { weightField: 'weight', getDefaultWeight: () => 100 };
 
 const createOpenShiftBackendParser =
   (namespace: string, serviceNames: ServiceNames) =>
@@ -227,7 +229,7 @@ const createOpenShiftBackendParser =
     if (name === null) return null;
     const isService = !entry.kind || entry.kind === 'Service';
     const role = classifyBackend(isService ? { name, namespace } : null, serviceNames);
-    return { role, name, pairKey: '', key: name, identityTests: ['/name'] };
+    return { role, name, pairKey: '', key: name, identityPointers: ['/name'] };
   };
 
 const TO_POINTER = '/spec/to';
@@ -268,7 +270,7 @@ const parseOpenShiftRouteRules: RouteAdapter['parseRules'] = (object, serviceNam
   const rule: RouteRule = {
     index: 0,
     text: 'spec',
-    signature: toCanonicalJson([spec.host, spec.path]),
+    matchKey: toCanonicalJson([spec.host, spec.path]),
     backends,
     form: null,
   };
@@ -278,7 +280,13 @@ const parseOpenShiftRouteRules: RouteAdapter['parseRules'] = (object, serviceNam
   return duplicateName === undefined ? ok([rule]) : problem(`lists Service ${duplicateName} more than once`);
 };
 
-const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {
+const insertCanaryBackend: RouteAdapter['insertCanaryBackend'] = (
+  _rule,
+  stable,
+  { canary },
+  { canaryService },
+  object,
+) => {
   const entry = cloneWith(stable.fields, { name: canaryService, weight: canary });
   return Array.isArray(getOpenShiftRouteSpec(object).alternateBackends)
     ? [JsonPatch.add(`${ALTERNATES_POINTER}/-`, entry)]
@@ -318,9 +326,10 @@ const openshiftRouteAdapter: RouteAdapter = {
   // The canary backend is removed at weight 0, because HAProxy would keep sending it the clients that have its cookie.
   allowsZeroWeight: false,
   parseRules: parseOpenShiftRouteRules,
-  insert: insertCanaryBackend,
+  insertCanaryBackend,
   remove: removeRouteBackend,
-  rename: ({ pointer }, { service }) => (service === null ? [] : [JsonPatch.add(`${pointer}/name`, service)]),
+  pointBackendAtStable: ({ pointer }, { service }) =>
+    service === null ? [] : [JsonPatch.add(`${pointer}/name`, service)],
   check: checkOpenShiftRoute,
   readStatus: verifyRouteAdmission,
   listWrittenFields: ({ backends }, { service, canaryService }, isScaled) => {

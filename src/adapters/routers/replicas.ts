@@ -289,11 +289,11 @@ export const replicasRouter: TrafficRouter = {
   planRollback: (cache, target, guard) => {
     const canary = cache.get(buildCanaryDeploymentRef(target));
     if (canary === null || countDesiredCanaryPods(target, canary) === 0) return [];
-    return [buildScaleCanaryPatch(canary, target, 0, guard.rollbackPatch)];
+    return [buildScaleCanaryPatch(canary, target, 0, guard.rollbackToken)];
   },
   planDeferredRollback: (cache, target, guard) => {
     const canary = cache.get(buildCanaryDeploymentRef(target));
-    return canary === null ? [] : [buildScaleCanaryPatch(canary, target, 0, guard.rollbackPatch)];
+    return canary === null ? [] : [buildScaleCanaryPatch(canary, target, 0, guard.rollbackToken)];
   },
   restore: () => [],
   verify: verifyCanaryReplicas,
@@ -301,7 +301,7 @@ export const replicasRouter: TrafficRouter = {
     const fields = ['spec.replicas'];
     // If the canary is a Deployment that the user already has, one patch sets its new image and takes its old pods out
     // of the Service.
-    if (getWorkloadKind(target).canary === 'borrowed') fields.push('spec.template.spec.containers[].image');
+    if (getWorkloadKind(target).canarySource === 'borrowed') fields.push('spec.template.spec.containers[].image');
     return { [toCacheKey(buildCanaryDeploymentRef(target))]: fields };
   },
 };

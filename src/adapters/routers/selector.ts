@@ -229,9 +229,9 @@ export const selectorRouter: TrafficRouter = {
   },
   planTraffic: planSelectorSwitch,
   planRollback: (cache, target, guard) =>
-    isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.rollbackPatch)] : [],
+    isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.rollbackToken)] : [],
   planDeferredRollback: (cache, target, guard) =>
-    readServiceSelector(cache, target) === null ? [] : [buildSwitchToStablePatch(target, guard.rollbackPatch)],
+    readServiceSelector(cache, target) === null ? [] : [buildSwitchToStablePatch(target, guard.rollbackToken)],
   restore: (cache, target, _original, guard) =>
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.holder)] : [],
   verify: verifySelectorSwitch,

@@ -7,11 +7,11 @@ import type { RouteAdapter, RouteCheck, RouteRule, ServiceNames } from './base/w
 import {
   type BackendDescription,
   classifyBackend,
-  createListWriters,
   DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
   parseBackendList,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
+import { createListWriters } from './base/weighted/write-backends.ts';
 import { LINKERD_SMI_DATA_PLANE } from './data-planes/others.ts';
 
 interface TrafficSplitBackend {
@@ -46,7 +46,7 @@ const createTrafficSplitBackendParser =
       name,
       pairKey: '',
       key: name,
-      identityTests: ['/service'],
+      identityPointers: ['/service'],
     };
   };
 
@@ -65,7 +65,7 @@ const parseTrafficSplitRules: RouteAdapter['parseRules'] = (object, serviceNames
   const rule: RouteRule = {
     index: 0,
     text: 'spec',
-    signature: toCanonicalJson([service, matches]),
+    matchKey: toCanonicalJson([service, matches]),
     backends,
     form: null,
   };

@@ -18,7 +18,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
       },
       { apiVersion: 'policy.openservicemesh.io/v1alpha1', kind: 'Egress', plural: 'egresses', isNamespaced: true },
     ],
-    foreignKinds: ['trafficsplits.split.smi-spec.io'],
+    sharedRouteKinds: ['trafficsplits.split.smi-spec.io'],
     // The Open Service Mesh repository is archived: https://github.com/openservicemesh/osm
     why: 'Open Service Mesh is archived, and its TrafficSplits are not supported',
     advice: 'migrate to a mesh that supports HTTPRoute (Istio, Linkerd), or use `route: replicas`',
@@ -27,7 +27,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
     name: 'Kuma TrafficRoute',
     aliases: ['trafficroute', 'trafficroutes', 'trafficroute.kuma.io', 'trafficroutes.kuma.io'],
     kinds: [{ apiVersion: 'kuma.io/v1alpha1', kind: 'TrafficRoute', plural: 'trafficroutes', isNamespaced: false }],
-    foreignKinds: [],
+    sharedRouteKinds: [],
     // A TrafficRoute has no effect on traffic that a MeshHTTPRoute routes, and Kuma 3 does not have the kind:
     // https://kuma.io/docs/latest/policies/traffic-route/
     why: 'a MeshHTTPRoute overrides a TrafficRoute, and Kuma 3 removes the kind',
@@ -50,7 +50,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
       },
       { apiVersion: 'traefik.containo.us/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes', isNamespaced: true },
     ],
-    foreignKinds: [],
+    sharedRouteKinds: [],
     // Traefik 2.10 and 2.11 install the CRDs of both `traefik.io` and the legacy `traefik.containo.us`. The legacy
     // group is therefore reported only if one of its objects references the Service.
     runsBesideRouters: true,
@@ -62,7 +62,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
     name: 'HAProxy annotations',
     aliases: ['haproxy', 'haproxy-ingress'],
     kinds: [],
-    foreignKinds: [],
+    sharedRouteKinds: [],
     // HAProxy evaluates a `route-acl` condition before all other paths, by path prefix
     // (https://github.com/haproxytech/kubernetes-ingress, pkg/route/route.go). For `blue-green-balance`, see
     // https://haproxy-ingress.github.io/docs/configuration/keys/#blue-green

@@ -87,7 +87,7 @@ const isRetryableResult = ({ kind }: CallResult<unknown>): boolean =>
 /** A JSON Patch, and the value to return once it is applied. If there are no operations, nothing is sent. */
 interface PlannedPatch<Value> {
   readonly operations: readonly PatchOperation[];
-  readonly done: Value;
+  readonly resultOnSuccess: Value;
 }
 
 /**
@@ -104,10 +104,10 @@ const patchWithConflictRetry = async <Value>(
     cachedObject === null ? await cluster.read(ref, signal) : { kind: 'ok', value: cachedObject };
   for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     if (readResult.kind !== 'ok') return readResult;
-    const { operations, done } = planPatch(readResult.value);
-    if (operations.length === 0) return { kind: 'ok', value: done };
+    const { operations, resultOnSuccess } = planPatch(readResult.value);
+    if (operations.length === 0) return { kind: 'ok', value: resultOnSuccess };
     const response = await cluster.send(JsonPatch.request(ref, operations), { dryRun: false, signal });
-    if (response.kind === 'ok') return { kind: 'ok', value: done };
+    if (response.kind === 'ok') return { kind: 'ok', value: resultOnSuccess };
     if (response.kind !== 'conflict') return response;
     readResult = await cluster.read(ref, signal);
   }
@@ -125,7 +125,8 @@ const receivePendingCommand = (
 ): Promise<CallResult<RolloutCommand | null>> => {
   const planPatch = (configMap: KubeObject): PlannedPatch<RolloutCommand | null> => {
     const pendingCommand = readCommandAnnotation(configMap);
-    if (pendingCommand === null || isCommandAcknowledged(configMap)) return { operations: [], done: pendingCommand };
+    if (pendingCommand === null || isCommandAcknowledged(configMap))
+      return { operations: [], resultOnSuccess: pendingCommand };
     const { resourceVersion = '', annotations } = configMap.metadata;
     const command = {
       ...pendingCommand,
@@ -139,7 +140,7 @@ const receivePendingCommand = (
     for (const key of [COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION]) {
       if (annotations?.[key] !== undefined) operations.push({ op: 'remove', path: buildAnnotationPointer(key) });
     }
-    return { operations, done: { ...command, annotationValue } };
+    return { operations, resultOnSuccess: { ...command, annotationValue } };
   };
   return patchWithConflictRetry(channel, planPatch, signal, cachedObject);
 };
@@ -157,7 +158,12 @@ const writePendingCommand = (
     [COMMAND_BY_ANNOTATION]: sender,
     [COMMAND_ID_ANNOTATION]: id,
   };
-  const done = { ...command, sender, id, annotationValue: joinCommandTextAndId(formatCommandAnnotation(command), id) };
+  const resultOnSuccess = {
+    ...command,
+    sender,
+    id,
+    annotationValue: joinCommandTextAndId(formatCommandAnnotation(command), id),
+  };
   const planPatch = ({ metadata: { uid, annotations } }: KubeObject): PlannedPatch<RolloutCommand> => {
     const operations: PatchOperation[] = [{ op: 'test', path: '/metadata/uid', value: uid ?? '' }];
     if (annotations === undefined) operations.push({ op: 'add', path: '/metadata/annotations', value: {} });
@@ -168,7 +174,7 @@ const writePendingCommand = (
     for (const [key, value] of Object.entries(desiredAnnotations)) {
       if (value !== null) operations.push({ op: 'add', path: buildAnnotationPointer(key), value });
     }
-    return { operations, done };
+    return { operations, resultOnSuccess };
   };
   return patchWithConflictRetry(channel, planPatch, signal);
 };
@@ -184,14 +190,14 @@ const removeCommandAnnotations = (
     // The command's id is compared as well as its text. A job's own command is never stored in the annotations, and
     // must not remove a user's pending command that has the same text.
     if (pendingCommand?.annotationValue !== annotationValue || pendingCommand.id !== id)
-      return { operations: [], done: null };
+      return { operations: [], resultOnSuccess: null };
     const operations: PatchOperation[] = [];
     for (const key of COMMAND_ANNOTATIONS) {
       const value = configMap.metadata.annotations?.[key];
       const path = buildAnnotationPointer(key);
       if (value !== undefined) operations.push({ op: 'test', path, value }, { op: 'remove', path });
     }
-    return { operations, done: null };
+    return { operations, resultOnSuccess: null };
   };
   return patchWithConflictRetry(channel, planPatch, signal);
 };

@@ -8,7 +8,7 @@ import type { Rollout } from '../../base/model/rollout.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import type { SavedRollout } from '../../base/ports/state-store.ts';
 import { parseStoredRollout, toStoredRollout } from '../../base/stored/rollout.ts';
-import { asRecord, isRecord, parseJson } from '../../base/util/shape.ts';
+import { asRecord, parseJson } from '../../base/util/shape.ts';
 import type { Json } from '../../base/util/units.ts';
 import { prepareMetricForSaving } from '../../core/analysis/samples.ts';
 
@@ -74,7 +74,7 @@ export const serialiseRollout = (
     if (analysis.metrics.some(({ timeline }) => timeline !== undefined)) return serialiseWithout(withoutTimeline);
   }
   const hasRoutes = analysis.metrics.some(
-    ({ counts, responses, latency }) => (counts ?? responses ?? latency) !== undefined,
+    ({ counts, responsesByStep, latencyProfiles }) => (counts ?? responsesByStep ?? latencyProfiles) !== undefined,
   );
   return hasRoutes ? serialiseWithout(withoutPerRouteCounts) : state;
 };
@@ -83,8 +83,8 @@ const withoutTimeline = ({ timeline: _timeline, ...metric }: MetricState): Metri
 
 const withoutPerRouteCounts = ({
   counts: _counts,
-  responses: _responses,
-  latency: _latency,
+  responsesByStep: _responses,
+  latencyProfiles: _latency,
   ...metric
 }: MetricState): MetricState => metric;
 
@@ -109,8 +109,9 @@ export const deserialiseRollout = (text: string | undefined, bounds: StateBounds
   if (text === undefined || text === '') return buildUnreadableStateResult('the ConfigMap has no state');
   if (Buffer.byteLength(text) > MAX_STATE_BYTES) return buildUnreadableStateResult('the state exceeds the size limit');
   const content = parseJson(text);
-  if (!isRecord(content)) return buildUnreadableStateResult('the state is not a JSON object');
-  const parsed = parseStoredRollout(content);
+  if (typeof content !== 'object' || content === null)
+    return buildUnreadableStateResult('the state is not a JSON object');
+  const parsed = parseStoredRollout(asRecord(content));
   if (!parsed.ok) return buildUnreadableStateResult(parsed.problem);
   const violation = findWhySavedStateIsNotAllowed(parsed.value, bounds);
   return violation === null ? { kind: 'rollout', rollout: parsed.value } : buildUnreadableStateResult(violation);

@@ -95,28 +95,28 @@ export const createStateStore = (options: StateStoreOptions): StateStore => {
   };
 };
 
-const createStoreContext = (cluster: Cluster, clock: Clock, bounds: StateBounds): StoreContext => {
-  const name = buildStateObjectName(bounds.deployment);
-  const lock = createLeaseLock(cluster, bounds.namespace, name, clock);
-  return { cluster, clock, lock, ref: createObjectRef(CONFIG_MAP, bounds.namespace, name), bounds };
+const createStoreContext = (cluster: Cluster, clock: Clock, allowedTargets: StateBounds): StoreContext => {
+  const name = buildStateObjectName(allowedTargets.deployment);
+  const lock = createLeaseLock(cluster, allowedTargets.namespace, name, clock);
+  return { cluster, clock, lock, ref: createObjectRef(CONFIG_MAP, allowedTargets.namespace, name), allowedTargets };
 };
 
 /** Parses the state. Returns null for the reservation of a release that has ended, or whose run died before it began. */
 const parseCurrentState = async (
-  { cluster, clock, bounds }: StoreContext,
+  { cluster, clock, allowedTargets }: StoreContext,
   configMap: KubeObject | null,
   signal: AbortSignal,
 ): Promise<SavedRollout | null> => {
-  const saved = configMap && parseStateConfigMap(configMap, bounds);
+  const saved = configMap && parseStateConfigMap(configMap, allowedTargets);
   if (saved?.kind !== 'reserved') return saved;
-  const owner = createStoreContext(cluster, clock, { ...bounds, deployment: saved.owner });
+  const owner = createStoreContext(cluster, clock, { ...allowedTargets, deployment: saved.owner });
   const lease = await owner.lock.read(signal);
   const state = await readStateConfigMap(owner, signal);
   if (state.kind !== 'ok' || lease.kind !== 'ok') return saved;
-  const ownerState = state.value && parseStateConfigMap(state.value, owner.bounds);
+  const ownerState = state.value && parseStateConfigMap(state.value, owner.allowedTargets);
   if (ownerState?.kind === 'unreadable') return saved;
   if (ownerState?.kind === 'rollout')
-    return ownerState.rollout.plan.target.group?.includes(bounds.deployment) ? saved : null;
+    return ownerState.rollout.plan.target.group?.includes(allowedTargets.deployment) ? saved : null;
   return lease.value !== null && getLeaseHolder(lease.value) !== null ? saved : null;
 };
 
@@ -167,7 +167,8 @@ const acquireLockAndState = async (
   if (acquisition.kind === 'failed') return { acquired: acquisition, sentAt: null };
   if (acquisition.kind === 'held') {
     const state = await readStateConfigMap(context, signal);
-    const saved = state.kind === 'ok' && state.value !== null ? parseStateConfigMap(state.value, context.bounds) : null;
+    const saved =
+      state.kind === 'ok' && state.value !== null ? parseStateConfigMap(state.value, context.allowedTargets) : null;
     const holderInfo = toLockHolderInfo(acquisition.lease, saved);
     return {
       acquired:
@@ -260,7 +261,7 @@ interface StoreContext {
   readonly clock: Clock;
   readonly lock: Lock;
   readonly ref: ObjectRef;
-  readonly bounds: StateBounds;
+  readonly allowedTargets: StateBounds;
 }
 
 const LEASE_DELETED_MESSAGE = 'the Lease was deleted';

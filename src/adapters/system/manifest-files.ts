@@ -15,7 +15,7 @@ export interface ManifestRoots {
   /** The job's temporary folder (`runner.temp`), or null if there is none. */
   readonly tempFolder: string | null;
   /** Absolute paths that the user typed on the command line. These paths may be outside the workspace. */
-  readonly namedPaths?: readonly string[];
+  readonly commandLinePaths?: readonly string[];
 }
 
 export { MAX_MANIFEST_MIB };
@@ -73,7 +73,7 @@ const readManifestFiles = (workspace: string, paths: readonly string[]): Manifes
 };
 
 export const findManifestFiles = (
-  { workspace, tempFolder, namedPaths = [] }: ManifestRoots,
+  { workspace, tempFolder, commandLinePaths = [] }: ManifestRoots,
   path: string,
 ): ManifestFiles => {
   const fullPath = resolve(workspace, path);
@@ -83,7 +83,7 @@ export const findManifestFiles = (
   if (matches.length === 0)
     return rejectManifestPath('does not exist. Check the path, and add a checkout step before this one');
   const files = [...new Set(matches.sort().flatMap(listManifestFiles))];
-  const roots = [workspace, tempFolder, ...namedPaths];
+  const roots = [workspace, tempFolder, ...commandLinePaths];
   if ([...matches, ...files].some((file) => existsSync(file) && !roots.some((root) => isPathInsideFolder(root, file))))
     return rejectManifestPath('is outside the workspace and `runner.temp`');
   const kustomization = existsSync(fullPath) ? findKustomizationFolder(fullPath) : null;

@@ -8,7 +8,7 @@ import { asCount, asString } from '../../base/util/shape.ts';
 import type { Json } from '../../base/util/units.ts';
 import { buildWatchdogJob, getStateConfigMapRef, getWatchdogJobRef, MANAGED_BY_LABELS } from './job.ts';
 import { formatWatchdogRole } from './role.ts';
-import { evaluateWatchdogStartup } from './startup.ts';
+import { evaluateStartup } from './startup.ts';
 
 const hasCanaryRolloutManagedByLabel = (job: KubeObject): boolean =>
   Object.entries(MANAGED_BY_LABELS).every(([key, value]) => job.metadata.labels?.[key] === value);
@@ -107,6 +107,6 @@ export const createJobWatchdog = (configuredSpec: WatchdogSpec | null): Watchdog
     const job = findCurrentWatchdogJob(cache, target);
     return job === null ? { kind: 'absent' } : getWatchdogHealth(job);
   },
-  readStartupProgress: evaluateWatchdogStartup,
+  readStartupProgress: evaluateStartup,
   formatRole: formatWatchdogRole,
 });

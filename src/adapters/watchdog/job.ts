@@ -84,7 +84,7 @@ const buildWatchdogScriptArguments = ({ rollbackPatches, guard, plan }: Watchdog
   rollbackPatches.flatMap(({ ref, body }) => [
     formatQualifiedResource(ref),
     ref.namespace === plan.target.namespace ? ref.name : `${ref.namespace}/${ref.name}`,
-    buildFencingTokenJsonPath(ref.kind, guard.rollbackPatch.key),
+    buildFencingTokenJsonPath(ref.kind, guard.rollbackToken.key),
     toGoEscapedJson(body),
   ]);
 
@@ -93,7 +93,7 @@ const buildWatchdogSelectorFallbackEnv = (
   { guard }: WatchdogOrders,
 ): Readonly<Record<string, string>> => ({
   LAST_NAME: request?.ref.name ?? '',
-  LAST_MARK: request === null ? '' : buildFencingTokenJsonPath(request.ref.kind, guard.rollbackPatch.key),
+  LAST_MARK: request === null ? '' : buildFencingTokenJsonPath(request.ref.kind, guard.rollbackToken.key),
   LAST_PATCH: request === null ? '' : toGoEscapedJson(request.body),
 });
 
@@ -105,10 +105,10 @@ const buildWatchdogScriptEnv = (
   NAMESPACE: orders.plan.target.namespace,
   STORE: buildStateObjectName(getStateOwner(orders.plan.target)),
   STATE: stateUid,
-  ROLLOUT: orders.guard.rollbackPatch.value,
+  ROLLOUT: orders.guard.rollbackToken.value,
   AFTER: String(toWholeSeconds(afterMs)),
   EVERY: String(POLL_INTERVAL_SECONDS),
-  ...buildWatchdogSelectorFallbackEnv(orders.lastResort, orders),
+  ...buildWatchdogSelectorFallbackEnv(orders.fallbackSelectorPatch, orders),
   // The watchdog script measures time by the system's uptime, because that clock is monotonic.
   CLOCK: '/proc/uptime',
   HOME: HOME_DIR,

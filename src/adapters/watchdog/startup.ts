@@ -28,11 +28,7 @@ const describeWatchdogStartDelay = ({ watchdog }: Plan, pods: readonly KubeObjec
  * Reports whether the watchdog has read the Lease, is still starting, or has failed. Its readiness probe passes only
  * after a successful read.
  */
-export const evaluateWatchdogStartup = (
-  plan: Plan,
-  health: WatchdogHealth,
-  { pods, log }: WatchdogPods,
-): StageProgress => {
+export const evaluateStartup = (plan: Plan, health: WatchdogHealth, { pods, log }: WatchdogPods): StageProgress => {
   // The readiness of the watchdog's pods is also checked directly, because a Job reports its ready pods only from
   // Kubernetes 1.24 on (feature gate JobReadyPods, KEP-2879).
   if (health.kind === 'alive' || (health.kind === 'unready' && pods.some(isReadyConditionTrue)))

@@ -132,17 +132,17 @@ export const getFindingAdvice = ({
   advice,
 }: Pick<Finding, 'severity' | 'code' | 'advice'>): AdviceParts => {
   const findingAdvice = splitAdviceIntoTextAndSnippet(advice ?? '');
-  const hasAdvice = findingAdvice.text !== '' || findingAdvice.toPaste !== '';
-  return hasAdvice || severity !== 'error' ? findingAdvice : { text: getNextStepForReason(code) ?? '', toPaste: '' };
+  const hasAdvice = findingAdvice.text !== '' || findingAdvice.snippet !== '';
+  return hasAdvice || severity !== 'error' ? findingAdvice : { text: getNextStepForReason(code) ?? '', snippet: '' };
 };
 
 /**
  * Formats advice as one line. If the advice includes a snippet to paste, the line points to the job summary instead of
  * including it.
  */
-export const formatAdviceLine = ({ text, toPaste }: AdviceParts): string => {
+export const formatAdviceLine = ({ text, snippet }: AdviceParts): string => {
   const line = text.replace(/[:.]$/, '');
-  if (toPaste === '') return line;
+  if (snippet === '') return line;
   if (line === '') return 'See the job summary for the snippet to paste';
   return /\bwrite$/i.test(line)
     ? `${line} the snippet in the job summary`

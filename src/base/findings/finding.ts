@@ -50,7 +50,7 @@ export interface Finding {
   /** The entry of the `allow` input that downgraded this error to a warning. */
   readonly allowedBy?: string;
   /** Set on a warning if the rollout is expected to be rolled back even when the new version is healthy. */
-  readonly cannotSucceed?: true;
+  readonly failsHealthyRelease?: true;
   /**
    * Set on a warning that predicts a rollback, so that the `plan` report does not call the version ready to release.
    */
@@ -59,7 +59,7 @@ export interface Finding {
    * Set if the problem is temporary. With `soon`, the problem will certainly clear up. With `perhaps`, it may clear up,
    * for example once new pods have started.
    */
-  readonly clearsUp?: 'soon' | 'perhaps';
+  readonly expectedRecovery?: 'soon' | 'perhaps';
   /**
    * The objects that send traffic to stable's pods and bypass the weighted route. If there are any, the canary never
    * gets all traffic.
@@ -110,8 +110,8 @@ export const formatFindingLine = ({ message, rule }: Pick<Finding, 'message' | '
  * follows on its own lines.
  */
 export const formatWarningText = (warning: Finding): string => {
-  const { text, toPaste } = splitAdviceIntoTextAndSnippet(warning.advice ?? '');
-  return `${formatFindingLine(warning, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
+  const { text, snippet } = splitAdviceIntoTextAndSnippet(warning.advice ?? '');
+  return `${formatFindingLine(warning, text)}${snippet === '' ? '' : `\n${snippet}`}`;
 };
 
 /**
@@ -119,6 +119,6 @@ export const formatWarningText = (warning: Finding): string => {
  * shown only in the `plan` report.
  */
 export const formatNoteLine = (note: Finding): string => {
-  const { text, toPaste } = splitAdviceIntoTextAndSnippet(note.advice ?? '');
-  return text === '' || toPaste !== '' ? note.message : formatFindingLine(note, text);
+  const { text, snippet } = splitAdviceIntoTextAndSnippet(note.advice ?? '');
+  return text === '' || snippet !== '' ? note.message : formatFindingLine(note, text);
 };

@@ -2,12 +2,12 @@ import type { Finding, RollbackRisk } from './finding.ts';
 
 /**
  * Returns the likely cause and the certainty of the rollback that a pre-flight finding predicts, or null if it predicts
- * none. Warnings about metrics have no `rollbackRisk` field, so their risk is derived from `cannotSucceed` and the
- * reason code.
+ * none. Warnings about metrics have no `rollbackRisk` field, so their risk is derived from `failsHealthyRelease` and
+ * the reason code.
  */
 export const getRollbackRisk = (finding: Finding): RollbackRisk | null => {
   if (finding.rollbackRisk) return finding.rollbackRisk;
-  if (finding.code === 'metric-failed') return { cause: 'metric', isCertain: finding.cannotSucceed === true };
-  if (finding.cannotSucceed !== true) return null;
+  if (finding.code === 'metric-failed') return { cause: 'metric', isCertain: finding.failsHealthyRelease === true };
+  if (finding.failsHealthyRelease !== true) return null;
   return { cause: finding.code === 'metric-no-data' ? 'too-little-traffic' : 'no-series', isCertain: true };
 };

@@ -90,26 +90,26 @@ export interface CheckJobOptions {
   readonly target: Target;
   readonly step: number;
   /** The values for the `{{name}}` placeholders in the Job manifest. */
-  readonly values: Readonly<Record<string, string>>;
+  readonly placeholderValues: Readonly<Record<string, string>>;
   /**
    * The UID of the state ConfigMap, which owns the Job so that the Job is deleted when the rollout ends. Null in a dry
    * run.
    */
-  readonly stateUid: string | null;
+  readonly stateConfigMapUid: string | null;
 }
 
 export const buildCheckJobCreateRequest = (
   { file, manifest, timeoutMs }: JobCheck,
-  { target, step, values, stateUid }: CheckJobOptions,
+  { target, step, placeholderValues, stateConfigMapUid }: CheckJobOptions,
 ): WriteRequest => {
   const ref = buildCheckJobRef(target, file, step);
-  const filledManifest = fillPlaceholders(manifest, new Map(Object.entries(values)));
+  const filledManifest = fillPlaceholders(manifest, new Map(Object.entries(placeholderValues)));
   const { labels, annotations } = readUserLabelsAndAnnotations(filledManifest);
   const owner = {
     apiVersion: CONFIG_MAP.apiVersion,
     kind: CONFIG_MAP.kind,
     name: buildStateObjectName(getStateOwner(target)),
-    uid: stateUid,
+    uid: stateConfigMapUid,
   };
   const job = {
     apiVersion: JOB.apiVersion,
@@ -119,7 +119,7 @@ export const buildCheckJobCreateRequest = (
       namespace: ref.namespace,
       labels: { ...labels, 'app.kubernetes.io/managed-by': 'canary-rollout' },
       annotations: { ...annotations, ...target.annotations },
-      ownerReferences: stateUid === null ? [] : [owner],
+      ownerReferences: stateConfigMapUid === null ? [] : [owner],
     },
     spec: buildJobSpec(asRecord(filledManifest['spec']), Math.ceil(timeoutMs / 1000) + DEADLINE_MARGIN_SECONDS),
   };

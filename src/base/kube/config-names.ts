@@ -36,10 +36,8 @@ const mapConfigReferenceNames = (
   return Object.fromEntries(entries);
 };
 
-export const isSameConfigMapOrSecret = (
-  config: ConfigName,
-  other: { readonly kind: string; readonly name: string },
-): boolean => config.kind === other.kind && config.name === other.name;
+export const isSameConfig = (config: ConfigName, other: { readonly kind: string; readonly name: string }): boolean =>
+  config.kind === other.kind && config.name === other.name;
 
 export const listConfigNames = (podSpec: UnknownRecord): readonly ConfigName[] => {
   const configs: ConfigName[] = [];
@@ -57,5 +55,5 @@ export const withConfigCopies = (
 ): UnknownRecord =>
   mapConfigReferenceNames(
     podSpec,
-    (config) => copies.find((candidate) => isSameConfigMapOrSecret(candidate, config))?.copy ?? config.name,
+    (config) => copies.find((candidate) => isSameConfig(candidate, config))?.copy ?? config.name,
   ) as UnknownRecord;

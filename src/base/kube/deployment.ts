@@ -10,7 +10,7 @@ export interface ContainerEntry {
   readonly name: string;
   readonly image: string;
   /** The field of the pod spec in which the container is listed, at position `index`. */
-  readonly list: 'containers' | 'initContainers';
+  readonly podSpecField: 'containers' | 'initContainers';
   readonly index: number;
 }
 
@@ -33,7 +33,7 @@ export interface Deployment {
 
 export interface DeploymentStatus {
   /** True if the Deployment controller has observed the current generation, so the status counts are up to date. */
-  readonly isObserved: boolean;
+  readonly isGenerationObserved: boolean;
   /** The number of pods that are not terminating, across all pod templates. */
   readonly replicas: number;
   /** The number of pods that have the current pod template. */
@@ -46,11 +46,11 @@ export interface DeploymentStatus {
 
 /** Lists the containers in template order, followed by the init containers. Names are unique across both lists. */
 export const listPodSpecContainers = (podSpec: UnknownRecord): readonly ContainerEntry[] =>
-  (['containers', 'initContainers'] as const).flatMap((list) =>
-    asRecordArray(podSpec[list]).map((container, index) => ({
+  (['containers', 'initContainers'] as const).flatMap((podSpecField) =>
+    asRecordArray(podSpec[podSpecField]).map((container, index) => ({
       name: asString(container['name']) ?? '',
       image: asString(container['image']) ?? '',
-      list,
+      podSpecField,
       index,
     })),
   );
@@ -58,7 +58,7 @@ export const listPodSpecContainers = (podSpec: UnknownRecord): readonly Containe
 const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
   const { status } = asBuiltInKind('Deployment', object);
   return {
-    isObserved: (asCount(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
+    isGenerationObserved: (asCount(status?.observedGeneration) ?? 0) >= (object.metadata.generation ?? 0),
     replicas: asCount(status?.replicas) ?? 0,
     updated: asCount(status?.updatedReplicas) ?? 0,
     ready: asCount(status?.readyReplicas) ?? 0,
@@ -109,7 +109,7 @@ export const findConditionMessage = (
  * terminating.
  */
 export const isDeploymentRolledOut = ({ replicas, status }: Deployment): boolean =>
-  status.isObserved &&
+  status.isGenerationObserved &&
   status.updated === replicas &&
   status.replicas === replicas &&
   status.ready === replicas &&

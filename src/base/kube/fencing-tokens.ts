@@ -19,7 +19,7 @@ export interface FencingGuard {
    * The marker that a rollback patch tests. Its value is the rollout's id, which stays the same when another run takes
    * over.
    */
-  readonly rollbackPatch: FencingToken;
+  readonly rollbackToken: FencingToken;
 }
 
 export interface FencingToken {
@@ -42,7 +42,7 @@ export const createFencingGuard = (
   const hash = computeShortHash(`${namespace}/${deployment}`);
   return {
     holder: { key: `${HOLDER_KEY_PREFIX}${hash}`, value: holderToken },
-    rollbackPatch: { key: `${ANNOTATION_PREFIX}way-back-${hash}`, value: rolloutId },
+    rollbackToken: { key: `${ANNOTATION_PREFIX}way-back-${hash}`, value: rolloutId },
   };
 };
 

@@ -25,7 +25,7 @@ export const buildKnativeServiceRef = ({
 
 /** An entry in the `spec.traffic` list of a Knative Service. */
 export interface KnativeTrafficEntry {
-  readonly fields: UnknownRecord;
+  readonly rawEntry: UnknownRecord;
   /** The revision's name, or an empty string if the entry follows the latest revision. */
   readonly revision: string;
   readonly percent: number;
@@ -39,11 +39,11 @@ const DEFAULT_TRAFFIC = [{ latestRevision: true, percent: 100 }];
  * Parses a Knative Service's traffic list. A missing list means 100% to the latest revision. Returns null if the list
  * is empty or malformed, or if a `percent` is not an integer from 0 to 100.
  */
-export const parseKnativeTrafficEntries = (list: unknown): readonly KnativeTrafficEntry[] | null => {
+export const parseTrafficEntries = (list: unknown): readonly KnativeTrafficEntry[] | null => {
   const rawEntries = list === undefined || list === null ? DEFAULT_TRAFFIC : list;
   if (!Array.isArray(rawEntries) || rawEntries.length === 0 || !rawEntries.every(isRecord)) return null;
   const entries = rawEntries.map((fields: UnknownRecord) => ({
-    fields,
+    rawEntry: fields,
     revision: asString(fields['revisionName']) ?? '',
     percent: fields['percent'] === undefined ? 0 : asCount(fields['percent']),
     tag: asString(fields['tag']) ?? '',
@@ -54,17 +54,17 @@ export const parseKnativeTrafficEntries = (list: unknown): readonly KnativeTraff
 };
 
 export const readKnativeTraffic = (object: KubeObject): readonly KnativeTrafficEntry[] | null =>
-  parseKnativeTrafficEntries(asRecord(object['spec'])['traffic']);
+  parseTrafficEntries(asRecord(object['spec'])['traffic']);
 
 /**
  * Returns a Knative traffic entry that sends `percent` of the traffic to the named revision. `latestRevision: false` is
  * set explicitly, because the API server adds it to any stored entry that names a revision.
  */
 export const pinTrafficEntryToRevision = (
-  { fields }: KnativeTrafficEntry,
+  { rawEntry }: KnativeTrafficEntry,
   revisionName: string,
   percent: number,
-): Json => JSON.parse(JSON.stringify({ ...fields, latestRevision: false, revisionName, percent }));
+): Json => JSON.parse(JSON.stringify({ ...rawEntry, latestRevision: false, revisionName, percent }));
 
 export const getKnativeTemplate = (object: KubeObject): UnknownRecord => asRecord(asRecord(object['spec'])['template']);
 

@@ -1,7 +1,7 @@
 // The annotation on the stable Deployment that records which workflow run last released it. It remains after the
 // rollout's state has been deleted.
 
-import { pickWorkflowRunAttemptFields, type RunAttempt } from '../model/run-order.ts';
+import { pickRunAttempt, type RunAttempt } from '../model/run-order.ts';
 import { type ServiceProfile, serviceProfileSchema } from '../model/service-profile.ts';
 import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../util/shape.ts';
 import { ANNOTATION_PREFIX } from './fencing-tokens.ts';
@@ -53,9 +53,9 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
 
 /** Returns the fields that a rollback writes. The last release stays on record, so that a late push is still rejected. */
 export const buildLastRollbackFields = (previous: LastRelease, run: RunAttempt): LastRelease => {
-  const releasedBy = previous.releasedBy ?? pickWorkflowRunAttemptFields(previous.isRollback ? {} : previous);
+  const releasedBy = previous.releasedBy ?? pickRunAttempt(previous.isRollback ? {} : previous);
   return {
-    ...pickWorkflowRunAttemptFields(run),
+    ...pickRunAttempt(run),
     isRollback: true,
     ...(releasedBy.order !== undefined && { releasedBy }),
   };

@@ -30,7 +30,7 @@ export const buildManagedCreate = (
 ): WriteRequest => {
   const fencingTokens = {
     [guard.holder.key]: guard.holder.value,
-    [guard.rollbackPatch.key]: guard.rollbackPatch.value,
+    [guard.rollbackToken.key]: guard.rollbackToken.value,
   };
   const areTokensLabels = getFencingTokenField(ref.kind) === 'labels';
   return {
@@ -66,7 +66,7 @@ export const isOwnedByThisRun = (object: KubeObject, guard: FencingGuard): boole
  */
 export const isCreatedByRollout = (object: KubeObject, guard: FencingGuard): boolean =>
   object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-  (readFencingToken(object, guard.rollbackPatch) === guard.rollbackPatch.value ||
+  (readFencingToken(object, guard.rollbackToken) === guard.rollbackToken.value ||
     readFencingToken(object, guard.holder) !== null);
 
 /**

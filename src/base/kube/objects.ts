@@ -86,11 +86,11 @@ export interface WriteRequest {
   /** The subresource to patch. Only valid with the verb `patch`. */
   readonly subresource?: 'status';
   /** True if the API server should drop unknown fields instead of rejecting them, as it does for Helm 3. */
-  readonly isLenient?: true;
+  readonly dropsUnknownFields?: true;
   /** The field manager name, if the write is made on behalf of another tool. */
   readonly manager?: string;
   /** True if a server-side apply should take over fields that other managers own. */
-  readonly isForced?: true;
+  readonly forcesConflicts?: true;
   readonly contentType:
     | 'application/json'
     | 'application/json-patch+json'
@@ -117,7 +117,7 @@ export interface Permission {
   /** The permission's purpose in a few words, for the documentation. */
   readonly why: string;
   /** The entry in `resourceNames` that limits the RBAC rule. Unset if the rule applies to every object. */
-  readonly name?: string;
+  readonly resourceName?: string;
   /** The namespace of the permission. Unset if it is the rollout's namespace. */
   readonly namespace?: string;
 }
@@ -138,7 +138,7 @@ export const ENDPOINT_SLICE: ResourceKind = {
   kind: 'EndpointSlice',
   plural: 'endpointslices',
 };
-export const HORIZONTAL_POD_AUTOSCALER: ResourceKind = {
+export const HPA_KIND: ResourceKind = {
   apiVersion: 'autoscaling/v2',
   kind: 'HorizontalPodAutoscaler',
   plural: 'horizontalpodautoscalers',

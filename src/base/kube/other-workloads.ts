@@ -11,14 +11,14 @@ export interface OtherWorkload extends ResourceKind {
    */
   readonly aliases: readonly string[];
   /** A clause for the error message that explains why a Deployment is required. */
-  readonly why: string;
+  readonly unsupportedReason: string;
   /** The advice for the error message, as a sentence without its full stop. */
   readonly advice: string;
   /**
    * The name of the workload adapter that releases this kind when the user writes `KIND/NAME`. Unset if the kind is not
    * supported.
    */
-  readonly workload?: string;
+  readonly adapterName?: string;
 }
 
 const USE_OWN_TOOLING = 'Set `deployment` to a Deployment, or release this workload with its own tooling';
@@ -29,9 +29,9 @@ export const KNATIVE_SERVICE: OtherWorkload = {
   plural: 'services',
   title: 'Knative Service',
   aliases: ['ksvc', 'kservice'],
-  why: 'Knative creates, scales and deletes its Deployments',
+  unsupportedReason: 'Knative creates, scales and deletes its Deployments',
   advice: 'Release the Knative Service itself with `image` and `deployment: ksvc/NAME`',
-  workload: 'knative',
+  adapterName: 'knative',
 };
 
 export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
@@ -41,7 +41,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'statefulsets',
     title: 'StatefulSet',
     aliases: ['statefulset', 'statefulsets', 'sts'],
-    why: 'its pods have their own identities and volumes, which a copy would not share',
+    unsupportedReason: 'its pods have their own identities and volumes, which a copy would not share',
     advice: USE_OWN_TOOLING,
   },
   {
@@ -50,7 +50,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'daemonsets',
     title: 'DaemonSet',
     aliases: ['daemonset', 'daemonsets', 'ds'],
-    why: 'it runs one pod per node, so a canary cannot be sized',
+    unsupportedReason: 'it runs one pod per node, so a canary cannot be sized',
     advice: `${USE_OWN_TOOLING}: \`kubectl set image daemonset/NAME\` updates it node by node`,
   },
   {
@@ -59,7 +59,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'rollouts',
     title: 'Rollout',
     aliases: ['rollout', 'rollouts', 'ro'],
-    why: 'Argo Rollouts already manages its releases',
+    unsupportedReason: 'Argo Rollouts already manages its releases',
     advice: USE_OWN_TOOLING,
   },
   {
@@ -68,7 +68,7 @@ export const OTHER_WORKLOADS: readonly OtherWorkload[] = [
     plural: 'deploymentconfigs',
     title: 'DeploymentConfig',
     aliases: ['deploymentconfig', 'deploymentconfigs', 'dc'],
-    why: 'OpenShift updates it with deployer pods',
+    unsupportedReason: 'OpenShift updates it with deployer pods',
     advice: 'Convert it to a Deployment, and set `deployment` to that Deployment',
   },
   KNATIVE_SERVICE,
@@ -85,7 +85,10 @@ export const findNonDeploymentWorkloadKind = (kindName: string): OtherWorkload |
   return OTHER_WORKLOADS.find(matchesKindName) ?? null;
 };
 
-export const formatNotDeploymentMessage = (name: string, { title, why, workload }: OtherWorkload): string =>
-  workload === undefined
-    ? `${name} is a ${title}; only Deployments can be rolled out, because ${why}`
-    : `${name} is a ${title}, but a Deployment is required: ${why}`;
+export const formatNotDeploymentMessage = (
+  name: string,
+  { title, unsupportedReason, adapterName }: OtherWorkload,
+): string =>
+  adapterName === undefined
+    ? `${name} is a ${title}; only Deployments can be rolled out, because ${unsupportedReason}`
+    : `${name} is a ${title}, but a Deployment is required: ${unsupportedReason}`;

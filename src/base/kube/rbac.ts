@@ -38,13 +38,13 @@ export const buildServiceProxyPermission = (
 ): Permission => ({
   group: '',
   resource: 'services/proxy',
-  name: `${scheme === 'https' ? 'https:' : ''}${name}:${port}`,
+  resourceName: `${scheme === 'https' ? 'https:' : ''}${name}:${port}`,
   verbs: ['get'],
   why,
 });
 
-const getPermissionKey = ({ namespace, group, resource, name }: Permission): string =>
-  `${namespace ?? ''}/${group}/${resource}/${name ?? ''}`;
+const getPermissionKey = ({ namespace, group, resource, resourceName }: Permission): string =>
+  `${namespace ?? ''}/${group}/${resource}/${resourceName ?? ''}`;
 
 const mergeVerbsInOrder = (...lists: readonly (readonly string[])[]): readonly string[] =>
   VERB_ORDER.filter((verb) => lists.some((list) => list.includes(verb)));
@@ -120,8 +120,8 @@ export const splitPermissionsIntoTiers = (permissions: readonly Permission[]): P
   };
 };
 
-const formatPolicyRule = ({ group, resource, name, verbs }: Permission): string => {
-  const names = name === undefined ? '' : `, resourceNames: [${JSON.stringify(name)}]`;
+const formatPolicyRule = ({ group, resource, resourceName, verbs }: Permission): string => {
+  const names = resourceName === undefined ? '' : `, resourceNames: [${JSON.stringify(resourceName)}]`;
   return `  - { apiGroups: ["${group}"], resources: ["${resource}"]${names}, verbs: [${verbs.join(', ')}] }`;
 };
 

@@ -5,24 +5,26 @@ export interface ConfigReference {
   readonly kind: 'ConfigMap' | 'Secret';
   readonly name: string;
   /** The keys that the ConfigMap or Secret must have. Empty if no particular key is required. */
-  readonly keys: readonly string[];
+  readonly requiredKeys: readonly string[];
   /** The path of the first reference in the pod template, such as `containers[app].env[LEVEL]`. */
-  readonly where: string;
+  readonly fieldPath: string;
 }
 
-type KeyReference = Omit<ConfigReference, 'keys'> & { readonly key: string | null };
+type KeyReference = Omit<ConfigReference, 'requiredKeys'> & { readonly key: string | null };
 
 const readRequiredConfigMapOrSecretKeys = (
   kind: ConfigReference['kind'],
   source: unknown,
   nameField: string,
-  where: string,
+  fieldPath: string,
 ): readonly KeyReference[] => {
   const fields = asRecord(source);
   const name = asString(fields[nameField]);
   if (name === null || name === '' || fields['optional'] === true) return [];
   const keys = [fields, ...asArray(fields['items']).map(asRecord)].flatMap((item) => asString(item['key']) ?? []);
-  return keys.length === 0 ? [{ kind, name, where, key: null }] : keys.map((key) => ({ kind, name, where, key }));
+  return keys.length === 0
+    ? [{ kind, name, fieldPath, key: null }]
+    : keys.map((key) => ({ kind, name, fieldPath, key }));
 };
 
 const listContainerConfigReferences = (container: UnknownRecord): readonly KeyReference[] => {
@@ -70,9 +72,9 @@ export const listRequiredConfigReferences = (template: unknown): readonly Config
   const byObject = new Map<string, ConfigReference>();
   for (const { key, ...reference } of keyReferences) {
     const id = `${reference.kind}/${reference.name}`;
-    const existing = byObject.get(id) ?? { ...reference, keys: [] };
-    const isNewKey = key !== null && !existing.keys.includes(key);
-    byObject.set(id, isNewKey ? { ...existing, keys: [...existing.keys, key] } : existing);
+    const existing = byObject.get(id) ?? { ...reference, requiredKeys: [] };
+    const isNewKey = key !== null && !existing.requiredKeys.includes(key);
+    byObject.set(id, isNewKey ? { ...existing, requiredKeys: [...existing.requiredKeys, key] } : existing);
   }
   return [...byObject.values()];
 };

@@ -5,7 +5,7 @@ import type { ImagePin } from '../model/whole-release.ts';
 import { asArray, asCount, asRecord, asString, type UnknownRecord } from '../util/shape.ts';
 import { asBuiltInKind } from './built-in.ts';
 import { findStatusCondition } from './conditions.ts';
-import { isSameConfigMapOrSecret, listConfigNames } from './config-names.ts';
+import { isSameConfig, listConfigNames } from './config-names.ts';
 import { getImageRepository } from './image-name.ts';
 import { DEPLOYMENT, getApiGroup, type KubeObject } from './objects.ts';
 import type { ObjectRef, ResourceKind } from './refs.ts';
@@ -91,7 +91,7 @@ export type Readiness = { readonly kind: 'ready' } | { readonly kind: 'waiting' 
 
 const READY: Readiness = { kind: 'ready' };
 
-const getReadinessFromPodCounts = (
+const getPodReadiness = (
   desiredPods: number,
   updatedPods: number,
   readyPods: number,
@@ -114,7 +114,7 @@ export const getWorkloadReadiness = (object: KubeObject): Readiness => {
   if (readStatusCount('observedGeneration') < (object.metadata.generation ?? 0))
     return { kind: 'waiting', why: 'its controller has not seen the change' };
   if (object.kind === 'DaemonSet')
-    return getReadinessFromPodCounts(
+    return getPodReadiness(
       readStatusCount('desiredNumberScheduled'),
       readStatusCount('updatedNumberScheduled'),
       readStatusCount('numberAvailable'),
@@ -123,19 +123,10 @@ export const getWorkloadReadiness = (object: KubeObject): Readiness => {
   const updatedPods = readStatusCount('updatedReplicas');
   if (object.kind === 'StatefulSet') {
     const partition = asCount(asRecord(strategy['rollingUpdate'])['partition']) ?? 0;
-    return getReadinessFromPodCounts(
-      desiredPods,
-      updatedPods,
-      readStatusCount('readyReplicas'),
-      desiredPods - partition,
-    );
+    return getPodReadiness(desiredPods, updatedPods, readStatusCount('readyReplicas'), desiredPods - partition);
   }
   const oldPods = Math.max(0, readStatusCount('replicas') - updatedPods);
-  const state = getReadinessFromPodCounts(
-    desiredPods,
-    updatedPods,
-    Math.max(0, readStatusCount('availableReplicas') - oldPods),
-  );
+  const state = getPodReadiness(desiredPods, updatedPods, Math.max(0, readStatusCount('availableReplicas') - oldPods));
   if (state.kind === 'ready' && oldPods === 0) return READY;
   const why = state.kind === 'ready' ? `${oldPods} old pods still running` : state.why;
   const isStuck =
@@ -157,7 +148,7 @@ export const formatPodLabelSelector = (object: KubeObject): string =>
     .join(',');
 
 export const workloadReadsConfig = (workload: KubeObject | null, ref: Pick<ObjectRef, 'kind' | 'name'>): boolean =>
-  listConfigNames(getWorkloadPodSpec(workload)).some((config) => isSameConfigMapOrSecret(config, ref));
+  listConfigNames(getWorkloadPodSpec(workload)).some((config) => isSameConfig(config, ref));
 
 export const toPinnedImage = (image: string, pins: readonly ImagePin[] = []): string => {
   const digest = pins.find((pin) => pin.image === image)?.digest;

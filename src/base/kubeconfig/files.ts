@@ -26,7 +26,7 @@ export interface KubeconfigSources {
   readonly context: string | null;
   readonly environment: ProcessEnvironment;
   /** The directory in which the ServiceAccount token is mounted. Only tests override it. */
-  readonly serviceAccount?: string;
+  readonly serviceAccountDir?: string;
 }
 
 export interface FoundKubeconfig {
@@ -58,10 +58,9 @@ const NOT_FOUND_MESSAGE =
  */
 export const findKubeconfig = (sources: KubeconfigSources): KubeconfigResult => {
   const kubeconfigVariable = (sources.environment['KUBECONFIG'] ?? '').trim();
-  if (sources.kubeconfig !== null)
-    return readKubeconfigFromPathOrContent(sources.kubeconfig, 'the kubeconfig input', sources);
+  if (sources.kubeconfig !== null) return readKubeconfigInput(sources.kubeconfig, 'the kubeconfig input', sources);
   if (kubeconfigVariable.replaceAll(delimiter, '') !== '')
-    return readKubeconfigFromPathOrContent(kubeconfigVariable, '$KUBECONFIG', sources);
+    return readKubeconfigInput(kubeconfigVariable, '$KUBECONFIG', sources);
   const homeKubeconfig = readHomeKubeconfig(sources.environment);
   if (homeKubeconfig !== null && !homeKubeconfig.ok) return homeKubeconfig;
   const hasContext =
@@ -93,15 +92,11 @@ const SHELL_VARIABLE = /^\$(?:\{(\w+)\}|(\w+))$/;
  * Reads the kubeconfig from a value that is either its content or a list of paths. Errors never quote the value, even
  * if it looks like a path, because it may be a secret.
  */
-const readKubeconfigFromPathOrContent = (
-  input: string,
-  origin: string,
-  sources: KubeconfigSources,
-): KubeconfigResult => {
+const readKubeconfigInput = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
   const [, bracedName, name = bracedName] = SHELL_VARIABLE.exec(input.trim()) ?? [];
   if (name !== undefined) {
     const value = sources.environment[name];
-    if (value) return readKubeconfigFromPathOrContent(value, `$${name}`, { ...sources, environment: {} });
+    if (value) return readKubeconfigInput(value, `$${name}`, { ...sources, environment: {} });
     return createKubeconfigError(
       'kubeconfig-missing',
       `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``,
@@ -237,18 +232,18 @@ const readHomeKubeconfig = (environment: ProcessEnvironment): KubeconfigResult |
 
 const buildInClusterKubeconfig = ({
   environment,
-  serviceAccount = SERVICE_ACCOUNT_DIRECTORY,
+  serviceAccountDir = SERVICE_ACCOUNT_DIRECTORY,
 }: KubeconfigSources): FoundKubeconfig | null => {
   const host = environment['KUBERNETES_SERVICE_HOST'];
   const port = environment['KUBERNETES_SERVICE_PORT'] ?? '443';
-  if (host === undefined || host === '' || !existsSync(`${serviceAccount}/token`)) return null;
+  if (host === undefined || host === '' || !existsSync(`${serviceAccountDir}/token`)) return null;
   const server = `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
-  const bytes = readFileOrErrorCode(`${serviceAccount}/namespace`);
+  const bytes = readFileOrErrorCode(`${serviceAccountDir}/namespace`);
   const namespace = bytes.ok ? bytes.value.toString('utf8').trim() : '';
   const name = 'in-cluster';
   const document = {
-    clusters: [{ name, cluster: { server, 'certificate-authority': `${serviceAccount}/ca.crt` } }],
-    users: [{ name, user: { tokenFile: `${serviceAccount}/token` } }],
+    clusters: [{ name, cluster: { server, 'certificate-authority': `${serviceAccountDir}/ca.crt` } }],
+    users: [{ name, user: { tokenFile: `${serviceAccountDir}/token` } }],
     contexts: [{ name, context: { cluster: name, user: name, namespace } }],
     currentContext: name,
   };

@@ -27,7 +27,7 @@ export interface ExecPluginConfig {
   /** True for `interactiveMode: Always`, which means that the plugin needs a user at a terminal. */
   readonly requiresTerminal: boolean;
   /** True for `interactiveMode: Never`, which means that the plugin gets no stdin, even at a terminal. */
-  readonly refusesInput?: true;
+  readonly isNeverInteractive?: true;
 }
 
 /**
@@ -64,7 +64,7 @@ export const findRenewableCredential = (
     cluster: exec['provideClusterInfo'] === true ? buildExecClusterInfo(cluster, server) : null,
     installHint: asKubeconfigString(exec['installHint']),
     requiresTerminal: exec['interactiveMode'] === 'Always',
-    ...(exec['interactiveMode'] === 'Never' && { refusesInput: true }),
+    ...(exec['interactiveMode'] === 'Never' && { isNeverInteractive: true }),
   };
 };
 

@@ -16,7 +16,7 @@ interface CloudLogin {
   /** The audience of the job's OIDC token. */
   readonly audience: string | null;
   /** The origin of a token service that replaces the cloud's default one. */
-  readonly endpoint: string | null;
+  readonly tokenServiceOrigin: string | null;
 }
 
 export interface AwsAuth extends CloudLogin {
@@ -31,7 +31,7 @@ export interface AwsAuth extends CloudLogin {
 
 export interface GoogleAuth extends CloudLogin {
   readonly cloud: 'google';
-  readonly provider: string | null;
+  readonly identityProvider: string | null;
   readonly serviceAccount: string | null;
 }
 

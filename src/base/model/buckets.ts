@@ -10,7 +10,7 @@ export const plannedProviderSchema = z.object({
   /** How long after its end a time bucket is treated as complete. */
   delayMs: durationSchema,
   /** The number of API requests needed to poll all of this provider's metrics once. */
-  requests: countSchema,
+  apiRequestsPerPoll: countSchema,
 });
 /** The settings of a metric's provider that are saved in the plan. */
 export type PlannedProvider = Infer<typeof plannedProviderSchema>;

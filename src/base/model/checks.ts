@@ -10,9 +10,9 @@ export const plannedCheckSchema = z.object({
   port: textSchema,
   scheme: z.enum(['http', 'https']),
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
-  status: countSchema.nullable(),
+  expectedStatus: countSchema.nullable(),
   /** Text that the response body must contain. */
-  body: textSchema.nullable(),
+  expectedBodyText: textSchema.nullable(),
   /** The time limit for the response to one attempt of the smoke test. */
   timeoutMs: durationSchema,
 });
@@ -57,7 +57,7 @@ export const plannedWorkflowSchema = z.object({
    * When the workflow or Job check runs. With `start`, it runs once before the canary gets user traffic. With
    * `weights`, it also runs at each weight. With `route: replicas`, the first run is at the first step.
    */
-  at: z.enum(['start', 'weights']),
+  trigger: z.enum(['start', 'weights']),
   /** The branch or tag that the workflow runs on. It is '' for a Job. */
   ref: textSchema,
 });

@@ -15,7 +15,7 @@ export const configChangesSchema = z.object({
   /** The first changes. Keys of ConfigMaps and Secrets come before fields of the pod template. */
   listed: z.array(configChangeSchema),
   /** The number of further changes. */
-  omitted: countSchema,
+  omittedCount: countSchema,
 });
 export type ConfigChanges = Infer<typeof configChangesSchema>;
 
@@ -29,5 +29,5 @@ export const collectConfigChanges = (changes: readonly ConfigChange[], known?: C
   const listed = all
     .slice(0, MAX_LISTED_CHANGES)
     .map(({ source, key }) => ({ source, key: key.slice(0, MAX_KEY_LENGTH) }));
-  return { listed, omitted: all.length - listed.length + (known?.omitted ?? 0) };
+  return { listed, omittedCount: all.length - listed.length + (known?.omittedCount ?? 0) };
 };

@@ -54,12 +54,12 @@ export interface ControllerState {
   /** The controller's latest status. */
   readonly status: ControllerStatus;
   /** The commands that the controller would accept at the moment. */
-  readonly acceptedCommands: readonly CommandName[];
+  readonly availableCommands: readonly CommandName[];
   /**
    * True if this workflow job was already polling the release shortly before it read this status. If false, steps may
    * have passed unobserved.
    */
-  readonly wasWatched: boolean;
+  readonly wasRecentlyPolled: boolean;
 }
 
 /** The commands and the abort request that users and jobs have sent to a release. */

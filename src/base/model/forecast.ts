@@ -54,7 +54,7 @@ export interface MetricPowerAnalysis {
   readonly steps: readonly {
     readonly weight: BasisPoints;
     readonly durationMs: Ms;
-    readonly sights: readonly Detection[];
+    readonly stepDetections: readonly Detection[];
   }[];
   /**
    * How long the analysis needs to detect a regression that exists from the first step on. Only detections before the
@@ -120,12 +120,12 @@ export type Backtest =
        * The number of A/A runs in the backtest. There is one run for each replayed pod in each time window that the
        * pod's data spans. Both that pod and the others must have had requests.
        */
-      readonly releases: number;
-      readonly rolledBack: number;
+      readonly runCount: number;
+      readonly rollbackCount: number;
       /** The number of A/A runs in which a suspicious metric extended a step, without a rollback. */
       readonly heldCount: number;
       /** For each metric, the number of A/A runs in which it failed. Dry-run metrics are included. */
-      readonly byMetric: Readonly<Record<string, number>>;
+      readonly failedRunsByMetric: Readonly<Record<string, number>>;
       /**
        * Settings that would have reduced the backtest's false positive rate to 1 in 30 or less. Empty if the rate is
        * already that low, or if no setting is sufficient.
@@ -143,25 +143,25 @@ export type BacktestRemedy = { readonly rolledBack: number } & (
 /** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
 export type ForecastAdvice =
   /**
-   * Suggests a different first weight. `now` and `improved` give the time and requests needed to detect a canary that
-   * fails every request. `now` is for the current weight, and `improved` for the suggested one.
+   * Suggests a different first weight. `beforeChange` and `afterChange` give the time and requests needed to detect a
+   * canary that fails every request. `beforeChange` is for the current weight, and `afterChange` for the suggested one.
    */
   | {
       readonly kind: 'first-weight';
       readonly weight: BasisPoints;
-      readonly now: TotalFailureCost;
-      readonly improved: TotalFailureCost;
+      readonly beforeChange: TotalFailureCost;
+      readonly afterChange: TotalFailureCost;
     }
   /**
-   * Suggests multiplying every step's interval by `factor`. `now` is the smallest regression that is currently detected
-   * with 90% power, or null if there is none. `improved` is the same figure after the change.
+   * Suggests multiplying every step's interval by `factor`. `beforeChange` is the smallest regression that is currently
+   * detected with 90% power, or null if there is none. `afterChange` is the same figure after the change.
    */
   | {
       readonly kind: 'interval';
       readonly factor: number;
-      readonly firstMs: Ms;
-      readonly now: number | null;
-      readonly improved: number;
+      readonly firstIntervalMs: Ms;
+      readonly beforeChange: number | null;
+      readonly afterChange: number;
     }
   /**
    * Traffic is so low that no reasonable step interval would detect a canary that fails `regressionFactor` times as
@@ -169,4 +169,4 @@ export type ForecastAdvice =
    */
   | { readonly kind: 'little-traffic'; readonly worse: number }
   /** Suggests scraping the pods directly every second, so that a canary that fails every request is detected sooner. */
-  | { readonly kind: 'sooner'; readonly now: TotalFailureCost; readonly improved: TotalFailureCost };
+  | { readonly kind: 'sooner'; readonly beforeChange: TotalFailureCost; readonly afterChange: TotalFailureCost };

@@ -35,11 +35,11 @@ const plannedRequestSchema = z.object({
    */
   rate: z.number().int().min(1).max(MAX_LOAD_RATE.url),
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
-  status: countSchema.nullable(),
+  expectedStatus: countSchema.nullable(),
   /** The time limit for the response to one generated request. */
   timeoutMs: durationSchema.max(30_000),
   /** The minimum size of the response body in bytes. If null, the size is compared with stable's responses. */
-  minSize: countSchema.nullable(),
+  minResponseBytes: countSchema.nullable(),
   /** True if the canary's latency for this request is compared with stable's. */
   comparesLatency: z.boolean(),
 });
@@ -59,7 +59,7 @@ export const plannedLoadSchema = z
      * The number of one-second rounds of generated requests that the first analysis needs. Until they are analysed, the
      * canary does not get traffic, or more traffic. The count does not restart at each step.
      */
-    rounds: countSchema,
+    minRounds: countSchema,
     /** True if the requests go to `load-url`, and not through the API server's pod proxy. */
     hasUrl: flagSchema,
     /** True if the requests need the headers from `load-headers`. */
@@ -111,7 +111,7 @@ export interface UnsentLoadRequest {
 
 export interface LoadResult {
   /** The index of the request in the plan's `load.requests`. */
-  readonly request: number;
+  readonly requestIndex: number;
   readonly version: VersionRole;
   readonly response: LoadResponse;
   readonly latencyMs: Ms;
@@ -180,16 +180,16 @@ export const loadStateSchema = z.object({
   /** The analysis of each entry of the plan's `load.requests`, in the same order. */
   requests: z.array(requestStateSchema).max(MAX_LOAD_REQUESTS),
   /** The number of one-second rounds of generated requests that have been analysed. */
-  rounds: countSchema,
+  analysedRounds: countSchema,
   /**
    * The start of the latest one-second round of generated requests in which the canary returned a successful response.
    */
   answeredAt: instantSchema.nullable(),
   /**
    * After the canary has looked worse than stable on generated requests, the rollout waits for more responses until
-   * `rounds` reaches this number. That wait extends a stage by at most a minute.
+   * `analysedRounds` reaches this number. That wait extends a stage by at most a minute.
    */
-  suspectUntilRound: countSchema,
+  holdUntilRound: countSchema,
   /**
    * Why the latest round of generated requests could not be analysed. Null if it was analysed, or was skipped because
    * the canary's pods were still warming up.

@@ -22,7 +22,7 @@ const logCountsSchema = z.object({
   /** The number of lines that belong to no error event. */
   otherLines: countSchema,
   /** The time that the counts cover, summed over the pods. */
-  podMs: countSchema,
+  coveredPodMs: countSchema,
 });
 export type LogCounts = Infer<typeof logCountsSchema>;
 
@@ -39,7 +39,7 @@ export const logsStateSchema = z.object({
   /** The index of the rollout step that `step` counts. */
   stepIndex: z.number().int().min(-1),
   step: buildPerVersionSchema(logCountsSchema),
-  total: buildPerVersionSchema(logCountsSchema),
+  totalCounts: buildPerVersionSchema(logCountsSchema),
   evidence: evidenceSchema,
   /** When the last read began that raised the evidence score, or 0 if none did. */
   evidenceRoseAt: instantSchema,

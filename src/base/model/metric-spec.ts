@@ -23,7 +23,7 @@ const commonMetricSchema = z.object({
   /** The labels that distinguish copies of the same series when several Prometheus replicas scrape the same pods. */
   replicaLabels: z.array(textSchema).max(100),
   /** The endpoint from which the metric is read directly. Unset if a metrics provider evaluates it. */
-  endpoint: metricEndpointSchema.exactOptional(),
+  directSource: metricEndpointSchema.exactOptional(),
   /**
    * The metrics provider that evaluates this metric in its own query language, and reports it in fixed time buckets, as
    * CloudWatch does. Unset for all other metrics.
@@ -61,7 +61,7 @@ const countedMetricSchema = evidenceMetricSchema.extend({
   /** The selector of the counter for failed requests. */
   failures: querySchema,
   /** Separate selectors for the canary, if its series have different labels than stable's. */
-  canary: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
+  canarySelectors: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
   /**
    * How the preset that defined this metric interprets its series, such as which label holds the HTTP status. Unset if
    * the user wrote the selectors, or if the plan was saved by an early version of the action (commit 8f64e29).
@@ -148,12 +148,12 @@ export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
 /** A `query` metric: a PromQL expression with placeholders that returns one number. At least one threshold is set. */
 export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
   /** The thresholds that the user wrote with a unit, such as `99%`, for display in the plan. */
-  readonly writtenThresholds?: { readonly min?: string; readonly max?: string };
+  readonly thresholdsWithUnits?: { readonly min?: string; readonly max?: string };
   /**
    * Suspected mistakes in the query or its thresholds, which only stable's data can confirm. Pre-flight tests them
    * against that data, and then removes this field.
    */
-  readonly stableChecks?: readonly StableCheck[];
+  readonly suspectedMistakes?: readonly StableCheck[];
 }
 
 /** True if the query has a threshold relative to stable. */

@@ -50,14 +50,14 @@ const evidenceStartSchema = z.object({
   /** The log-likelihood ratios, one for each regression size that the sequential test considers. */
   logRatios: logRatiosSchema,
   /** The requests and failures of the version under test (normally the canary) since the start of `step`. */
-  subject: requestCountsSchema,
+  testedCounts: requestCountsSchema,
   /** The requests and failures of the reference version (normally stable) since the start of `step`. */
-  reference: requestCountsSchema,
+  referenceCounts: requestCountsSchema,
   /**
    * The difference between the versions' error rates since the start of `step`. A fallback test uses it to roll back
    * obvious failures from the raw counts alone. Unset if an earlier version of the action saved the state.
    */
-  difference: riskDifferenceSchema.exactOptional(),
+  riskDifference: riskDifferenceSchema.exactOptional(),
 });
 /** The statistical evidence that a regression began at a given step, accumulated from that step on. */
 export type EvidenceStart = Infer<typeof evidenceStartSchema>;
@@ -78,7 +78,7 @@ export const evidenceSchema = z.object({
    * The log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `floor`, one set for each
    * entry of `starts`. Empty if no floor applies. For a latency metric, it applies only at the user's `bound`.
    */
-  floor: logRatiosSchema,
+  floorLogRatios: logRatiosSchema,
   /**
    * The log-likelihood ratios against the hypothesis "the version under test fails at least N times as often", one for
    * each tested multiple N.
@@ -107,10 +107,10 @@ export type Evidence = Infer<typeof evidenceSchema>;
 const dispersionSumsSchema = z.object({
   failures: countSchema,
   /** The sum of the squared differences between the observed and the expected numbers of failures. */
-  deviation: countSchema,
-  /** The expected value of `deviation` if failures are independent. */
-  expected: z.number(),
-  /** The variance of `deviation` if failures are independent. */
+  squaredDeviation: countSchema,
+  /** The expected value of `squaredDeviation` if failures are independent. */
+  expectedDeviation: z.number(),
+  /** The variance of `squaredDeviation` if failures are independent. */
   variance: z.number(),
 });
 /** The running sums from which the analysis estimates overdispersion, which is how much failures cluster in bursts. */
@@ -173,7 +173,7 @@ export const verdictSchema = z.object({
    */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
   /** Set if a `failed` verdict may have another cause than the new version. It is then rechecked before a rollback. */
-  doubt: doubtSchema.exactOptional(),
+  recheckCause: doubtSchema.exactOptional(),
 });
 /** One metric's verdict on the data of a step. */
 export type MetricVerdict = Infer<typeof verdictSchema>;
@@ -229,7 +229,7 @@ export interface SuspectedCounterReset {
 export interface PendingShareCounts extends Readonly<Record<VersionRole, number>> {
   readonly scrapes: number;
   /** The length of the period in which each version's requests were counted, averaged over its pods. */
-  readonly ms?: Readonly<Record<VersionRole, Ms>>;
+  readonly durationMs?: Readonly<Record<VersionRole, Ms>>;
 }
 
 // Negative values are allowed, because a sum of prorated counts can fall a rounding error below zero.
@@ -271,7 +271,7 @@ const latencyProfilesSchema = z.object({
    * The request counts by latency, with exponential decay so that recent requests count more. They were last updated at
    * `updatedAt`.
    */
-  recent: routeCountsSchema,
+  decayedCounts: routeCountsSchema,
   updatedAt: instantSchema,
   /** The request counts by latency, without the short warm-up of new pods (30 seconds and 20 requests per pod). */
   afterShortWarmUp: routeCountsSchema,
@@ -285,7 +285,7 @@ const latencyProfilesSchema = z.object({
   /** The request counts by latency from pods that have had twice the warm-up of the last promoted release. */
   afterDoubleWarmUp: routeCountsSchema.exactOptional(),
   /** For each HTTP route, the logarithm of the evidence score that the mean latency is higher. */
-  meanLogOdds: routeCountsSchema.exactOptional(),
+  meanLatencyLogEvidence: routeCountsSchema.exactOptional(),
 });
 /**
  * The latency of both versions: request counts and latency sums by HTTP route, and slow requests by bucket boundary. It
@@ -295,7 +295,7 @@ export type LatencyProfiles = Infer<typeof latencyProfilesSchema>;
 
 const warmUpSchema = z.object({
   since: instantSchema,
-  pods: countSchema,
+  readyPods: countSchema,
   requests: countSchema,
   /** When each pod got its first user, and its request count since then. Empty if the series do not name the pods. */
   byPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
@@ -428,11 +428,11 @@ export const metricStateSchema = z.object({
   /** True if counters decreased without a restart, so that some requests were not counted. */
   isPartial: flagSchema,
   /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
-  hasSubtractedUsers: flagSchema,
+  hasOverSubtracted: flagSchema,
   /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
   assumedScrapes: countSchema.exactOptional(),
   /** True if the new version lacks one of the latency bounds, so that some of its slow requests are not counted. */
-  hasOtherBuckets: flagSchema,
+  lacksLatencyBound: flagSchema,
   /**
    * For each version, the start of a period without a job whose requests have not been counted yet, or null. Unset if
    * the rollout was never reopened.
@@ -451,7 +451,7 @@ export const metricStateSchema = z.object({
    * The responses of both versions in each of the last 10 steps, except for a step at 100%. Only a preset's error
    * metric records them. The field is not saved if the state would be too large.
    */
-  responses: z.array(stepResponsesSchema).max(100).optional(),
+  responsesByStep: z.array(stepResponsesSchema).max(100).optional(),
   /**
    * The requests that each version served in each step, and the period for which the canary has served no users. Only a
    * preset's error metric records them, at weights between 0% and 100%. Unset under Flagger or Argo Rollouts.
@@ -466,7 +466,7 @@ export const metricStateSchema = z.object({
    * The latency of both versions by HTTP route. Only a latency metric records it. The field is not saved if the state
    * would be too large.
    */
-  latency: latencyProfilesSchema.optional(),
+  latencyProfiles: latencyProfilesSchema.optional(),
   /**
    * How far the version under test (normally the canary) has warmed up since it last got new pods. Only a latency
    * metric records it.
@@ -492,7 +492,7 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
    * The recent scrapes of both versions. Some are counted only provisionally, until the other version's scrapes for the
    * same period arrive. This field is not saved, so provisional counts become final when a rollout is resumed.
    */
-  readonly recent?: RecentReadings | undefined;
+  readonly recentScrapes?: RecentReadings | undefined;
   /** The requests from which the reports take the canary's share at the current weight. This field is not saved. */
   readonly shareMeasurement?: ShareMeasurement | undefined;
 }
@@ -507,11 +507,11 @@ export interface OpenReading extends ScrapeReading {
    * How far the pod had warmed up at this scrape. A pod is `overdue` if the last promoted release was fast by then, and
    * `warm` once no warm-up excuses it. Each value has its own counts in `LatencyProfiles`.
    */
-  readonly warmth: 'cold' | 'started' | 'overdue' | 'warm';
+  readonly warmUpPhase: 'cold' | 'started' | 'overdue' | 'warm';
 }
 
 /** The part of a metric's state that changes when the scrapes of both versions are compared. */
-export type ComparisonState = Pick<MetricState, 'streams' | 'responses' | 'latency'>;
+export type ComparisonState = Pick<MetricState, 'streams' | 'responsesByStep' | 'latencyProfiles'>;
 
 export interface RecentReadings {
   /**

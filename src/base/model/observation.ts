@@ -39,7 +39,7 @@ const versionStatusSchema = z.object({
    * A `light` poll does not read the slices. The canary's value is then null, and stable's comes from an earlier poll.
    * While stable's Service selects the canary, stable's value is its number of ready pods.
    */
-  endpoints: countSchema.nullable(),
+  readyEndpoints: countSchema.nullable(),
   /**
    * True if every pod is ready and has the current template, and no pod of an older template is left. For Knative,
    * Flagger and Argo Rollouts, only readiness is checked.
@@ -49,7 +49,7 @@ const versionStatusSchema = z.object({
    * The hash of the pod template. For Knative, stable keeps its original hash while the Service has the released
    * template.
    */
-  template: textSchema,
+  templateHash: textSchema,
   /**
    * The hash of the pod template without the annotations and variables that `kubectl rollout restart` and Reloader add.
    * Unset if the template has none.
@@ -59,7 +59,7 @@ const versionStatusSchema = z.object({
    * True if stable's Deployment has the new version that this rollout releases. It is set for the canary only on
    * Knative, where it means that the Service's template is the released one.
    */
-  isReleased: flagSchema,
+  hasNewVersion: flagSchema,
   images: z.array(containerImageSchema).max(100),
   ...imageDigestsSchema.shape,
   /**
@@ -100,14 +100,14 @@ export const observationSchema = z.object({
    * The traffic split that the route currently has. It is null if the route cannot be interpreted, and `trafficProblem`
    * then explains why.
    */
-  traffic: trafficSchema.nullable(),
+  observedTraffic: trafficSchema.nullable(),
   /** Why the route's traffic split cannot be interpreted, or null if it can. */
   trafficProblem: textSchema.nullable(),
   /**
    * Another client that wrote the rollout's route fields after this action did. It is a known tool's name, or else the
    * field manager, which is untrusted text. Null if there is none, or if `hasDesiredTraffic` is true.
    */
-  changedBy: textSchema.nullable(),
+  routeChangedBy: textSchema.nullable(),
   /**
    * True if the route already has the desired traffic split, so that applying it would write nothing. During a
    * rollback, a missing canary backend counts as weight 0.

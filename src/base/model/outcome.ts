@@ -98,11 +98,11 @@ export interface RolloutEntry {
   readonly runUrl: string | null;
   /**
    * A sentence that explains what `command: sweep` did with the rollout, or why it did nothing. With `command: status`,
-   * it is set only if the state cannot be read, or with `seemsLost`.
+   * it is set only if the state cannot be read, or with `isLockStale`.
    */
   readonly note: string | null;
   /** Set by `command: status` if the lock's holder has stopped renewing it. */
-  readonly seemsLost?: true;
+  readonly isLockStale?: true;
   /** Set by `command: sweep` if it took the lock and ran the rollout, so that the counts are up to date. */
   readonly isTakenOver?: true;
   /** True if the state cannot be read, or if `command: sweep` could not recover the rollout or found it halted. */
@@ -131,7 +131,7 @@ export interface PlanDetails {
   readonly plan: Plan;
   readonly findings: readonly Finding[];
   /** The shortest time that a successful rollout takes. */
-  readonly durationMs: number;
+  readonly minDurationMs: number;
   /**
    * The objects that the rollout would write, with the action and the affected fields. The other objects of a `helm`,
    * `apply` or `followers` release are in `plan.target.wholeRelease` instead.
@@ -139,12 +139,12 @@ export interface PlanDetails {
   readonly writtenObjects: readonly {
     readonly object: string;
     readonly action: 'create' | 'patch' | 'update' | 'delete';
-    readonly fields: readonly string[];
+    readonly writtenPaths: readonly string[];
   }[];
   /** The RBAC Role that the rollout needs, as YAML. */
-  readonly role: string;
+  readonly rbacRoleYaml: string;
   /** The Role and RoleBinding for the watchdog's ServiceAccount, as YAML. It is null if no watchdog is configured. */
-  readonly watchdogRole: string | null;
+  readonly watchdogRbacYaml: string | null;
   /** The peak resource usage of the rollout, or null if it is unknown. */
   readonly peak: PeakResources | null;
   /**
@@ -174,8 +174,8 @@ export interface PodNote {
 /** How a job ended, with the states and last log lines of the pods that failed. */
 export interface JobResult {
   readonly outcome: RunOutcome;
-  readonly pods: readonly PodNote[];
+  readonly failedPods: readonly PodNote[];
 }
 
 /** Wraps the outcome of a job that has no failed pods to report. */
-export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, pods: [] });
+export const toJobResult = (outcome: RunOutcome): JobResult => ({ outcome, failedPods: [] });

@@ -113,7 +113,7 @@ const timingsSchema = z.object({
    * How long the rollout waits between adding the canary's backend to the route and setting the first weight. The wait
    * shows whether a GitOps controller reverts the change. It is at least `settleMs`.
    */
-  revertWaitMs: durationSchema,
+  gitOpsRevertWaitMs: durationSchema,
   /**
    * The interval at which the request counters get a new sample. It is the scrape interval, unless the counters come
    * from a faster source.
@@ -169,7 +169,7 @@ const calibrationSchema = z.object({
    * This metric's weighting in the combined statistical evidence of all metrics that can fail the rollout. It is 1 for
    * a dry-run metric, which is scored on its own.
    */
-  evidenceShare: ratioSchema,
+  evidenceWeight: ratioSchema,
   /**
    * Stable's request rate and error rate before the rollout, or null if there was no history. For a latency metric,
    * `failureRatio` is the share of requests slower than its first bound.
@@ -218,7 +218,7 @@ const analysisSchema = z.object({
   /** The settings of `preset: logs`. Unset if the logs are not analysed. */
   logs: logsSpecSchema.exactOptional(),
   /** The calibration of each metric that uses the sequential test, by metric name. */
-  metrics: z.record(textSchema, calibrationSchema),
+  calibrations: z.record(textSchema, calibrationSchema),
 });
 /**
  * The settings that turn the statistical evidence into a verdict on the canary. They are fixed before the canary's
@@ -264,10 +264,10 @@ export const planSchema = z.object({
    * The uids of the existing objects that the rollout locks, such as stable and the routes, keyed by the object's
    * reference. They are saved, but nothing reads them.
    */
-  uids: z.record(z.string().max(1024), textSchema),
+  lockedObjectUids: z.record(z.string().max(1024), textSchema),
   /**
-   * The `managedFields` that stable, its routes and its autoscaler had before the rollout, keyed like `uids`. Unset in
-   * a plan from an earlier version of the action.
+   * The `managedFields` that stable, its routes and its autoscaler had before the rollout, keyed like
+   * `lockedObjectUids`. Unset in a plan from an earlier version of the action.
    */
   fieldOwners: fieldOwnersSchema.exactOptional(),
   /** The original state of the routes, which the router restores at the end. Each router defines its own format. */

@@ -10,7 +10,7 @@ import type { BasisPoints, VersionRole } from '../util/units.ts';
  */
 export interface PodDiagnostics {
   /** The weight of the last step that was started, or 0 if there was none. */
-  readonly weight: BasisPoints;
+  readonly lastStepWeight: BasisPoints;
   readonly usage: Readonly<Record<VersionRole, PodResourceUsage | null>>;
   readonly errors: readonly LogErrorGroup[];
 }
@@ -21,7 +21,7 @@ export interface PodDiagnostics {
  */
 export interface LogErrorGroup {
   /** The first event's message and exception, each cut to 2,000 characters and without ANSI colour codes. */
-  readonly line: string;
+  readonly firstMessage: string;
   readonly count: number;
   /**
    * True if the logs that were read from stable have no error of this kind. Only the recent lines of a few pods are

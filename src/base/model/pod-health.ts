@@ -112,7 +112,7 @@ export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[]
       const readyCondition = findStatusCondition(status, 'ContainersReady') ?? findStatusCondition(status, 'Ready');
       return {
         name: metadata.name,
-        restarts: containers.map((container) => Math.max(0, container.restartCount ?? 0)),
+        containerRestarts: containers.map((container) => Math.max(0, container.restartCount ?? 0)),
         terminationReasons: containers.map(describeLastTermination),
         createdAt: parseTimestamp(metadata.creationTimestamp),
         oomKills: listOomKills(pod),

@@ -5,7 +5,7 @@ import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts'
 const trackedPodSchema = z.object({
   name: textSchema,
   /** The restart count of each container, followed by those of the init containers, which include sidecars. */
-  restarts: z.array(countSchema).max(1000),
+  containerRestarts: z.array(countSchema).max(1000),
   isReady: z.boolean(),
   /**
    * When the pod's readiness last changed, as the condition's `lastTransitionTime`, or '' if it has none. A new value
@@ -34,7 +34,7 @@ const podFailureCountsSchema = z.object({
    * How often a pod became unready without a restart, which is taken as a failed readiness probe. The count drops again
    * if the pod restarts while it is still unready.
    */
-  unready: countSchema,
+  readinessFailures: countSchema,
   /** The termination reason of the last counted restart, such as `OOMKilled`. It is '' if there is none. */
   lastTerminationReason: textSchema,
 });

@@ -32,7 +32,7 @@ export const getTotalBucketWaitMs = (plan: Plan): Ms =>
   getStepBucketWaitMs(plan) *
   (plan.steps.length + Number(isCanaryAnalysedAtFullLoad(plan)) + (plan.capabilities.supportsAllTraffic ? 2 : 0));
 
-type ProviderSettings = Omit<PlannedProvider, 'requests'>;
+type ProviderSettings = Omit<PlannedProvider, 'apiRequestsPerPoll'>;
 
 export const isSameProvider = (a: ProviderSettings, b: ProviderSettings | undefined): boolean =>
   a.name === b?.name && a.bucketMs === b.bucketMs && a.delayMs === b.delayMs;

@@ -43,7 +43,7 @@ export interface ProviderKind extends TimeBuckets {
    * The only bucket lengths below a minute that the provider accepts. Longer buckets must then be whole minutes. If
    * unset, any multiple of `minBucketMs` works.
    */
-  readonly shortBucketsMs?: readonly Ms[];
+  readonly subMinuteBucketsMs?: readonly Ms[];
   readonly language: QueryLanguage;
   /** The provider's own keys in `store-settings`, in addition to `bucket` and `delay`. */
   readonly settings: Readonly<Record<string, ProviderSetting>>;

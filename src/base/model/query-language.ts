@@ -11,13 +11,13 @@ export interface QueryLanguage {
    */
   readonly formatUnquoted?: (name: string) => string;
   /** How the language writes regular expressions. Unset if it has none. */
-  readonly pattern?: {
+  readonly regexSyntax?: {
     /**
      * A regular expression that is tested on the query text before a placeholder. It matches if the placeholder is
      * inside one of the query's own regular expressions. Its last capture group is that expression's text up to the
      * placeholder.
      */
-    readonly patternContext: RegExp;
+    readonly regexContext: RegExp;
     /**
      * True if the query language anchors regular expressions itself, so that they must match the whole value. Otherwise
      * the action adds `^` if a placeholder starts the expression or an alternative, and `$` if it ends one.
@@ -93,18 +93,18 @@ interface PlaceholderContext {
    * The part of the enclosing regular expression that precedes the placeholder, or null if the placeholder is not
    * inside one.
    */
-  readonly pattern: string | null;
+  readonly regexPrefix: string | null;
 }
 
 const getPlaceholderContext = (
-  { quotes, pattern }: QueryLanguage,
+  { quotes, regexSyntax }: QueryLanguage,
   text: string,
   { from, to }: PlaceholderUse,
 ): PlaceholderContext => ({
   before: text.slice(0, from),
   after: text.slice(to),
   isQuoted: blankQuotedStrings(text, quotes)[from] === '_',
-  pattern: pattern?.patternContext.exec(text.slice(0, from))?.at(-1) ?? null,
+  regexPrefix: regexSyntax?.regexContext.exec(text.slice(0, from))?.at(-1) ?? null,
 });
 
 const LEADING_WILDCARD_PATTERN = /^[-_]?[*%]/;
@@ -129,19 +129,19 @@ const VERSION_SPECIFIC_PLACEHOLDERS = ['deployment', 'service'];
 
 /** Returns why a placeholder cannot work at its position in the query, or null if it may work. */
 export const findPlaceholderError = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
-  const { before, isQuoted, pattern } = getPlaceholderContext(language, text, use);
+  const { before, isQuoted, regexPrefix } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
-  if (pattern !== null) return null;
+  if (regexPrefix !== null) return null;
   if (use.name !== 'pods') {
     const lacksQuotes =
       !isQuoted && language.formatUnquoted === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name);
     return lacksQuotes ? `${placeholderText} must be quoted` : null;
   }
   if (!isQuoted && language.formatUnquotedPods !== undefined) return null;
-  if (language.pattern === undefined)
+  if (language.regexSyntax === undefined)
     return `${placeholderText} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
   if (isQuoted && !LITERAL_COMPARISON_PATTERN.test(before)) return null;
-  return `${placeholderText} is a regular expression. Use it as in \`${language.pattern.example}\``;
+  return `${placeholderText} is a regular expression. Use it as in \`${language.regexSyntax.example}\``;
 };
 
 /**
@@ -149,23 +149,23 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
  * This is only a warning, because the query is not fully parsed.
  */
 export const findPlaceholderWarning = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
-  const { before, after, isQuoted, pattern } = getPlaceholderContext(language, text, use);
+  const { before, after, isQuoted, regexPrefix } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
-  const example = `\`${language.pattern?.example}\``;
+  const example = `\`${language.regexSyntax?.example}\``;
   if (use.name === 'pods') {
-    if (pattern !== null || !isQuoted) return null;
+    if (regexPrefix !== null || !isQuoted) return null;
     return `${placeholderText} is a regular expression, and matches nothing where the query expects plain text. The usual form is ${example}`;
   }
   if (!VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name)) {
-    if (use.name === 'window' || pattern !== null || isQuoted || language.formatUnquoted !== undefined) return null;
+    if (use.name === 'window' || regexPrefix !== null || isQuoted || language.formatUnquoted !== undefined) return null;
     return `${placeholderText} is not in quotes, so it is read as an identifier. Quote it if it is a value`;
   }
   const isPrefix =
     LEADING_WILDCARD_PATTERN.test(after) ||
     (language.substringContext?.test(before) === true && !NAME_DELIMITER_PATTERN.test(after));
-  const matchesPartOfName = pattern === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after);
+  const matchesPartOfName = regexPrefix === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after);
   if (!matchesPartOfName) return null;
-  const alternative = language.pattern === undefined ? '' : `, or write ${example}`;
+  const alternative = language.regexSyntax === undefined ? '' : `, or write ${example}`;
   return `${placeholderText} seems to match part of a name. The canary's name begins with stable's, so its requests would count for both. Compare a field with the whole name${alternative}`;
 };
 
@@ -183,14 +183,14 @@ const formatPlaceholderValue = (
   name: string,
   value: string,
 ): string => {
-  if (context.pattern === null) {
+  if (context.regexPrefix === null) {
     const formatUnquoted = name === 'pods' ? language.formatUnquotedPods : language.formatUnquoted;
     if (context.isQuoted) return name === 'pods' ? `(${value})` : value;
     return formatUnquoted?.(value) ?? value;
   }
   const expression = name === 'pods' ? `(${value})` : value.replaceAll('.', '[.]');
-  if (language.pattern?.isAnchored === true) return expression;
-  const isFirst = /^(?:.*\|)?\(*$/s.test(context.pattern);
+  if (language.regexSyntax?.isAnchored === true) return expression;
+  const isFirst = /^(?:.*\|)?\(*$/s.test(context.regexPrefix);
   const isLast = /^\)*(?:[|"'`]|\/(?:$|[\s)]))/.test(context.after);
   return `${isFirst ? '^' : ''}${expression}${isLast ? '$' : ''}`;
 };

@@ -1,4 +1,5 @@
 import type { Ms } from '../util/units.ts';
+import { parseCountKey, REQUESTS_KEY, toCountKey } from './count-keys.ts';
 
 /**
  * Request counts by HTTP route, with keys of the form `KIND ROUTE`. The kind is `requests`, `failed`, an HTTP status
@@ -9,10 +10,6 @@ import type { Ms } from '../util/units.ts';
  * The analysis reuses this type with other kinds, for latency profiles and symptoms.
  */
 export type RouteCounts = Readonly<Record<string, number>>;
-
-export const REQUESTS_KEY = 'requests';
-export const FAILED_KEY = 'failed';
-export const LATENCY_SUM_KEY = 'sum';
 
 /** The counter increases of one scrape target between two scrapes. */
 export interface ScrapeReading {
@@ -27,13 +24,6 @@ export interface ScrapeReading {
   readonly failures: readonly number[];
   readonly counts: RouteCounts;
 }
-
-export const toCountKey = (kind: string, route: string): string => `${kind} ${route}`;
-
-export const parseCountKey = (key: string): readonly [kind: string, route: string] => {
-  const separatorIndex = key.indexOf(' ');
-  return [key.slice(0, separatorIndex), key.slice(separatorIndex + 1)];
-};
 
 export const getRouteCount = (counts: RouteCounts, kind: string, route: string): number =>
   counts[toCountKey(kind, route)] ?? 0;
@@ -60,8 +50,6 @@ export const addRouteCounts = (countsList: readonly RouteCounts[]): RouteCounts 
 
 export const scaleRouteCounts = (counts: RouteCounts, factor: number): RouteCounts =>
   Object.fromEntries(Object.entries(counts).map(([key, count]) => [key, count * factor]));
-
-export const toSlowCountKey = (bound: number): string => `>${bound}`;
 
 /** Returns the histogram bounds that occur in the counts, in ascending order. */
 export const listCountedBounds = (counts: RouteCounts): readonly number[] => {

@@ -9,7 +9,7 @@ const symptomSchema = z.object({
   /** The way in which users miss a timely, successful response. `overload` affects both versions. */
   signal: z.enum(['errors', 'client-errors', 'unanswered', 'slowness', 'overload']),
   /** The kind of `RouteCounts` entry that measures the symptom, such as `failed`, `404` or `sum`. */
-  countName: textSchema,
+  countKind: textSchema,
   /** The HTTP route that has the symptom, or null for all routes. */
   route: textSchema.nullable(),
 });
@@ -25,7 +25,7 @@ export const doubtSchema = symptomSchema.extend({
   /** The level to which the service returns at weight 0 if the new version is the cause. */
   healthyLevel: countSchema,
   /** How much of the symptom's count makes one independent event. Unset means 1. */
-  eventSize: z.number().positive().exactOptional(),
+  countPerEvent: z.number().positive().exactOptional(),
 });
 /** A symptom that may have another cause than the new version, with the two levels that a recheck can find. */
 export type Doubt = Infer<typeof doubtSchema>;
@@ -33,8 +33,8 @@ export type Doubt = Infer<typeof doubtSchema>;
 export const recheckSchema = z.object({
   doubt: doubtSchema,
   /** The reason for the rollback if the recheck confirms the symptom. It names the metric. */
-  reason: reasonSchema,
-  since: instantSchema,
+  rollbackReason: reasonSchema,
+  startedAt: instantSchema,
   /**
    * What the symptom did at weight 0, or null while the recheck is running. `recovered` means that it stopped after it
    * had affected stable too, so an incident may have ended by chance.

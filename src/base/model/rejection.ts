@@ -5,7 +5,7 @@ import type { ReleaseSubject, RunOutcome } from './outcome.ts';
 import type { ReasonCode } from './reason.ts';
 
 /** Builds the outcome of a run that was rejected before it changed anything. `text` explains why in one sentence. */
-export const buildRejectedRunOutcome = (
+export const toRejectedOutcome = (
   code: ReasonCode,
   text: string,
   subject: ReleaseSubject | null = null,

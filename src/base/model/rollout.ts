@@ -61,7 +61,7 @@ const stageSchema = z.object({
    */
   wasPolled: z.boolean().default(false),
   /** How often the stage's write has failed or had to be repeated. */
-  attempts: countSchema,
+  writeRetries: countSchema,
   /**
    * The last error of the stage's write, or of a poll, a save or sending the smoke tests. While a task such as a
    * migration is waiting, it says what the task is waiting for.

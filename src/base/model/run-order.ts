@@ -35,7 +35,7 @@ export interface RunAttempt {
 }
 
 /** Copies only the fields of a `RunAttempt` from a larger object. */
-export const pickWorkflowRunAttemptFields = ({ order, attempt = 1, step = '' }: RunAttempt): RunAttempt =>
+export const pickRunAttempt = ({ order, attempt = 1, step = '' }: RunAttempt): RunAttempt =>
   order === undefined ? {} : { order, attempt, step };
 
 const getTriggerEventName = ({ trigger }: RunOrder): string => trigger.split(' ')[0] ?? '';

@@ -74,20 +74,21 @@ export type Sample = {
        * The result of the same query with its PromQL ranges shortened to exclude data from before the analysed period.
        * Unset if no range was shortened, or if there was no earlier data to exclude.
        */
-      readonly shortened?: Sample;
+      readonly shortenedRangeSample?: Sample;
     }
   | { readonly kind: 'no-data'; readonly why: 'empty' | 'nan' | 'stale' | 'several' }
   | { readonly kind: 'error'; readonly code: ReasonCode; readonly message: string; readonly retryAfterMs: Ms | null }
 );
 
 /**
- * A PromQL query whose ranges were shortened so that none starts before `at`, where the analysed period begins.
- * `earlier` has range selectors for the part that was cut off, to check whether that part held any data.
+ * A PromQL query whose ranges were shortened so that none starts before `periodStart`, where the analysed period
+ * begins. `cutOffSelectors` has range selectors for the part that was cut off, to check whether that part held any
+ * data.
  */
 export interface ShortenedQuery {
   readonly query: string;
-  readonly at: Ms;
-  readonly earlier: readonly string[];
+  readonly periodStart: Ms;
+  readonly cutOffSelectors: readonly string[];
 }
 
 /**
@@ -99,7 +100,7 @@ export type BoundQuery = {
   readonly version: VersionRole;
   readonly replicaLabels: readonly string[];
   readonly pods: ListRef;
-  readonly endpoint?: MetricEndpoint;
+  readonly directSource?: MetricEndpoint;
   /**
    * Set for a preset's metric, which is analysed by route. It lists the paths of the kubelet's probes, which must keep
    * their names if the provider merges routes.
@@ -121,33 +122,33 @@ export type BoundQuery = {
       readonly form?: LatencySpec['form'];
     }
   /**
-   * A metric with a user-written `query`. By default, the provider returns the query's value. With `isCounter`, it
-   * returns the raw counters that the query reads instead. With `readsScrapeTimes`, it returns the raw samples of every
-   * series that the query reads.
+   * A metric with a user-written `query`. By default, the provider returns the query's value. With `readsRawCounters`,
+   * it returns the raw counters that the query reads instead. With `readsScrapeTimes`, it returns the raw samples of
+   * every series that the query reads.
    */
   | {
       readonly kind: 'measured';
       readonly query: string;
-      readonly isCounter?: true;
+      readonly readsRawCounters?: true;
       readonly readsScrapeTimes?: true;
       readonly shortened?: ShortenedQuery;
       /**
        * PromQL selectors whose sample timestamps show when this version's pods are scraped, in order of preference.
        * They are used if the query's own selectors return no series.
        */
-      readonly scrapeTargets?: readonly string[];
+      readonly scrapeTimeSelectors?: readonly string[];
       /**
-       * True if the query counts as having no data until one of `scrapeTargets` has been scraped twice. Otherwise a
-       * fallback such as `or vector(0)` would report a value for new pods that Prometheus has not scraped yet.
+       * True if the query counts as having no data until one of `scrapeTimeSelectors` has been scraped twice. Otherwise
+       * a fallback such as `or vector(0)` would report a value for new pods that Prometheus has not scraped yet.
        */
-      readonly needsTarget?: true;
+      readonly needsScrapedTarget?: true;
       /**
        * True during a rollout if the query's `min` threshold is above 0. A success ratio whose numerator has no series
        * then counts as 0 and fails, instead of counting as missing data.
        */
-      readonly failsAtZero?: true;
+      readonly hasPositiveMin?: true;
       /** The thresholds that will apply to the canary. They are set for the pre-flight validation of the query. */
-      readonly limits?: {
+      readonly thresholds?: {
         readonly min: number | null;
         readonly max: number | null;
         readonly maxIncrease?: number | null;

@@ -36,14 +36,14 @@ export const isStableUpdatedInPlace = ({ capabilities, promoteAt }: Plan): boole
  * True if stable still has the pod template from the start of the rollout. A restart does not count as a new version.
  */
 export const isStableOnOldVersion = ({ stableTemplateHash }: Plan, stable: VersionStatus | null | undefined): boolean =>
-  stable != null && [stable.template, stable.restartFreeHash].includes(stableTemplateHash);
+  stable != null && [stable.templateHash, stable.restartFreeHash].includes(stableTemplateHash);
 
 /**
  * Describes the router's failure if it is known to fail every request while stable has no ready pod, at any canary
  * weight. Returns null if the router has no such limit, or if a controller setting may lift it.
  */
 export const findStableRequirement = ({ capabilities }: Plan): StableRequirement | null => {
-  const requirement = capabilities.needsReadyStable;
+  const requirement = capabilities.readyStableRequirement;
   return requirement == null || requirement.workaround !== undefined ? null : requirement;
 };
 
@@ -56,7 +56,7 @@ export const describeStableRequirement = ({ controller, status, workaround }: St
 
 /** Counts a version's ready pods that a request can reach. The count is 0 if its Service has no endpoints. */
 export const countServingPods = (version: VersionStatus | null | undefined): number =>
-  version == null || version.endpoints === 0 ? 0 : version.ready;
+  version == null || version.readyEndpoints === 0 ? 0 : version.ready;
 
 /**
  * Describes the router's failure if it needs a ready stable pod and the last poll showed none. Even sending all traffic
@@ -70,7 +70,7 @@ export const findUnmetRequirement = ({
   readonly observation: Observation | null;
 }): StableRequirement | null =>
   observation !== null && countServingPods(observation.stable) === 0
-    ? (plan.capabilities.needsReadyStable ?? null)
+    ? (plan.capabilities.readyStableRequirement ?? null)
     : null;
 
 /** True if the canary gets all traffic only after its last step, and a metric can then still roll it back. */

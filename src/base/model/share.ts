@@ -15,7 +15,7 @@ export interface SharePeriod {
   readonly since: Ms;
   readonly tallies: readonly PodRequestTally[];
   /** The scrapes since the last poll of the cluster. The pods or the route may have changed during them. */
-  readonly unconfirmed: readonly PodRequestTally[];
+  readonly talliesSincePoll: readonly PodRequestTally[];
 }
 
 export interface ShareMeasurement {

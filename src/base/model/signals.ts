@@ -48,22 +48,22 @@ export const signalsSchema = z.object({
    * was no data from before the rollout to decide it. `not-counted` is also used if that data is inconclusive, or if a
    * route label separates the scrapes from user requests.
    */
-  scrapes: z.enum(['counted', 'not-counted', 'maybe']),
-  /** True if `scrapes` is `counted` only because the app was too busy for its history to show it. */
+  scrapeCounting: z.enum(['counted', 'not-counted', 'maybe']),
+  /** True if `scrapeCounting` is `counted` only because the app was too busy for its history to show it. */
   areScrapesAssumed: flagSchema,
   /**
-   * Set if the app counts Prometheus's scrapes, and its pods are also scraped directly. `scrapes` then says whether it
-   * counts the direct scrapes too, which may use another port.
+   * Set if the app counts Prometheus's scrapes, and its pods are also scraped directly. `scrapeCounting` then says
+   * whether it counts the direct scrapes too, which may use another port.
    */
   directScrape: z
-    .object({ prometheusMs: z.number().positive(), scrapes: z.enum(['not-counted', 'maybe']) })
+    .object({ prometheusMs: z.number().positive(), scrapeCounting: z.enum(['not-counted', 'maybe']) })
     .exactOptional(),
   /**
    * Stable's usual ratio of failed requests before the rollout: the higher of the ratios over its whole history and
    * over the last two minutes. For a latency metric, it is the ratio of slow requests at each analysed histogram bucket
    * boundary. The list is empty if there was no earlier data.
    */
-  baseline: z.array(z.number().min(0).max(1)).max(50),
+  baselineFailureRatios: z.array(z.number().min(0).max(1)).max(50),
 });
 /** Describes how to interpret the series of a preset's metric. It is fixed before the canary gets its first request. */
 export type Signals = Infer<typeof signalsSchema>;

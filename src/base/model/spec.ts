@@ -317,11 +317,11 @@ export interface AnalysisSpec {
   readonly ignoreFirstMs: Ms;
   /**
    * The minimum number of canary requests that a step needs. With low traffic, it applies to the whole rollout instead,
-   * unless `isPerStep` is set.
+   * unless `isMinRequestsPerStep` is set.
    */
   readonly minRequests: number;
   /** True if the user set `min-requests`. It then applies to every step, however low the traffic is. */
-  readonly isPerStep?: true;
+  readonly isMinRequestsPerStep?: true;
   readonly mode: 'decide' | 'dry-run';
   /**
    * Whether pod restarts and failing probes can fail the rollout (`decide`) or are only reported (`dry-run`). `mode:

@@ -35,7 +35,7 @@ export interface StageProperties {
    * Whether the metrics are queried during the stage. Only with `analysed` can their verdicts, or pod restarts, fail
    * the rollout. The query for requests that bypass the route is sent even with `off`.
    */
-  readonly metrics: 'off' | 'queried' | 'analysed';
+  readonly metricsMode: 'off' | 'queried' | 'analysed';
 
   // Flags that describe the role of a stage in the rollout.
 
@@ -132,7 +132,7 @@ export interface StageProperties {
    */
   readonly mayFailOver?: true;
   /** True if, in a release of several Deployments, the other members wait for the lead's write before their own. */
-  readonly followsLead?: true;
+  readonly waitsForLeadWrite?: true;
   /** True if the canary starts to drain when the stage ends. */
   readonly precedesDrain?: true;
 
@@ -165,7 +165,7 @@ export interface StageProperties {
    * True if the stage sends its traffic split again when a poll shows that the route does not have it. Except in a
    * rollback, the canary must also have a ready pod.
    */
-  readonly repeatsUndoneShift?: true;
+  readonly resendsRevertedSplit?: true;
   /**
    * Whether the stage scales the canary for the current step's weight or for all traffic. If a poll then shows too few
    * canary replicas for that traffic, the stage scales it again. If unset, the stage makes no such check.
@@ -209,7 +209,7 @@ export interface StageProperties {
    * True if the stage is logged only at `debug` level, because it is bookkeeping or its result is logged a moment
    * later. If it is slow, it still appears in the log's periodic heartbeat line.
    */
-  readonly isRoutine?: true;
+  readonly logsAtDebugLevel?: true;
   /**
    * True if the log's periodic heartbeat line includes the metrics during the stage, because they describe the current
    * weight.
@@ -219,7 +219,7 @@ export interface StageProperties {
    * True if the log omits its "Holding the weight" warning during the stage, when a metric starts to look worse for the
    * canary.
    */
-  readonly hidesSuspectMetrics?: true;
+  readonly omitsHoldWarning?: true;
   /** True if the stage waits for canary pods, and the log and the reports show why they fail to start. */
   readonly reportsCanaryStartErrors?: true;
   /** True if the headline of a report describes the stage as "updating stable". */

@@ -45,16 +45,16 @@ const STAGES = {
   // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
   claim: {
     section: 'migrations',
-    metrics: 'off',
+    metricsMode: 'off',
     precedesAutoscalerPin: true,
-    isRoutine: true,
+    logsAtDebugLevel: true,
     describe: ({ plan }) =>
       `Annotating the objects of ${plan.target.namespace}/${plan.target.deployment} for this rollout`,
   },
-  'prepare-application': { section: 'migrations', metrics: 'off', precedesAutoscalerPin: true },
+  'prepare-application': { section: 'migrations', metricsMode: 'off', precedesAutoscalerPin: true },
   'hold-autoscaler': {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     precedesAutoscalerPin: true,
     describe: ({ plan }) =>
       usesKedaScaledObject(plan)
@@ -63,46 +63,50 @@ const STAGES = {
   },
   'canary-service': {
     section: 'canaryStart',
-    metrics: 'off',
-    isRoutine: true,
+    metricsMode: 'off',
+    logsAtDebugLevel: true,
     describe: ({ plan }) => `Creating Service ${plan.target.canaryService}`,
   },
   companions: {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     describe: ({ plan }) => `Copying ${formatCopiedResources(listCopiedResources(plan.target, false))} for the canary`,
   },
   'scraped-services': {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     describe: ({ plan }) =>
       `Copying ${formatCopiedResources(listCopiedResources(plan.target, true))} so that the canary is scraped`,
   },
   pin: {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     describe: ({ plan }) => `Pinning traffic to ${plan.target.revisions?.stable}`,
   },
-  preview: { section: 'canaryStart', metrics: 'off', describe: () => 'Starting a preview pod with the new version' },
+  preview: {
+    section: 'canaryStart',
+    metricsMode: 'off',
+    describe: () => 'Starting a preview pod with the new version',
+  },
   canary: {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     readsPods: true,
     reportsCanaryStartErrors: true,
     describe: ({ plan }) => describeCanaryStart(plan.target),
   },
   smoke: {
     section: 'canaryStart',
-    metrics: 'queried',
+    metricsMode: 'queried',
     needsReadyCanary: true,
     keepsVerifiedWeight: true,
     resumesAt: 'scale',
     describe: ({ plan }) => `Running HTTP checks against the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
   },
-  'preview-ready': { section: 'canaryStart', metrics: 'off', describe: () => 'Waiting for the preview pod' },
+  'preview-ready': { section: 'canaryStart', metricsMode: 'off', describe: () => 'Waiting for the preview pod' },
   'open-preview': {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     describe: ({ plan: { target } }) =>
       target.preview === undefined
         ? ''
@@ -110,39 +114,39 @@ const STAGES = {
   },
   watchdog: {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     describe: ({ plan }) =>
       `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
   },
   'route-entry': {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     pollsQuicklyAtStart: true,
     describe: () => 'Canary is ready. Adding it to the route with weight 0',
   },
   settle: {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     checksCanaryWhilePreparing: true,
     needsUnchangedRoute: true,
-    isRoutine: true,
+    logsAtDebugLevel: true,
     describe: ({ plan }) =>
-      `Waiting ${formatDuration(plan.timings.revertWaitMs)} to check that the route change is not reverted`,
+      `Waiting ${formatDuration(plan.timings.gitOpsRevertWaitMs)} to check that the route change is not reverted`,
   },
   load: {
     section: 'canaryStart',
-    metrics: 'off',
+    metricsMode: 'off',
     checksCanaryWhilePreparing: true,
     pollsSlowly: true,
     describe: ({ plan }) =>
-      `Analysing the canary under load for ${formatDuration((plan.load?.rounds ?? 0) * LOAD_ROUND_MS)} before it gets traffic: ${plan.load?.requests.map(formatLoadRequest).join(', ')}`,
+      `Analysing the canary under load for ${formatDuration((plan.load?.minRounds ?? 0) * LOAD_ROUND_MS)} before it gets traffic: ${plan.load?.requests.map(formatLoadRequest).join(', ')}`,
   },
-  workflows: { section: 'canaryStart', metrics: 'off', checksCanaryWhilePreparing: true },
+  workflows: { section: 'canaryStart', metricsMode: 'off', checksCanaryWhilePreparing: true },
 
   // Stages of the `progressing` phase.
   scale: {
     section: 'steps',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     needsReadyCanary: true,
     readsPods: true,
     blocksOnSuspectMetric: true,
@@ -156,7 +160,7 @@ const STAGES = {
   },
   'end-cohort': {
     section: 'steps',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     resetsStepCounts: true,
     stopsIfPaused: 'before-new-step',
     resumesAt: 'scale',
@@ -165,7 +169,7 @@ const STAGES = {
   },
   shift: {
     section: 'steps',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     needsReadyCanary: true,
     setsStepWeight: true,
     resetsStepCounts: true,
@@ -176,7 +180,7 @@ const STAGES = {
   },
   bake: {
     section: 'steps',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     needsReadyCanary: true,
     holdsStep: true,
     keepsVerifiedWeight: true,
@@ -195,20 +199,20 @@ const STAGES = {
   },
   recheck: {
     section: 'fullLoad',
-    metrics: 'queried',
+    metricsMode: 'queried',
     isRecheck: true,
     isOutOfSequence: true,
     awaitsScrape: true,
     pollsQuicklyAtStart: true,
     readsPodsIfSplitByPods: true,
-    hidesSuspectMetrics: true,
+    omitsHoldWarning: true,
     describe: ({ recheckReason }) => `Rechecking at weight 0 whether the canary is the cause. ${recheckReason}`,
   },
 
   // Stages of the `promoting` phase.
   capacity: {
     section: 'fullLoad',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     needsReadyCanary: true,
     readsPods: true,
     followsLastStep: true,
@@ -220,7 +224,7 @@ const STAGES = {
   },
   'all-traffic': {
     section: 'fullLoad',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     needsReadyCanary: true,
     followsLastStep: true,
     blocksOnSuspectMetric: true,
@@ -232,7 +236,7 @@ const STAGES = {
   },
   'full-load': {
     section: 'fullLoad',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     needsReadyCanary: true,
     readsPods: true,
     followsLastStep: true,
@@ -251,13 +255,13 @@ const STAGES = {
   },
   commit: {
     section: 'commit',
-    metrics: 'off',
+    metricsMode: 'off',
     isPointOfNoReturn: true,
     describe: () => 'Promoting. Automatic rollback is no longer available',
   },
   'read-stable': {
     section: 'stableUpdate',
-    metrics: 'queried',
+    metricsMode: 'queried',
     readsPods: true,
     awaitsUserDeploy: true,
     isOutOfSequence: true,
@@ -266,7 +270,7 @@ const STAGES = {
   },
   'await-stable': {
     section: 'stableUpdate',
-    metrics: 'queried',
+    metricsMode: 'queried',
     readsPods: true,
     awaitsUserDeploy: true,
     isOutOfSequence: true,
@@ -275,8 +279,8 @@ const STAGES = {
   },
   'update-stable': {
     section: 'stableUpdate',
-    metrics: 'off',
-    followsLead: true,
+    metricsMode: 'off',
+    waitsForLeadWrite: true,
     isPartOfHelmUpgrade: true,
     isReportedAsStableUpdate: true,
     describe: ({ plan, traffic }) => {
@@ -287,7 +291,7 @@ const STAGES = {
   },
   'without-canary': {
     section: 'stableUpdate',
-    metrics: 'off',
+    metricsMode: 'off',
     isFailover: true,
     isOutOfSequence: true,
     isReportedAsStableUpdate: true,
@@ -295,7 +299,7 @@ const STAGES = {
   },
   'without-stable': {
     section: 'stableUpdate',
-    metrics: 'off',
+    metricsMode: 'off',
     isFailover: true,
     isOutOfSequence: true,
     describe: ({ plan }) =>
@@ -305,29 +309,29 @@ const STAGES = {
   },
   'stable-ready': {
     section: 'stableUpdate',
-    metrics: 'off',
+    metricsMode: 'off',
     readsPods: true,
     awaitsUpdatedStable: true,
     mayFailOver: true,
-    hidesSuspectMetrics: true,
+    omitsHoldWarning: true,
     isReportedAsStableUpdate: true,
     describe: () => 'Waiting for stable to roll out',
   },
   'revert-stable': {
     section: 'stableUpdate',
-    metrics: 'off',
-    followsLead: true,
+    metricsMode: 'off',
+    waitsForLeadWrite: true,
     readsPods: true,
     isOutOfSequence: true,
     mayFailOver: true,
     describe: ({ observation, plan }) =>
-      observation?.stable?.isReleased === true
+      observation?.stable?.hasNewVersion === true
         ? `Reverting Deployment ${plan.target.deployment} to the old version`
         : `Waiting for Deployment ${plan.target.deployment} to be ready`,
   },
   'return-some': {
     section: 'trafficReturn',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     isTrafficReturn: true,
     isFirstTrafficReturn: true,
     resetsStepCounts: true,
@@ -346,7 +350,7 @@ const STAGES = {
   },
   'return-all': {
     section: 'trafficReturn',
-    metrics: 'analysed',
+    metricsMode: 'analysed',
     isTrafficReturn: true,
     resetsStepCounts: true,
     precedesDrain: true,
@@ -358,32 +362,32 @@ const STAGES = {
   },
   'hand-over-route': {
     section: 'helmHandover',
-    metrics: 'off',
+    metricsMode: 'off',
     isPartOfHelmUpgrade: true,
     isHelmHandover: true,
     describe: () => 'Stable has the new version and all traffic. Restoring the original route for Helm',
   },
   'hand-over-autoscaler': {
     section: 'helmHandover',
-    metrics: 'off',
+    metricsMode: 'off',
     isPartOfHelmUpgrade: true,
     isHelmHandover: true,
     awaitsAutoscalerResize: true,
   },
   'helm-upgrade': {
     section: 'helmUpgrade',
-    metrics: 'off',
+    metricsMode: 'off',
     isPartOfHelmUpgrade: true,
     isHelmHandover: true,
-    followsLead: true,
+    waitsForLeadWrite: true,
   },
   'keep-canary': {
     section: 'stableUpdate',
-    metrics: 'off',
+    metricsMode: 'off',
     isFallbackToCanary: true,
     isOutOfSequence: true,
     resetsStepCounts: true,
-    repeatsUndoneShift: true,
+    resendsRevertedSplit: true,
     describe: ({ traffic }) =>
       traffic.canary === ALL_TRAFFIC
         ? 'Shifting all traffic to the canary'
@@ -391,7 +395,7 @@ const STAGES = {
   },
   'keep-capacity': {
     section: 'stableUpdate',
-    metrics: 'off',
+    metricsMode: 'off',
     readsPods: true,
     isFallbackToCanary: true,
     isOutOfSequence: true,
@@ -402,13 +406,13 @@ const STAGES = {
   // Stages of the `rolling-back` phase.
   'way-back': {
     section: 'canaryRemoval',
-    metrics: 'queried',
+    metricsMode: 'queried',
     rollsBackTraffic: true,
     resetsStepCounts: true,
     precedesDrain: true,
-    repeatsUndoneShift: true,
+    resendsRevertedSplit: true,
     readsPodsIfSplitByPods: true,
-    hidesSuspectMetrics: true,
+    omitsHoldWarning: true,
     describe: ({ plan, hasHadTraffic }) =>
       plan.capabilities.splitUnit === 'pods' && hasHadTraffic
         ? 'Shifting all traffic back to stable. Scaling the canary to 0 and waiting for its pods to terminate'
@@ -416,12 +420,12 @@ const STAGES = {
   },
   withdraw: {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     describe: ({ plan }) => `Redeploying the old version to replace ${plan.target.canaryDeployment}`,
   },
   'hold-canary': {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     awaitsAutoscalerResize: true,
     describe: ({ plan }) =>
       `Keeping Deployment ${plan.target.canaryDeployment} for ${formatDuration(plan.policy.holdMs)}, without traffic`,
@@ -430,51 +434,51 @@ const STAGES = {
   // Cleanup stages, which end both a promotion and a rollback.
   drain: {
     section: 'canaryRemoval',
-    metrics: 'queried',
+    metricsMode: 'queried',
     isCleanup: true,
     keepsVerifiedWeight: true,
     awaitsScrape: true,
-    hidesSuspectMetrics: true,
+    omitsHoldWarning: true,
     describe: () => 'Draining the canary',
   },
   'restore-route': {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     isCleanup: true,
     describe: () => 'Restoring the original route',
   },
-  'remove-preview': { section: 'canaryRemoval', metrics: 'off', isCleanup: true },
+  'remove-preview': { section: 'canaryRemoval', metricsMode: 'off', isCleanup: true },
   'remove-canary': {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     isCleanup: true,
     needsRestoredRoute: true,
     describe: ({ plan }) => `Deleting Deployment ${plan.target.canaryDeployment}`,
   },
   'give-back': {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     isCleanup: true,
     needsRestoredRoute: true,
     describe: ({ plan }) => `Restoring Deployment ${plan.target.canaryDeployment}`,
   },
   'remove-service': {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     isCleanup: true,
     needsRestoredRoute: true,
-    isRoutine: true,
+    logsAtDebugLevel: true,
     describe: ({ plan }) => `Deleting Service ${plan.target.canaryService}`,
   },
   'remove-companions': {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     isCleanup: true,
     describe: ({ plan }) => `Deleting the canary's copies of ${formatCopiedResources(plan.target.copiedResources)}`,
   },
   'release-autoscaler': {
     section: 'canaryRemoval',
-    metrics: 'off',
+    metricsMode: 'off',
     isCleanup: true,
     awaitsAutoscalerResize: true,
     describe: ({ plan }) =>
@@ -482,16 +486,16 @@ const STAGES = {
         ? `Resuming ${describeAutoscaler(plan)}`
         : `Restoring the replica limits of ${describeAutoscaler(plan)}`,
   },
-  'finish-application': { section: 'finish', metrics: 'off', isCleanup: true },
-  'clean-up-application': { section: 'finish', metrics: 'off', isCleanup: true },
+  'finish-application': { section: 'finish', metricsMode: 'off', isCleanup: true },
+  'clean-up-application': { section: 'finish', metricsMode: 'off', isCleanup: true },
   unclaim: {
     section: 'end',
-    metrics: 'off',
+    metricsMode: 'off',
     isCleanup: true,
-    isRoutine: true,
+    logsAtDebugLevel: true,
     describe: () => "Removing this rollout's annotations",
   },
-  'verify-stable': { section: 'end', metrics: 'off', isCleanup: true },
+  'verify-stable': { section: 'end', metricsMode: 'off', isCleanup: true },
 } satisfies Record<string, StageProperties>;
 
 export type StageName = keyof typeof STAGES;

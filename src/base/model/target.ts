@@ -3,7 +3,7 @@
 
 import { z } from 'zod';
 import { COPIED_RESOURCE_KINDS } from '../kube/copied-kinds.ts';
-import { HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, SERVICE } from '../kube/objects.ts';
+import { HPA_KIND, SCALED_OBJECT, SERVICE } from '../kube/objects.ts';
 import type { ObjectRef, ResourceKind } from '../kube/refs.ts';
 import type { Json } from '../util/units.ts';
 import { headerRoutingSchema, SHELL_SAFE_ADDRESS_PATTERN } from './header-routing.ts';
@@ -28,11 +28,7 @@ const buildObjectRefSchema = (kind: z.ZodType<string>): z.ZodType<ObjectRef> =>
 const isSameResourceKind = (ref: ResourceKind, { apiVersion, kind, plural }: ResourceKind): boolean =>
   ref.kind === kind && ref.apiVersion === apiVersion && ref.plural === plural;
 
-const COPIED_RESOURCES: readonly ResourceKind[] = [
-  ...Object.values(COPIED_RESOURCE_KINDS),
-  HORIZONTAL_POD_AUTOSCALER,
-  SERVICE,
-];
+const COPIED_RESOURCES: readonly ResourceKind[] = [...Object.values(COPIED_RESOURCE_KINDS), HPA_KIND, SERVICE];
 
 const copiedResourceSchema = z.object({
   ref: buildObjectRefSchema(z.enum([...COPIED_KINDS, 'HorizontalPodAutoscaler', 'Service'])).refine(
@@ -49,7 +45,7 @@ export type CopiedResource = Infer<typeof copiedResourceSchema>;
 
 /** The fields of each kind of autoscaler that a rollout may set to a fixed value while it runs. */
 const PINNABLE_FIELDS: readonly (readonly [ResourceKind, paths: readonly string[]])[] = [
-  [HORIZONTAL_POD_AUTOSCALER, ['/spec/minReplicas', '/spec/maxReplicas']],
+  [HPA_KIND, ['/spec/minReplicas', '/spec/maxReplicas']],
   [SCALED_OBJECT, ['/metadata/annotations/autoscaling.keda.sh~1paused']],
 ];
 const isPinnableAutoscalerField = (ref: ResourceKind, path: string): boolean =>
@@ -152,9 +148,9 @@ const revisionStrategySchema = z.object({
   /** The name of the revision that is stable. */
   stable: objectNameSchema,
   /** The version that was deployed before the rollout. A rollback deploys it again. */
-  previous: jsonSchema,
+  previousVersion: jsonSchema,
   /** The version that is deployed as the canary. */
-  released: jsonSchema,
+  newVersion: jsonSchema,
 });
 /**
  * The plan for a workload, such as a Knative Service, that runs several revisions side by side and creates their pods

@@ -5,6 +5,7 @@ export const TEXT_FIELDS = {
   activity: 'message',
   advice: 'message',
   explanation: 'message',
+  firstMessage: 'log-line',
   haltMessage: 'message',
   lastError: 'message',
   line: 'log-line',

@@ -17,7 +17,7 @@ export const trafficSchema = z.object({
   /** True if a cookie keeps each client on its version. */
   sticky: flagSchema,
   /** How often stable's sticky cookie has been replaced, so that its clients were split again. Unset means never. */
-  stickyRound: countSchema.exactOptional(),
+  stickyCookieResets: countSchema.exactOptional(),
 });
 /**
  * A desired or actual traffic split. It has the canary's weight, any header or cookie that routes to the new version,
@@ -106,7 +106,7 @@ export const capabilitiesSchema = z.object({
    * controller without that limit serves the route, as when Traefik serves an Ingress with ingress-nginx annotations.
    * Unset if the router has no known limit, or if the saved plan predates this field.
    */
-  needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
+  readyStableRequirement: stableRequirementSchema.nullable().exactOptional(),
   /** True if the router can route requests to the canary by a header. */
   supportsHeader: z.boolean(),
   /** The patterns by which the router can match a header's value. Unset means exact values only. */

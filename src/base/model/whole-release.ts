@@ -43,7 +43,7 @@ export interface WholeReleaseSpec {
    * The digest that this action computed for the same Helm chart at commit bbafa646. A rollout that was started by that
    * version is recognised by this digest.
    */
-  readonly earlierDigest?: string;
+  readonly legacyDigest?: string;
   /** True if the user set the `namespace` input. */
   readonly isNamespaceGiven?: true;
 }
@@ -111,7 +111,7 @@ const migrationSchema = z.object({
    * hook, it is the rollout ID and `when`. For any other Job, it is the release's digest. A later rollout with the same
    * digest runs that Job again only if it failed or no longer exists.
    */
-  runId: textSchema,
+  idempotencyKey: textSchema,
   /**
    * True if a Job or Helm hook left behind by an earlier release is deleted before the migration creates it again. A
    * hook that may hold data is kept instead.
@@ -165,7 +165,7 @@ export const wholeReleaseSchema = z.object({
   /** Set if a rollback cannot restore everything. It ends as `halted` then, with this text. */
   haltMessage: textSchema.exactOptional(),
   /** The rollback records of the last release, which are deleted once this release has replaced it. */
-  earlierRecords: z.array(objectNameSchema).exactOptional(),
+  staleRollbackRecords: z.array(objectNameSchema).exactOptional(),
   /** The objects that the release creates, updates, restarts or deletes. */
   changes: z.array(changeSchema).max(MAX_OBJECT_CHANGES),
   /**
@@ -241,7 +241,7 @@ export const wholeReleaseSchema = z.object({
        * the deployed revision's rollback hooks count too. Helm then gets `--no-hooks`, and the action runs the hooks
        * itself. Unset for a first install.
        */
-      guardsHooks: flagSchema,
+      hasHookWithData: flagSchema,
       /** The chart's hook Jobs, whether Helm or the action runs them. */
       hookJobs: z.array(z.object({ name: textSchema, when: migrationSchema.shape.when })).exactOptional(),
       /**

@@ -8,7 +8,7 @@ export interface WorkloadKind {
    * The source of the canary's pods: a Deployment that the rollout creates, the user's own Deployment, or a revision of
    * the workload.
    */
-  readonly canary: 'created' | 'borrowed' | 'revision';
+  readonly canarySource: 'created' | 'borrowed' | 'revision';
   /**
    * True if stable is a Deployment that is updated to the new version and gets the traffic back. Otherwise the canary
    * becomes the next stable.
@@ -22,19 +22,19 @@ export interface WorkloadKind {
 
 const WORKLOAD_KINDS = {
   deployment: {
-    canary: 'created',
+    canarySource: 'created',
     updatesStable: true,
     canaryNoun: 'Deployment',
     describeStart: (canary, images) => `Creating canary ${canary} with ${images}`,
   },
   pair: {
-    canary: 'borrowed',
+    canarySource: 'borrowed',
     updatesStable: true,
     canaryNoun: 'Deployment',
     describeStart: (canary, images) => `Updating canary ${canary} to ${images}`,
   },
   knative: {
-    canary: 'revision',
+    canarySource: 'revision',
     updatesStable: false,
     canaryNoun: 'version',
     describeStart: (canary, images) => `Deploying ${images} as ${canary}`,

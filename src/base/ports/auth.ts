@@ -11,7 +11,7 @@ export type Authenticate = (spec: AuthSpec) => Http;
 /** The expiry of metrics provider credentials that cannot be refreshed. */
 export interface CredentialExpiry {
   /** The name of the input that holds the credentials, or the host that they are sent to. */
-  readonly where: string;
+  readonly inputOrHost: string;
   /** The expiry time, in milliseconds since the Unix epoch. */
   readonly expiresAt: Ms;
   /** False if the credentials do not state their expiry. `expiresAt` then assumes the usual lifetime for their type. */

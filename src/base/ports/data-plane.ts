@@ -12,7 +12,7 @@ export interface DataPlane {
   /** The name of the preset that reads this proxy's metrics, or null if there is none. */
   readonly preset: string | null;
   /** Null if a canary at weight 100 serves requests while stable has no ready pod. */
-  readonly needsReadyStable: StableRequirement | null | 'unknown';
+  readonly readyStableRequirement: StableRequirement | null | 'unknown';
   /** The ways in which the proxy's metrics count a failed response as something else. */
   readonly hiddenErrors: readonly MetricsLimit[] | 'unknown';
   /** The requests that the proxy's metrics count for neither version. */

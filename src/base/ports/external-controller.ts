@@ -40,7 +40,7 @@ export interface ExternalController {
    * True if restoring stable's pod template aborts a release in progress. Otherwise Flagger or Argo Rollouts releases
    * that template like any other.
    */
-  readonly returnsToStable: boolean;
+  readonly abortsOnRevert: boolean;
   /** True if the controller accepts a new pod template while it is still promoting the previous one. */
   readonly startsWhilePromoting: boolean;
   /**

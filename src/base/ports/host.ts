@@ -66,7 +66,7 @@ export interface Host {
      * notifications. Resolves to false if part of the report was not delivered, or if this process does not report to
      * GitHub.
      */
-    readonly reportOther: (rollout: Rollout) => Promise<boolean>;
+    readonly reportForeignRollout: (rollout: Rollout) => Promise<boolean>;
     readonly notifier: Notifier | null;
   };
 }

@@ -26,7 +26,7 @@ export interface Preset {
    * A selector for series that count the requests of stable and the canary together. If the metrics provider has only
    * these series, the versions cannot be compared, and `why` explains that to the user.
    */
-  readonly blendedSeries: { readonly requests: string; readonly why: string } | null;
+  readonly bothVersionsSeries: { readonly requests: string; readonly why: string } | null;
   /** Advice for the user on how to get the preset's series into the metrics provider. */
   readonly advice: string;
   /** The limits of these series that affect the rollout's routes. Pre-flight takes them from the router's data plane. */

@@ -61,7 +61,7 @@ export interface ClusterCheck {
    * Set if the check's errors do not depend on the route. Such errors are reported even if pre-flight rejects the
    * release before it has a plan or a router.
    */
-  readonly withoutRoute?: true;
+  readonly isRouteIndependent?: true;
   /**
    * Returns the Kubernetes list requests that the check needs, in addition to the workload's and router's objects in
    * `cache`. A request with the namespace `''` covers the whole cluster.

@@ -51,7 +51,7 @@ export interface GranularityLimit {
   readonly why: string;
   readonly advice: string;
   /** The value that users add to the `allow` input to permit weights that are finer than `granularity`. */
-  readonly allow: string;
+  readonly allowName: string;
 }
 
 /** A pre-flight check of the rollout's effect on routes that it does not write. */
@@ -90,7 +90,7 @@ export interface TrafficRouter {
    * The name of the workload type to which this router is limited, because that workload splits traffic itself, as a
    * Knative Service does. If unset, the router supports Deployments.
    */
-  readonly workload?: string;
+  readonly workloadAdapter?: string;
   /** Set if the router honours `Target.subsets`, which lets stable share its Service with other Deployments. */
   readonly supportsSubsets?: true;
   /**
@@ -107,7 +107,7 @@ export interface TrafficRouter {
    */
   readonly preview?: PreviewCapability;
   /** The route kinds on which the router supports `sticky`, as text for messages. Unset if there are none. */
-  readonly sticky?: string;
+  readonly stickyKindsText?: string;
   /** Set if `sticky` adds no cookie to a route that has session affinity of its own. */
   readonly keepsRouteAffinity?: true;
   /** The fields that the router writes, in Markdown, for the table on its documentation page. */
@@ -141,7 +141,7 @@ export interface TrafficRouter {
    * weights. Returns two clauses for a message: the reason (`whose`), and what the user can do instead. Returns null if
    * no reason is known.
    */
-  readonly describeOtherController?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
+  readonly explainUnusableRoute?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
   /** Lists everything that must be in the cache before the router's other methods are called. */
   listReads(target: Target): readonly ReadRef[];
   /**
@@ -228,7 +228,7 @@ export interface TrafficRouter {
     target: Target,
   ) => RouterCapabilities;
   /** Lists objects that help to determine the controller's weight granularity. RBAC often forbids reading them. */
-  readonly granularityReads?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
+  readonly listGranularityReads?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns a coarser weight increment if the routes' controller is not known to support the router's finest one
    * (`capabilities.granularity`). Returns null otherwise. It is called before the rollout starts.

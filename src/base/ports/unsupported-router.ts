@@ -15,7 +15,7 @@ export interface UnsupportedRouter {
    * Route kinds of other projects that this unsupported product also reads, as `PLURAL.GROUP`. A route of these kinds
    * is rejected if the product is installed, which means that the cluster serves one of `kinds`.
    */
-  readonly foreignKinds: readonly string[];
+  readonly sharedRouteKinds: readonly string[];
   /**
    * Set if the product commonly runs alongside supported routers. It is then reported only if one of its objects
    * references the Service.

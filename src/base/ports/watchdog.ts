@@ -13,15 +13,15 @@ export interface WatchdogOrders {
   readonly plan: Plan;
   readonly guard: FencingGuard;
   /**
-   * The JSON Patches that return all traffic to stable. These are the router's, plus `lastResort` if the rollout uses
-   * `match`. Each applies only while its object still has the ownership marker with the rollout's id.
+   * The JSON Patches that return all traffic to stable. These are the router's, plus `fallbackSelectorPatch` if the
+   * rollout uses `match`. Each applies only while its object still has the ownership marker with the rollout's id.
    */
   readonly rollbackPatches: readonly WriteRequest[];
   /**
    * A fallback JSON Patch that points the canary Service's selector at stable's pods. It applies only while that
    * Service has the rollout's ownership annotation. Null if there is no such patch.
    */
-  readonly lastResort: WriteRequest | null;
+  readonly fallbackSelectorPatch: WriteRequest | null;
 }
 
 export type WatchdogHealth =

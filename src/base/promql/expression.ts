@@ -27,7 +27,7 @@ export interface RangeExpression {
    */
   readonly duration: Ms | 'window' | null;
   /** The start and end offsets of the duration in the query text. */
-  readonly at: readonly [from: number, to: number];
+  readonly durationOffsets: readonly [from: number, to: number];
 }
 
 export interface Grouping {
@@ -156,7 +156,7 @@ const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: strin
   return {
     kind: node.name === 'MatrixSelector' ? 'range' : 'subquery',
     duration: isWindow ? 'window' : parseDurationLiteral(getSyntaxNodeSourceText(duration, query)),
-    at: [duration.from, duration.to],
+    durationOffsets: [duration.from, duration.to],
     args: [operand],
   };
 };

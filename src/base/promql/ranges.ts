@@ -95,7 +95,7 @@ export interface RangeSelector {
    * shortened or prorated to exclude older data.
    */
   readonly durationMs: Ms;
-  readonly at: RangeExpression['at'];
+  readonly durationOffsets: RangeExpression['durationOffsets'];
 }
 
 /**
@@ -113,10 +113,15 @@ export const listCanaryOrStableRangeSelectors = (expression: Expression | null):
       if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') continue;
       if (!selector.matchers.some(hasVersionPlaceholder)) continue;
       const durationMs = range.duration === 'window' ? 0 : range.duration;
-      rangeSelectors.push({ functionName: call.name, selector: selector.text, durationMs, at: range.at });
+      rangeSelectors.push({
+        functionName: call.name,
+        selector: selector.text,
+        durationMs,
+        durationOffsets: range.durationOffsets,
+      });
     }
   }
-  return rangeSelectors.sort((a, b) => a.at[0] - b.at[0]);
+  return rangeSelectors.sort((a, b) => a.durationOffsets[0] - b.durationOffsets[0]);
 };
 
 export const isCounterRange = ({ functionName }: RangeSelector): boolean => COUNTER_FUNCTIONS.includes(functionName);

@@ -26,7 +26,7 @@ export const withImageDigests = (saved: Rollout): Rollout => {
 /** Earlier versions did not save whether the router needs a ready stable pod, so the router's default applies. */
 export const withNeedsReadyStable = (saved: Rollout, defaults: RouterCapabilities | undefined): Rollout => {
   const { plan } = saved;
-  const needsReadyStable = defaults?.needsReadyStable;
-  if (needsReadyStable === undefined || plan.capabilities.needsReadyStable !== undefined) return saved;
-  return { ...saved, plan: { ...plan, capabilities: { ...plan.capabilities, needsReadyStable } } };
+  const readyStableRequirement = defaults?.readyStableRequirement;
+  if (readyStableRequirement === undefined || plan.capabilities.readyStableRequirement !== undefined) return saved;
+  return { ...saved, plan: { ...plan, capabilities: { ...plan.capabilities, readyStableRequirement } } };
 };

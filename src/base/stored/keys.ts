@@ -2,7 +2,7 @@
 // key never changes: to rename a field, add it here. test/unit/base/stored/ pins the keys of every stored format.
 import type { RecordedCommand } from '../model/command.ts';
 import type { ReleaseNote } from '../model/controller-note.ts';
-import type { Evidence, MetricState } from '../model/metric.ts';
+import type { DispersionSums, Evidence, MetricState } from '../model/metric.ts';
 import type { MetricSpec } from '../model/metric-spec.ts';
 import type { VersionStatus } from '../model/observation.ts';
 import type { Plan, PlannedAnalysis, Timings } from '../model/plan.ts';
@@ -17,7 +17,8 @@ import type { StoredKeys } from './translate-keys.ts';
 const WHOLE_RELEASE: StoredKeys<PlannedWholeRelease> = {
   undoneDigest: 'undoes',
   haltMessage: 'unrestored',
-  migrations: { runId: 'mark', ttlSeconds: 'ttl' },
+  staleRollbackRecords: 'earlierRecords',
+  migrations: { idempotencyKey: 'mark', ttlSeconds: 'ttl' },
   extendedObjects: 'extensions',
   imagePins: 'pins',
   helm: {
@@ -26,6 +27,7 @@ const WHOLE_RELEASE: StoredKeys<PlannedWholeRelease> = {
     undoneDigest: 'undoes',
     runsLast: 'ownsRoute',
     generatesValues: 'hasGenerated',
+    hasHookWithData: 'guardsHooks',
   },
 };
 
@@ -39,22 +41,30 @@ const TARGET: StoredKeys<Target> = {
   autoscaler: { fields: { originalValue: 'was', pinnedValue: 'held', earlierValues: 'earlier' } },
   existingCanary: ['pair', { allPodsSelector: 'arms' }],
   subsets: { stableOnly: 'own', withoutStable: 'foreign' },
-  revisions: ['succeeds', { previous: 'before' }],
+  revisions: ['succeeds', { previousVersion: 'before', newVersion: 'released' }],
   wholeRelease: ['application', WHOLE_RELEASE],
 };
 
 const METRIC_SPEC: StoredKeys<MetricSpec> = {
-  provider: 'store',
+  directSource: 'endpoint',
+  provider: ['store', { apiRequestsPerPoll: 'requests' }],
+  canarySelectors: 'canary',
   intervalMs: 'everyMs',
-  writtenThresholds: 'written',
-  signals: { disabledChecks: 'off', directScrape: 'direct', probes: { intervalMs: 'everyMs' } },
+  thresholdsWithUnits: 'written',
+  signals: {
+    disabledChecks: 'off',
+    scrapeCounting: 'scrapes',
+    baselineFailureRatios: 'baseline',
+    directScrape: ['direct', { scrapeCounting: 'scrapes' }],
+    probes: { intervalMs: 'everyMs' },
+  },
 };
 
 const TIMINGS: StoredKeys<Timings> = {
   readyTimeoutMs: 'readyMs',
   noDataTimeoutMs: 'noDataMs',
   verifyTimeoutMs: 'verifyMs',
-  revertWaitMs: 'standMs',
+  gitOpsRevertWaitMs: 'standMs',
   counterIntervalMs: 'counterMs',
   queryIntervalMs: 'sampleMs',
   finalHoldMs: 'returnMs',
@@ -63,21 +73,25 @@ const TIMINGS: StoredKeys<Timings> = {
 
 const PLANNED_ANALYSIS: StoredKeys<PlannedAnalysis> = {
   carriesRequestsOver: 'carriesOver',
-  metrics: {
-    '*': {
-      learnsDispersion: 'learns',
-      dispersion: 'phi',
-      latencyBounds: 'bounds',
-      evidenceShare: 'part',
-      history: { durationMs: 'ms' },
-      traffic: { durationMs: 'ms' },
+  calibrations: [
+    'metrics',
+    {
+      '*': {
+        learnsDispersion: 'learns',
+        dispersion: 'phi',
+        latencyBounds: 'bounds',
+        evidenceWeight: 'part',
+        history: { durationMs: 'ms' },
+        traffic: { durationMs: 'ms' },
+      },
     },
-  },
+  ],
 };
 
 /** The part of a plan that the annotation on a Flagger Canary or Argo Rollout has too. */
 const SHARED_PLAN = {
   run: { recordsDeployment: 'isRecorded' },
+  configChanges: { omittedCount: 'omitted' },
   metrics: METRIC_SPEC,
   timings: TIMINGS,
   analysis: ['judgement', PLANNED_ANALYSIS],
@@ -95,7 +109,7 @@ const PLAN: StoredKeys<Plan> = {
       verificationLevel: 'rung',
       allowsZeroWeight: 'zeroWeightEntry',
       supportsAllTraffic: 'allTraffic',
-      needsReadyStable: { workaround: 'unless' },
+      readyStableRequirement: ['needsReadyStable', { workaround: 'unless' }],
       supportsHeader: 'header',
       supportsCookie: 'cookie',
       supportsMirror: 'mirror',
@@ -103,16 +117,30 @@ const PLAN: StoredKeys<Plan> = {
   ],
   steps: { configuredWeight: 'asked' },
   stableTemplateHash: 'stableTemplate',
+  lockedObjectUids: 'uids',
   originalRoutes: 'original',
   serviceProfile: 'profile',
   bypassingObjects: 'beside',
-  smoke: { timeoutMs: 'withinMs' },
-  load: { requests: { timeoutMs: 'withinMs' } },
-  workflows: { timeoutMs: 'withinMs' },
+  smoke: { expectedStatus: 'status', expectedBodyText: 'body', timeoutMs: 'withinMs' },
+  load: {
+    requests: { expectedStatus: 'status', timeoutMs: 'withinMs', minResponseBytes: 'minSize' },
+    minRounds: 'rounds',
+  },
+  workflows: { timeoutMs: 'withinMs', trigger: 'at' },
 };
 
-const EVIDENCE: StoredKeys<Evidence> = { starts: { logRatios: 'logs' }, upperBoundLogRatios: 'safe' };
-const DOUBT: StoredKeys<Doubt> = { degradedLevel: 'degraded', healthyLevel: 'healthy' };
+const EVIDENCE: StoredKeys<Evidence> = {
+  starts: { logRatios: 'logs', testedCounts: 'subject', referenceCounts: 'reference', riskDifference: 'difference' },
+  floorLogRatios: 'floor',
+  upperBoundLogRatios: 'safe',
+};
+const DISPERSION_SUMS: StoredKeys<DispersionSums> = { squaredDeviation: 'deviation', expectedDeviation: 'expected' };
+const DOUBT: StoredKeys<Doubt> = {
+  countKind: 'countName',
+  countPerEvent: 'eventSize',
+  degradedLevel: 'degraded',
+  healthyLevel: 'healthy',
+};
 
 const METRIC_STATE: StoredKeys<MetricState> = {
   nextQueryAt: 'nextAt',
@@ -122,7 +150,7 @@ const METRIC_STATE: StoredKeys<MetricState> = {
       'clumps',
       {
         dispersion: 'phi',
-        groupings: ['views', { sums: 'split', windowIndex: 'block', currentWindow: 'open' }],
+        groupings: ['views', { sums: ['split', DISPERSION_SUMS], windowIndex: 'block', currentWindow: 'open' }],
       },
     ],
   },
@@ -135,22 +163,33 @@ const METRIC_STATE: StoredKeys<MetricState> = {
   failedInStep: 'failed',
   failedInRollout: 'failedInAll',
   noDataReason: 'noDataWhy',
-  verdict: { evidenceScore: 'odds', doubt: DOUBT },
+  verdict: { evidenceScore: 'odds', recheckCause: ['doubt', DOUBT] },
+  hasOverSubtracted: 'hasSubtractedUsers',
+  lacksLatencyBound: 'hasOtherBuckets',
   directScrapeSums: 'countedAhead',
   uncountedErrors: ['uncounted', { stable: { countedFailures: 'counted' }, canary: { countedFailures: 'counted' } }],
-  responses: { expectedRequests: 'due' },
+  responsesByStep: ['responses', { expectedRequests: 'due' }],
   traffic: { silence: { expectedRequests: 'due' } },
-  latency: {
-    updatedAt: 'at',
-    duringShortWarmUp: 'cold',
-    afterShortWarmUp: 'started',
-    afterLongWarmUp: 'warm',
-    afterDoubleWarmUp: 'overdue',
-  },
+  warmUp: { readyPods: 'pods' },
+  latencyProfiles: [
+    'latency',
+    {
+      decayedCounts: 'recent',
+      updatedAt: 'at',
+      duringShortWarmUp: 'cold',
+      afterShortWarmUp: 'started',
+      afterLongWarmUp: 'warm',
+      afterDoubleWarmUp: 'overdue',
+      meanLatencyLogEvidence: 'meanLogOdds',
+    },
+  ],
   restartFingerprints: 'lives',
 };
 
 const VERSION_STATUS: StoredKeys<VersionStatus> = {
+  readyEndpoints: 'endpoints',
+  templateHash: 'template',
+  hasNewVersion: 'isReleased',
   restartFreeHash: 'version',
   imageIdAliases: 'aliases',
   startFailure: 'failure',
@@ -158,11 +197,18 @@ const VERSION_STATUS: StoredKeys<VersionStatus> = {
 };
 
 const POD_FAILURES: StoredKeys<PodFailureCounts> = {
-  pods: { readinessChangedAt: 'changed', restartsSinceReady: 'restarted', isCountedUnready: 'isDown' },
+  pods: {
+    containerRestarts: 'restarts',
+    readinessChangedAt: 'changed',
+    restartsSinceReady: 'restarted',
+    isCountedUnready: 'isDown',
+  },
+  readinessFailures: 'unready',
   lastTerminationReason: 'end',
 };
 
-const TRAFFIC: StoredKeys<Traffic> = { headerRouting: 'cohort' };
+const LOG_COUNTS = { stable: { coveredPodMs: 'podMs' }, canary: { coveredPodMs: 'podMs' } };
+const TRAFFIC: StoredKeys<Traffic> = { headerRouting: 'cohort', stickyCookieResets: 'stickyRound' };
 
 const COMMAND: StoredKeys<RecordedCommand> = {
   sender: 'by',
@@ -182,7 +228,7 @@ type FlatRollout = Rollout &
 /** The state of a rollout, in its ConfigMap. The fields of most of its parts are stored at the top level. */
 export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
   plan: PLAN,
-  stage: { wasPolled: 'isSeen', problem: 'trouble', problemCode: 'troubleCode' },
+  stage: { wasPolled: 'isSeen', writeRetries: 'attempts', problem: 'trouble', problemCode: 'troubleCode' },
   traffic: {
     desired: ['wanted', TRAFFIC],
     verified: TRAFFIC,
@@ -194,7 +240,8 @@ export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
   },
   observation: {
     desiredTraffic: ['asked', TRAFFIC],
-    traffic: TRAFFIC,
+    observedTraffic: ['traffic', TRAFFIC],
+    routeChangedBy: 'changedBy',
     hasDesiredTraffic: 'asWanted',
     verification: { level: 'rung', areWeightsApplied: 'taken' },
     isRouteRestored: 'restored',
@@ -205,20 +252,27 @@ export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
   wholeRelease: ['application', { startTimes: 'started', finishedTasks: 'done' }],
 
   metrics: METRIC_STATE,
-  rechecks: { doubt: DOUBT },
+  rechecks: { doubt: DOUBT, rollbackReason: 'reason', startedAt: 'since' },
   serviceProfile: 'profile',
   hasWarnedOfCounterDrop: 'countersFell',
   imageDigests: 'analysed',
   unanalysedPeriods: 'unwatched',
   bypassedRequests: 'outside',
   pods: { needsRead: 'isDue', stable: POD_FAILURES, canary: POD_FAILURES, evidence: EVIDENCE },
-  logs: { evidence: EVIDENCE, evidenceRoseAt: 'risenAt', dryRunFailure: 'wouldHave' },
+  logs: {
+    step: LOG_COUNTS,
+    totalCounts: ['total', LOG_COUNTS],
+    evidence: EVIDENCE,
+    evidenceRoseAt: 'risenAt',
+    dryRunFailure: 'wouldHave',
+  },
 
   smoke: 'smoked',
   workflows: { requestedAt: 'askedAt', nextPollAt: 'nextAt' },
   load: {
     requests: { errors: EVIDENCE, latency: EVIDENCE, size: EVIDENCE, stableLatencies: 'times', stableSizes: 'sizes' },
-    suspectUntilRound: 'suspectUntil',
+    analysedRounds: 'rounds',
+    holdUntilRound: 'suspectUntil',
     problem: 'trouble',
   },
 

@@ -1,7 +1,7 @@
 /** The advice of a finding, split into a sentence and a snippet to paste. Either part may be empty. */
 export interface AdviceParts {
   readonly text: string;
-  readonly toPaste: string;
+  readonly snippet: string;
 }
 
 /** Matches a sentence that introduces a snippet: several words that end in a colon. A YAML key does not match. */
@@ -13,9 +13,9 @@ const INTRO_SENTENCE_PATTERN = /^[A-Za-z][^:\s]* [^\n]*:$/;
 export const splitAdviceIntoTextAndSnippet = (advice: string): AdviceParts => {
   const trimmed = advice.trim();
   const firstLineEnd = trimmed.indexOf('\n');
-  if (firstLineEnd === -1) return { text: trimmed, toPaste: '' };
+  if (firstLineEnd === -1) return { text: trimmed, snippet: '' };
   const firstLine = trimmed.slice(0, firstLineEnd).trim();
   return INTRO_SENTENCE_PATTERN.test(firstLine)
-    ? { text: firstLine, toPaste: trimmed.slice(firstLineEnd + 1) }
-    : { text: '', toPaste: trimmed };
+    ? { text: firstLine, snippet: trimmed.slice(firstLineEnd + 1) }
+    : { text: '', snippet: trimmed };
 };

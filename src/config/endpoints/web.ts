@@ -71,14 +71,15 @@ export const relativiseMetricUrls = (
   web: WebSpec | undefined,
 ): readonly ConfiguredMetric[] => {
   const relativeMetrics = metrics.map((metric): ConfiguredMetric => {
-    const { endpoint } = metric;
-    return endpoint?.kind === 'web' && web !== undefined && endpoint.url.startsWith(`${web.url}/`)
-      ? { ...metric, endpoint: { ...endpoint, url: endpoint.url.slice(web.url.length) } }
+    const { directSource } = metric;
+    return directSource?.kind === 'web' && web !== undefined && directSource.url.startsWith(`${web.url}/`)
+      ? { ...metric, directSource: { ...directSource, url: directSource.url.slice(web.url.length) } }
       : metric;
   });
   const metricNeedingWeb = relativeMetrics.find(
-    ({ endpoint }) =>
-      endpoint?.kind === 'web' && (endpoint.url.startsWith('/') || (web && isUnderWebBaseUrl(endpoint.url, web))),
+    ({ directSource }) =>
+      directSource?.kind === 'web' &&
+      (directSource.url.startsWith('/') || (web && isUnderWebBaseUrl(directSource.url, web))),
   );
   if (metricNeedingWeb !== undefined && reader.getInput('web') === null)
     reader.report(

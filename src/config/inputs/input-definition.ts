@@ -16,7 +16,7 @@ export interface InputDefinition {
   readonly name: string;
   readonly type: InputType;
   /** The default as the documentation shows it, which is `defaultValue` or `defaultDescription`. */
-  readonly default: string | null;
+  readonly displayedDefault: string | null;
   /** The value that is used if the input is unset, written as a user would write it. */
   readonly defaultValue: string | null;
   /**
@@ -51,7 +51,7 @@ export interface InputGroup {
   readonly inputs: readonly InputDefinition[];
 }
 
-type InputOptions = Partial<Omit<InputDefinition, 'default'>> &
+type InputOptions = Partial<Omit<InputDefinition, 'displayedDefault'>> &
   Pick<InputDefinition, 'name' | 'type' | 'example' | 'description'>;
 
 /** Makes a misspelt option a compile error, because TypeScript does not check an inferred type for unknown keys. */
@@ -67,7 +67,7 @@ export const formatWorkflowExpression = (context: string): string => `\${{ ${con
 export const defineInput = <const Options extends InputOptions>(
   options: Options & NoUnknownOptions<Options>,
 ): InputDefinition & Options => ({
-  default: options.defaultValue ?? options.defaultDescription ?? null,
+  displayedDefault: options.defaultValue ?? options.defaultDescription ?? null,
   defaultValue: null,
   defaultDescription: null,
   minDuration: null,

@@ -804,5 +804,5 @@ export const findInputDefinition = (name: string): InputDefinition | null =>
   isInputName(name) ? getInputDefinition(name) : null;
 
 /** Formats an input's description, details and default as help text for editors. */
-export const formatInputHelp = ({ description, details, default: fallback }: InputDefinition): string =>
+export const formatInputHelp = ({ description, details, displayedDefault: fallback }: InputDefinition): string =>
   [description, details, fallback === null ? null : `Default: ${fallback}.`].filter((part) => part !== null).join(' ');

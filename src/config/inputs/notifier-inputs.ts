@@ -5,7 +5,7 @@ export interface NotifierInput<Name extends string = string, Need extends string
   readonly name: Name;
   readonly format: 'address' | 'token' | 'headers' | 'channel' | 'people';
   /** If this input is set, at least one of the listed inputs must be set too. */
-  readonly needs: readonly Need[];
+  readonly requiresOneOf: readonly Need[];
   /** Patterns for values that users often pass by mistake, each with its error message. */
   readonly commonMistakes: readonly (readonly [pattern: RegExp, message: string])[];
 }
@@ -24,17 +24,16 @@ const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['format'], InputType>> =
  */
 const defineNotifierInput = <const Name extends string, const Need extends string = never>({
   format,
-  needs = [],
+  requiresOneOf = [],
   commonMistakes = [],
   ...options
 }: Pick<NotifierInput<Name, Need>, 'name' | 'format' | 'example' | 'description'> &
-  Partial<Pick<NotifierInput<Name, Need>, 'secret' | 'defaultValue' | 'needs' | 'commonMistakes'>>): NotifierInput<
-  Name,
-  Need
-> => ({
+  Partial<
+    Pick<NotifierInput<Name, Need>, 'secret' | 'defaultValue' | 'requiresOneOf' | 'commonMistakes'>
+  >): NotifierInput<Name, Need> => ({
   ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[format], inConfigFile: false }),
   format,
-  needs,
+  requiresOneOf,
   commonMistakes,
 });
 
@@ -47,7 +46,7 @@ export const NOTIFIER_INPUTS = [
     name: 'slack-token',
     format: 'token',
     secret: true,
-    needs: ['slack-channel'],
+    requiresOneOf: ['slack-channel'],
     example: formatWorkflowExpression('secrets.SLACK_TOKEN'),
     description: 'A Slack bot token with `chat:write`, for one live message per rollout.',
     commonMistakes: [
@@ -58,7 +57,7 @@ export const NOTIFIER_INPUTS = [
   defineNotifierInput({
     name: 'slack-channel',
     format: 'channel',
-    needs: ['slack-token'],
+    requiresOneOf: ['slack-token'],
     example: 'C0123456789',
     description: 'The ID or name of the Slack channel.',
   }),
@@ -79,7 +78,7 @@ export const NOTIFIER_INPUTS = [
   defineNotifierInput({
     name: 'slack-mention',
     format: 'people',
-    needs: ['slack-token', 'slack-webhook'],
+    requiresOneOf: ['slack-token', 'slack-webhook'],
     example: 'here',
     description: 'Who to mention on a rollback or when action is needed: `here`, `channel`, or member and group IDs.',
   }),
@@ -87,7 +86,7 @@ export const NOTIFIER_INPUTS = [
     name: 'slack-url',
     format: 'address',
     defaultValue: DEFAULT_SLACK_API_URL,
-    needs: ['slack-token'],
+    requiresOneOf: ['slack-token'],
     example: 'https://slack-gov.com/api',
     description: 'The Slack API URL, for GovSlack or a relay.',
   }),
@@ -109,7 +108,7 @@ export const NOTIFIER_INPUTS = [
     name: 'events-headers',
     format: 'headers',
     secret: true,
-    needs: ['events-webhook'],
+    requiresOneOf: ['events-webhook'],
     example: `Authorization: Bearer ${formatWorkflowExpression('secrets.EVENTS_TOKEN')}`,
     description: 'HTTP headers for `events-webhook`.',
   }),
@@ -130,14 +129,14 @@ export const NOTIFIER_INPUTS = [
     name: 'pagerduty-url',
     format: 'address',
     defaultValue: DEFAULT_PAGERDUTY_URL,
-    needs: ['pagerduty-key'],
+    requiresOneOf: ['pagerduty-key'],
     example: 'https://events.eu.pagerduty.com',
     description: 'The PagerDuty Events API URL.',
   }),
   defineNotifierInput({
     name: 'grafana-url',
     format: 'address',
-    needs: ['grafana-token'],
+    requiresOneOf: ['grafana-token'],
     example: 'https://grafana.example.com',
     description: 'The Grafana instance to annotate with the rollout and its steps.',
   }),
@@ -145,7 +144,7 @@ export const NOTIFIER_INPUTS = [
     name: 'grafana-token',
     format: 'token',
     secret: true,
-    needs: ['grafana-url'],
+    requiresOneOf: ['grafana-url'],
     example: formatWorkflowExpression('secrets.GRAFANA_TOKEN'),
     description: 'A Grafana service account token that can create annotations.',
   }),

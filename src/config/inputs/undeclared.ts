@@ -10,11 +10,11 @@ import { INPUT_NAMES } from './inputs.ts';
 
 export interface ActionStepContext {
   /** The text of the workflow file, or the empty string if it is not in the workspace. */
-  readonly workflow: string;
+  readonly workflowText: string;
   /** The id of the current job, from `GITHUB_JOB`. */
   readonly job: string;
   /** This action's repository as `owner/name`, or the empty string if the workflow uses it by local path. */
-  readonly action: string;
+  readonly actionRepository: string;
 }
 
 const findChildNode = (tree: Tree | null, key: string): Tree | null =>
@@ -24,13 +24,14 @@ const findChildNode = (tree: Tree | null, key: string): Tree | null =>
  * Lists the `with:` keys of the job's steps that use this action. They are spelled like their `INPUT_*` variable names,
  * in lowercase and without the prefix.
  */
-export const listStepInputKeys = ({ workflow, job, action }: ActionStepContext): readonly string[] => {
-  const steps = findChildNode(findChildNode(findChildNode(parseYaml('', workflow, '').tree, 'jobs'), job), 'steps');
+export const listStepInputKeys = ({ workflowText, job, actionRepository }: ActionStepContext): readonly string[] => {
+  const steps = findChildNode(findChildNode(findChildNode(parseYaml('', workflowText, '').tree, 'jobs'), job), 'steps');
   if (steps?.kind !== 'list') return [];
   const keys: string[] = [];
   for (const step of steps.items) {
     const [uses, withBlock] = [findChildNode(step, 'uses'), findChildNode(step, 'with')];
-    const usesThisAction = uses?.kind === 'scalar' && uses.text.toLowerCase().startsWith(`${action.toLowerCase()}@`);
+    const usesThisAction =
+      uses?.kind === 'scalar' && uses.text.toLowerCase().startsWith(`${actionRepository.toLowerCase()}@`);
     if (!usesThisAction || withBlock?.kind !== 'map') continue;
     keys.push(...withBlock.entries.map(({ key }) => key.replaceAll(' ', '_').toLowerCase()));
   }

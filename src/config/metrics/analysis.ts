@@ -19,7 +19,7 @@ export const readAnalysisSpec = (reader: ConfigReader): AnalysisSpec => ({
   requireEvidence: readMultiplierInput(reader, 'require-evidence'),
   ignoreFirstMs: readDurationInput(reader, 'ignore-first'),
   minRequests: readCountInput(reader, 'min-requests') ?? Number(getInputDefinition('min-requests').defaultValue),
-  ...(getScalarInput(reader, 'min-requests') !== null && { isPerStep: true }),
+  ...(getScalarInput(reader, 'min-requests') !== null && { isMinRequestsPerStep: true }),
   mode: readChoiceInput(reader, 'mode'),
 });
 

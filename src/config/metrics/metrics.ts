@@ -74,12 +74,16 @@ export const readMetricList = (
 ): readonly ConfiguredMetric[] | null => {
   if (tree.kind !== 'list') return null;
   const metrics: ConfiguredMetric[] = [];
-  const names = new Map<string, SourcePosition>();
+  const positionsByName = new Map<string, SourcePosition>();
   for (const item of tree.items) {
     if (item.kind !== 'map' || reportPastedAlertingRule(item, reporter.report)) continue;
     const metric = readMetric(
       item,
-      { names, presets, provider: usesVendorQueryLanguage(item) && !isEndpointMetric(item) ? provider : null },
+      {
+        positionsByName,
+        presets,
+        provider: usesVendorQueryLanguage(item) && !isEndpointMetric(item) ? provider : null,
+      },
       reporter,
     );
     if (metric !== null) metrics.push(metric);
@@ -103,7 +107,7 @@ const reportPastedAlertingRule = (tree: MapTree, report: ReportError): boolean =
 
 interface MetricListContext {
   /** The metric names read so far, with their positions, to detect duplicates. */
-  readonly names: Map<string, SourcePosition>;
+  readonly positionsByName: Map<string, SourcePosition>;
   readonly presets: readonly string[];
   readonly provider: ParsedVendorConfig | null;
 }
@@ -120,7 +124,7 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
   reportUnknownKeys(tree, 'metric', METRIC_KEYS, report);
   const kind = readMetricKind(copyExternalKeyToQuery(tree), report);
   const endpoint = readMetricEndpoint(fields);
-  const name = readMetricName(fields, context.names);
+  const name = readMetricName(fields, context.positionsByName);
   if (kind === null) return null;
 
   const commonFields = { name: name ?? '', ...readCommonMetricFields(fields, reporter) };

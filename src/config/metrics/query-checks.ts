@@ -83,7 +83,9 @@ export const applyQuerySanityChecks = (
   for (const { message, isCertain, confirmedBy } of problems)
     if (!isCertain && confirmedBy !== undefined)
       checks.push({ when: confirmedBy, severity: 'error', message: toCapitalisedSentence(message), advice: null });
-  return checks.length === 0 ? metric : { ...metric, stableChecks: [...(metric.stableChecks ?? []), ...checks] };
+  return checks.length === 0
+    ? metric
+    : { ...metric, suspectedMistakes: [...(metric.suspectedMistakes ?? []), ...checks] };
 };
 
 const toCapitalisedSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

@@ -74,12 +74,12 @@ export const warnOfSuspectUnits = (fields: MetricFields, warn: ReportWarning): v
  */
 export const buildThresholdConversions = (
   fields: MetricFields,
-): Pick<MeasuredSpec, 'writtenThresholds' | 'stableChecks'> => {
+): Pick<MeasuredSpec, 'thresholdsWithUnits' | 'suspectedMistakes'> => {
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
   if (thresholds.length === 0) return {};
   return {
-    writtenThresholds: Object.fromEntries(thresholds.map(({ key, text }) => [key, text])),
-    stableChecks: thresholds.flatMap(buildUnitSanityChecks),
+    thresholdsWithUnits: Object.fromEntries(thresholds.map(({ key, text }) => [key, text])),
+    suspectedMistakes: thresholds.flatMap(buildUnitSanityChecks),
   };
 };
 

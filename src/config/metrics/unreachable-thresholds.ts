@@ -15,7 +15,7 @@ import { inferQueryScale } from './query-scale.ts';
 
 type ThresholdedQuery = Pick<
   MeasuredSpec,
-  'query' | 'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'unit' | 'onNoData' | 'writtenThresholds'
+  'query' | 'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'unit' | 'onNoData' | 'thresholdsWithUnits'
 >;
 
 export interface UnreachableThreshold {
@@ -85,10 +85,10 @@ const checkSwappedMinAndMax = (
 };
 
 const checkRatioThresholdOnPercentQuery = (
-  { min, unit, writtenThresholds }: ThresholdedQuery,
+  { min, unit, thresholdsWithUnits }: ThresholdedQuery,
   ratio: CounterRatio,
 ): UnreachableThreshold | null => {
-  const isExplicit = writtenThresholds?.min !== undefined || findUnitByName(unit)?.name === 'percent';
+  const isExplicit = thresholdsWithUnits?.min !== undefined || findUnitByName(unit)?.name === 'percent';
   if (getOutcomeThatRaisesRatio(ratio) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit)
     return null;
   const message = `The query returns a percentage, so \`min: ${min}\` would accept a 99% error rate. Use \`min: ${roundOffFloatError(min * 100)}\`, or set \`unit: percent\` to keep the threshold`;
@@ -180,7 +180,7 @@ const checkComparisonDropsHealthyValues = (
 const IMPLAUSIBLE_LATENCY_SECONDS = 100;
 
 const checkMillisecondThresholdOnSecondsQuery = (
-  { query, min, max, unit, writtenThresholds }: ThresholdedQuery,
+  { query, min, max, unit, thresholdsWithUnits }: ThresholdedQuery,
   expression: Expression,
 ): UnreachableThreshold | null => {
   const [key, limit] = max === null ? (['min', min] as const) : (['max', max] as const);
@@ -188,12 +188,12 @@ const checkMillisecondThresholdOnSecondsQuery = (
   const seconds = roundOffFloatError(limit / 1000);
   if (
     findUnitByName(unit)?.name === 'milliseconds' &&
-    (writtenThresholds?.[key] === undefined || unit === 'milliseconds')
+    (thresholdsWithUnits?.[key] === undefined || unit === 'milliseconds')
   ) {
     const message = `The query appears to return seconds, but \`unit\` is ${quoteUserValue(unit ?? '')}. Use \`${key}: ${seconds}\` with \`unit: s\`, or multiply the query by 1000`;
     return { key, message, isCertain: false, confirmedBy: { above: 0, upTo: seconds } };
   }
-  const hasNoUnit = unit === null && writtenThresholds === undefined && key === 'max';
+  const hasNoUnit = unit === null && thresholdsWithUnits === undefined && key === 'max';
   if (!hasNoUnit || !isFunctionCall(expression, 'histogram_quantile') || limit < IMPLAUSIBLE_LATENCY_SECONDS)
     return null;
   const message = `The query returns seconds. For ${limit} ms, use \`max: ${seconds}\`. Otherwise set \`unit: s\``;

@@ -52,7 +52,7 @@ export const applyVersionSelectorChecks = (
     if (selectorProblem === null || hasVersionAwareMetric) return metric;
     const message = `No metric selects by version, and this one ${selectorProblem}.`;
     const check: StableCheck = { when: ANY_VALUE, severity: 'error', message, advice: null };
-    return { ...metric, stableChecks: [...(metric.stableChecks ?? []), check] };
+    return { ...metric, suspectedMistakes: [...(metric.suspectedMistakes ?? []), check] };
   });
 };
 

@@ -26,7 +26,7 @@ export interface Row {
   /** The inputs that this row adds to the workflow step. */
   readonly inputs?: StepInputValues;
   /** True if the release needs an extra workflow that rolls back without analysis. */
-  readonly isFastRollback?: true;
+  readonly needsRollbackWorkflow?: true;
   /**
    * True if this row of the migration report only comments on the field as a whole. Its nested fields still need rows
    * of their own.

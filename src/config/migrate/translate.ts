@@ -10,7 +10,7 @@ import { convertK8sDeployWorkflow } from './k8s-deploy.ts';
 import { convertKruiseRollout } from './kruise.ts';
 import { buildMigrationFiles } from './print/files.ts';
 import { mergeAndValidateConvertedSettings, mergeConversionRowsIntoConfig } from './print/merge-rows.ts';
-import { formatSourceKindAndName, getRootField, getSpecField, type SourceObject } from './read/field.ts';
+import { formatSourceName, getRootField, getSpecField, type SourceObject } from './read/field.ts';
 import {
   ARGO_EXPERIMENT_KIND,
   ARGO_ROLLOUT_KIND,
@@ -30,7 +30,7 @@ export interface MigrationRequest {
   readonly deployment: string | null;
   readonly namespace: string | null;
   /** The reference to this action for `uses:` in the generated workflows. */
-  readonly action: string;
+  readonly actionRef: string;
   readonly catalogue: MigrationContext['catalogue'];
 }
 
@@ -64,7 +64,7 @@ const convertSourceToReleases = (source: SourceObject, context: MigrationContext
   if (isSourceOfKind(source, FLAGGER_CANARY_KIND)) return [convertFlaggerCanary(source, context)];
   if (isSourceOfKind(source, ARGO_ROLLOUT_KIND)) return [convertArgoRollout(source, context)];
   if (isSourceOfKind(source, KRUISE_ROLLOUT_KIND)) return [convertKruiseRollout(source, context)];
-  return source.type === WORKFLOW_SOURCE_TYPE ? convertK8sDeployWorkflow(source, context) : [];
+  return source.groupKind === WORKFLOW_SOURCE_TYPE ? convertK8sDeployWorkflow(source, context) : [];
 };
 
 const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
@@ -73,7 +73,7 @@ const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
 const withUnrecognisedFieldRows = (rows: readonly Row[]): readonly Row[] => [
   ...rows,
   ...[...new Set(rows.map(({ field }) => field.source))]
-    .filter(({ type }) => type !== WORKFLOW_SOURCE_TYPE)
+    .filter(({ groupKind }) => groupKind !== WORKFLOW_SOURCE_TYPE)
     .flatMap((source) => getRootField(source).children())
     .filter((field) => !NON_SETTING_KEYS.includes(field.key))
     .flatMap((field) => buildUnrecognisedFieldRows(field, rows)),
@@ -103,8 +103,8 @@ const explainUnusedSource = (source: SourceObject): string | null => {
   if (isSourceOfKind(source, ...REFERENCED_KINDS)) return 'is not used by any converted release';
   if (isSourceOfKind(source, ARGO_EXPERIMENT_KIND))
     return 'is not supported. Every step compares the canary with stable instead';
-  return /^(?:Canary|Rollout)\b/.test(source.type)
-    ? `is a \`${source.type}\`, which is not from a supported API group`
+  return /^(?:Canary|Rollout)\b/.test(source.groupKind)
+    ? `is a \`${source.groupKind}\`, which is not from a supported API group`
     : null;
 };
 
@@ -119,7 +119,7 @@ const listUnusedSources = (
     if (why === null) continue;
     unusedSources.push({
       place: getRootField(source).formatLocation(),
-      why: `\`${formatSourceKindAndName(source)}\` ${why}`,
+      why: `\`${formatSourceName(source)}\` ${why}`,
     });
   }
   return unusedSources;
@@ -152,9 +152,9 @@ export const convertAllReleases = (migrationSources: MigrationSources, request: 
       return { ...rest, name, rows: rows.filter(({ status }) => status !== 'carried'), files: [], cutover: null };
     const occurrence = convertibleReleases.filter((other) => other.name === name).indexOf(release) + 1;
     const naming = {
-      name: occurrence === 1 ? name : `${name}_${occurrence}`,
+      releaseName: occurrence === 1 ? name : `${name}_${occurrence}`,
       isOnlyRelease: convertibleReleases.length === 1,
-      action: request.action,
+      actionRef: request.actionRef,
     };
     return {
       ...rest,
@@ -164,7 +164,7 @@ export const convertAllReleases = (migrationSources: MigrationSources, request: 
         settings.config,
         settings.inputs,
         naming,
-        rows.some((row) => row.isFastRollback),
+        rows.some((row) => row.needsRollbackWorkflow),
       ),
       cutover: planCutoverFromController(release.field.source, context, migrationSources),
     };

@@ -206,7 +206,7 @@ const parseCloudAuthSettings = (
  */
 export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
   /** The name of the input that holds the metrics provider's URL. */
-  readonly input: InputName;
+  readonly urlInputName: InputName;
   readonly url: string;
   readonly headers?: readonly Header[];
   /**
@@ -234,7 +234,7 @@ export const readCloudAuth = (reader: ConfigReader, name: InputName, target: Aut
     ...listCloudAuthEndpointProblems(reader, authSettings, target, host),
     ...listAuthSettingConflicts(authSettings),
   ];
-  const place = tree?.place ?? reader.getInput(target.input)?.tree.place ?? locateInput(reader, name);
+  const place = tree?.place ?? reader.getInput(target.urlInputName)?.tree.place ?? locateInput(reader, name);
   for (const message of problems) reader.report(place, message);
   return problems.length > 0 ? null : buildAuthSpec(name, authSettings, { ...target, ...host });
 };
@@ -252,7 +252,7 @@ const resolveDefaultCloudAuth = (
   if (host !== null && host.service !== 'es')
     reader.warn(
       'provider-auth-missing',
-      `The provider in \`${target.input}\` requires authentication. Add \`${name}: ${host.cloud}\``,
+      `The provider in \`${target.urlInputName}\` requires authentication. Add \`${name}: ${host.cloud}\``,
     );
   return null;
 };
@@ -263,7 +263,7 @@ const listCloudAuthEndpointProblems = (
   target: AuthTarget,
   host: CloudHost | null,
 ): readonly string[] => {
-  const input = `\`${target.input}\``;
+  const input = `\`${target.urlInputName}\``;
   const hostCloud = host?.cloud ?? cloud;
   // A login input for a different cloud than the metrics provider usually needs is only a warning if the host is
   // unknown. The host may be a proxy with its own authentication.
@@ -272,7 +272,7 @@ const listCloudAuthEndpointProblems = (
       'provider-auth-other-cloud',
       `The provider in ${input} usually requires \`${target.cloud}\` authentication, but \`${cloud}\` is configured`,
     );
-  const isChosenByFile = host === null && reader.getInput(target.input)?.source !== 'input';
+  const isChosenByFile = host === null && reader.getInput(target.urlInputName)?.source !== 'input';
   const problems: string[] = [];
   if (hostCloud !== cloud)
     problems.push(
@@ -306,10 +306,20 @@ const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly strin
 
 const buildAuthSpec = (input: string, { cloud, values }: CloudAuthSettings, target: AuthTarget): AuthSpec => {
   const getSetting = (name: string): string | null => values.get(name) ?? null;
-  const endpoint = getSetting('endpoint')?.replace(/\/$/, '') ?? null;
-  const commonFields = { input, origin: new URL(target.url).origin, audience: getSetting('audience'), endpoint };
+  const tokenServiceOrigin = getSetting('endpoint')?.replace(/\/$/, '') ?? null;
+  const commonFields = {
+    input,
+    origin: new URL(target.url).origin,
+    audience: getSetting('audience'),
+    tokenServiceOrigin,
+  };
   if (cloud === 'google')
-    return { ...commonFields, cloud, provider: getSetting('provider'), serviceAccount: getSetting('service-account') };
+    return {
+      ...commonFields,
+      cloud,
+      identityProvider: getSetting('provider'),
+      serviceAccount: getSetting('service-account'),
+    };
   if (cloud === 'azure') {
     const resource = getSetting('resource') ?? target.resource ?? 'https://prometheus.monitor.azure.com';
     return { ...commonFields, cloud, clientId: getSetting('client-id'), tenantId: getSetting('tenant-id'), resource };

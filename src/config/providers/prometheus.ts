@@ -44,7 +44,7 @@ const LOGIN_INPUT = 'prometheus-login';
 const withCloudAuth = (reader: ConfigReader, spec: PrometheusSpec): PrometheusSpec => {
   const { address, headers } = spec;
   if (address.kind === 'url') {
-    const login = readCloudAuth(reader, LOGIN_INPUT, { input: 'prometheus', url: address.url, headers });
+    const login = readCloudAuth(reader, LOGIN_INPUT, { urlInputName: 'prometheus', url: address.url, headers });
     return login === null ? spec : { ...spec, login };
   }
   const tree = getScalarInput(reader, LOGIN_INPUT);

@@ -31,7 +31,7 @@ const KIND_PREFIX_BY_INPUT: Readonly<Partial<Record<InputName, RegExp>>> = {
 export const readNonDeploymentKind = (reader: ConfigReader): OtherWorkload | null => {
   const [kind = '', ...rest] = (readTextInput(reader, 'deployment') ?? '').split('/');
   const workloadKind = rest.length === 1 ? findNonDeploymentWorkloadKind(kind) : null;
-  return workloadKind?.workload === undefined ? null : workloadKind;
+  return workloadKind?.adapterName === undefined ? null : workloadKind;
 };
 
 /** Returns true if `deployment` has the form `rollout/checkout` and an external controller runs the release. */

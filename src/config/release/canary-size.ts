@@ -18,7 +18,7 @@ export const readCanarySize = (reader: ConfigReader, splitBy: 'router' | 'replic
       `With \`route: replicas\`, the weight sets the number of canary pods. Remove \`${name}\`, or change \`weights\``,
     );
   const workloadKind = readNonDeploymentKind(reader);
-  if (workloadKind?.workload !== undefined)
+  if (workloadKind?.adapterName !== undefined)
     reportConflict(`A ${workloadKind.title} scales its revisions itself. Remove \`${name}\``);
   return { canarySize: { replicas: Math.max(fixedReplicas, minReplicas), isFixed: fixedReplicas > 0 } };
 };

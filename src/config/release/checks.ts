@@ -51,7 +51,7 @@ const readWorkflowOrJobChecks = (
       timeoutMs:
         readCheckTimeout(getScalar('within'), kind.minTimeoutMs, MAX_TEST_TIMEOUT_MS, reader) ??
         DEFAULT_TEST_TIMEOUT_MS,
-      at: getScalar('at') === null ? 'weights' : 'start',
+      trigger: getScalar('at') === null ? 'weights' : 'start',
     };
   });
 };
@@ -134,8 +134,8 @@ const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
   return {
     path: path === null ? '/' : readHttpCheckPath(path.text.trim(), path.place, reader),
     ...readPortAndScheme(getScalar('port'), reader),
-    status: readExpectedStatusCode(getScalar('status'), reader),
-    body: body?.text ?? null,
+    expectedStatus: readExpectedStatusCode(getScalar('status'), reader),
+    expectedBodyText: body?.text ?? null,
     timeoutMs:
       readCheckTimeout(getScalar('within'), MS_PER_SECOND, MAX_HTTP_TIMEOUT_MS, reader) ?? DEFAULT_HTTP_TIMEOUT_MS,
   };

@@ -105,14 +105,14 @@ const rejectMetricsIdenticalForBothVersions = (
 };
 
 const readsSameCountersForBothVersions = (metric: ConfiguredMetric): boolean => {
-  if (metric.provider != null || metric.endpoint != null) return false;
+  if (metric.provider != null || metric.directSource != null) return false;
   if (metric.kind === 'counted') return ![metric.requests, metric.failures].some(hasPerVersionPlaceholder);
   return metric.kind === 'latency' && !hasPerVersionPlaceholder(metric.histogram);
 };
 
 const rejectOnFailureHoldWithoutRouter = (reader: ConfigReader, { policy, splitBy }: ReleaseInputs): void => {
   if (policy.onFailure !== 'hold') return;
-  if (splitBy === 'replicas' || readNonDeploymentKind(reader)?.workload !== undefined)
+  if (splitBy === 'replicas' || readNonDeploymentKind(reader)?.adapterName !== undefined)
     reader.report(
       locateInput(reader, 'on-failure'),
       '`on-failure: hold` needs a Deployment behind a route that can send its pods no traffic. Remove `on-failure`',

@@ -56,7 +56,7 @@ export const resolveKnativeRoute = (
   const workloadKind = readNonDeploymentKind(reader);
   const { route } = inputs;
   const place = locateInput(reader, 'route');
-  if (workloadKind?.workload === undefined) {
+  if (workloadKind?.adapterName === undefined) {
     if (route?.kind === 'objects' && route.routes.some(({ kind }) => kind === KNATIVE_SERVICE_KIND))
       reader.report(
         place,
@@ -76,7 +76,7 @@ export const resolveKnativeRoute = (
       `A ${workloadKind.title} splits its own traffic. Remove \`route\`, or set it to ${quoteUserValue(`${KNATIVE_SERVICE_KIND}/${name}`)}`,
     );
   return {
-    workload: workloadKind.workload,
+    workload: workloadKind.adapterName,
     route: { kind: 'objects', routes: [{ kind: KNATIVE_SERVICE_KIND, name: name ?? '' }] },
   };
 };

@@ -73,9 +73,9 @@ const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReade
     ...readPortAndScheme(getScalar('port'), reader),
     body: body?.text ?? null,
     rate: getNumber('rate') ?? defaultRate,
-    status: readExpectedStatusCode(getScalar('status'), reader),
+    expectedStatus: readExpectedStatusCode(getScalar('status'), reader),
     timeoutMs: readCheckTimeout(getScalar('within'), MS_PER_SECOND, 30 * MS_PER_SECOND, reader) ?? 5 * MS_PER_SECOND,
-    minSize: getNumber('min-size'),
+    minResponseBytes: getNumber('min-size'),
     comparesLatency: getScalar('latency')?.value !== false,
   };
 };

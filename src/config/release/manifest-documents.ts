@@ -57,7 +57,7 @@ export const parseManifestObjects = (file: string, text: string, helpers: Manife
   const [duplicate] = documents.value.flatMap(findHarmfulDuplicateKeys);
   if (duplicate !== undefined) {
     const fix =
-      duplicate.within === 'list entry'
+      duplicate.parentKind === 'list entry'
         ? 'add `- ` if a new list entry starts here'
         : 'separate the objects with `---`';
     return reject(`Invalid YAML: duplicate key with different values. Remove one, or ${fix}`, duplicate);
@@ -65,9 +65,9 @@ export const parseManifestObjects = (file: string, text: string, helpers: Manife
   return collectManifestObjects(file, documents.value);
 };
 
-const parseYamlDocuments = (text: string, conversions?: Conversions): DocumentsResult => {
+const parseYamlDocuments = (text: string, fallbackJsonByText?: Conversions): DocumentsResult => {
   const documents: ManifestDocument[] = [];
-  for (const document of readManifestDocuments(text, { maxBytes: MAX_EXPANDED_BYTES, conversions })) {
+  for (const document of readManifestDocuments(text, { maxBytes: MAX_EXPANDED_BYTES, fallbackJsonByText })) {
     if (!document.ok) return document;
     documents.push(document.value);
   }
@@ -108,9 +108,9 @@ const describeManifestParseError = ({ kind, message }: ManifestParseError, text:
  */
 const findHarmfulDuplicateKeys = ({ value, duplicateKeys }: ManifestDocument): ManifestDocument['duplicateKeys'] => {
   const isWorkload = /^(?:Deployment|Rollout|Job|\w*List)$/.test(asString(asRecord(value)['kind']) ?? '');
-  const isTwoObjects = duplicateKeys.some(({ key, within }) => key === 'kind' && within === 'root');
+  const isTwoObjects = duplicateKeys.some(({ key, parentKind }) => key === 'kind' && parentKind === 'root');
   return isWorkload || isTwoObjects
-    ? duplicateKeys.filter(({ isConflict }) => isConflict).sort((a, b) => a.offset - b.offset)
+    ? duplicateKeys.filter(({ hasDifferentValues }) => hasDifferentValues).sort((a, b) => a.offset - b.offset)
     : [];
 };
 

@@ -65,6 +65,6 @@ export const rejectConflictsWithMultiResourceRelease = (reader: ConfigReader, un
   rejectCombination('canary-deployment', 'Remove it, and the action creates the canary');
   if (until?.kind === 'promotion')
     rejectInputIfSet(reader, 'until', `\`until: promotion\` cannot be combined with \`${usedInput}\`. Use a weight`);
-  if (reader.hasExternalController === true || readNonDeploymentKind(reader)?.workload !== undefined)
+  if (reader.hasExternalController === true || readNonDeploymentKind(reader)?.adapterName !== undefined)
     rejectInputIfSet(reader, usedInput, 'This input needs a Deployment that no other controller releases');
 };

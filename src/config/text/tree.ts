@@ -393,7 +393,7 @@ const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourceP
       value,
       text: value,
       place,
-      locateOffset: createYamlScalarOffsetMapper(context, node, value, place),
+      locateOffset: createOffsetMapper(context, node, value, place),
     };
   if (value === null) return createNullNode(place);
   const text = typeof value === 'number' ? (node.source ?? String(value)) : String(value);
@@ -405,7 +405,7 @@ const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourceP
  * Returns a function that maps an offset in a scalar's value to its position in the file. The position is exact unless
  * YAML escapes or line folding changed the text.
  */
-const createYamlScalarOffsetMapper = (
+const createOffsetMapper = (
   context: YamlParseContext,
   node: Scalar,
   value: string,

@@ -141,7 +141,7 @@ export const toVendorMetric = (
       `Metric ${quoteUserValue(metric.name)} reads the same data for canary and stable. Select by a placeholder such as \`{{deployment}}\``,
     );
   const { name, bucketMs, delayMs } = spec ?? kind;
-  return { ...metric, provider: { name, bucketMs, delayMs, requests: 0 } };
+  return { ...metric, provider: { name, bucketMs, delayMs, apiRequestsPerPoll: 0 } };
 };
 
 /**
@@ -152,9 +152,9 @@ export const withVendorApiCallCount = (
   metrics: readonly ConfiguredMetric[],
   { kind }: ParsedVendorConfig,
 ): readonly ConfiguredMetric[] => {
-  const requests = batchProviderQueries(kind, [...metrics, ...metrics].flatMap(listVendorQueries)).length;
+  const apiRequestsPerPoll = batchProviderQueries(kind, [...metrics, ...metrics].flatMap(listVendorQueries)).length;
   return metrics.map((metric) =>
-    metric.provider === undefined ? metric : { ...metric, provider: { ...metric.provider, requests } },
+    metric.provider === undefined ? metric : { ...metric, provider: { ...metric.provider, apiRequestsPerPoll } },
   );
 };
 

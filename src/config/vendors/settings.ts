@@ -76,9 +76,9 @@ export const readVendorSettings = (
     report(
       `\`bucket\` must be a multiple of \`${formatDurationInput(kind.minBucketMs)}\` that divides an hour evenly, such as \`${formatDurationInput(kind.bucketMs)}\``,
     );
-  else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MS_PER_MINUTE !== 0)
+  else if (kind.subMinuteBucketsMs?.includes(bucketMs) === false && bucketMs % MS_PER_MINUTE !== 0)
     report(
-      `${kind.title} does not support this \`bucket\`. Use whole minutes, or one of ${formatBacktickList(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
+      `${kind.title} does not support this \`bucket\`. Use whole minutes, or one of ${formatBacktickList(kind.subMinuteBucketsMs.map((ms) => `${ms / 1000}s`))}`,
     );
   return {
     settings: Object.fromEntries(settings),

@@ -114,9 +114,9 @@ const readVendorConnection = (
   if (sendsCredentialsUnencrypted(address.url, headers))
     reader.warn('credentials-over-http', 'Credentials are sent to `store-url` unencrypted, over `http://`');
   const { region } = settings;
-  const input = reader.getInput('store-url') === null ? 'store' : 'store-url';
+  const urlInputName = reader.getInput('store-url') === null ? 'store' : 'store-url';
   const login = readCloudAuth(reader, 'store-login', {
-    input,
+    urlInputName,
     url: address.url,
     headers,
     ...kind.login,

@@ -41,7 +41,7 @@ const MIN_REPORTED_WAIT_MS = 1_000;
 const reportOutcome = async (
   run: WorkflowStep,
   reporting: ReportingContext,
-  { outcome, pods }: JobResult,
+  { outcome, failedPods }: JobResult,
   spec: Pick<Spec | ControlSpec, 'failOnRollback'> | null,
 ): Promise<number> => {
   const stepExitCode = getOutcomeExitCode(outcome, spec?.failOnRollback ?? true);
@@ -52,7 +52,7 @@ const reportOutcome = async (
   );
   printPlanOrRejection(run, outcome, reporting);
   await reporting.timeouts.withShortTimeouts(() =>
-    reporting.reports.conclude(outcome, reporting.journal.entries(), pods),
+    reporting.reporterGroup.conclude(outcome, reporting.journal.entries(), failedPods),
   );
   const waitedMs = reporting.timeouts.silentMs();
   if (waitedMs >= MIN_REPORTED_WAIT_MS)
@@ -62,7 +62,7 @@ const reportOutcome = async (
     ...reporting.clusterLabel,
     commentUrl: commentUrl(),
     reportPath: reportPath(),
-    logged: reporting.earlyWarnings.logged,
+    earlyFindings: reporting.earlyWarnings.logged,
   };
   tryWriteRunnerFile(run.log, 'outputs', () => writeOutputs(buildActionOutputs(outcome, outputOptions)));
   run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.clusterLabel.cluster));
@@ -179,11 +179,11 @@ const reportInternalError = (run: ActionProcess, error: unknown): number => {
 };
 
 const createWorkflowStep = (run: ActionProcess): WorkflowStep => {
-  const post = {
+  const postStepState = {
     saveRun: saveRunForPostStep,
     saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.tempFolder),
   };
-  const step = withMaskedLog({ ...run, secrets: createSecretMasker(), mask: registerSecrets, post });
+  const step = withMaskedLog({ ...run, secrets: createSecretMasker(), mask: registerSecrets, postStepState });
   // A block is a rendered report, whose text is already masked. Masking it again could change a Role or a query.
   return { ...step, log: { ...step.log, block: run.log.block } };
 };

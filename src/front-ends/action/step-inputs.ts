@@ -29,9 +29,9 @@ const readStepInputNamesFromWorkflow = ({ environment, context }: Invocation): r
   const path = /\/(\.github\/workflows\/[^/@]+)@/.exec(environment['GITHUB_WORKFLOW_REF'] ?? '')?.[1];
   const workflowFile = path === undefined ? null : readWorkspaceFile(context.workspace ?? process.cwd(), path);
   return listStepInputKeys({
-    workflow: workflowFile?.kind === 'read' ? workflowFile.text : '',
+    workflowText: workflowFile?.kind === 'read' ? workflowFile.text : '',
     job: environment['GITHUB_JOB'] ?? '',
-    action: environment['GITHUB_ACTION_REPOSITORY'] ?? '',
+    actionRepository: environment['GITHUB_ACTION_REPOSITORY'] ?? '',
   });
 };
 

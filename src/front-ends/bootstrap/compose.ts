@@ -9,7 +9,7 @@ import { createAuthenticators } from '../../adapters/providers/auth/index.ts';
 import {
   createMetricsProvider,
   listMetricsProviderNotices,
-  listMetricsProviderPermissions,
+  listProviderPermissions,
 } from '../../adapters/providers/index.ts';
 import { createLoadSender } from '../../adapters/providers/load/sender.ts';
 import { PRESETS } from '../../adapters/providers/presets/index.ts';
@@ -70,7 +70,7 @@ export const connectToCluster = (
   // The connection error is redacted because it quotes the `context` input, which may hold a misplaced secret.
   if (!connection.ok)
     return problem({ ...connection.problem, message: createInputRedactor(run)(connection.problem.message) });
-  log.headline(`canary-rollout: ${connection.value.originLine}`);
+  log.headline(`canary-rollout: ${connection.value.connectionLogLine}`);
   earlyWarnings.warn(connection.value.warnings);
   const logDelete = (text: string): void =>
     log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
@@ -103,10 +103,11 @@ export const createCommandHost = (
       warning: run.log.warning,
     },
     reporters: {
-      progress: (rollout) => reporting.reports.report(rollout, reporting.journal.entries()),
-      reportOther: (rollout) => reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
+      progress: (rollout) => reporting.reporterGroup.report(rollout, reporting.journal.entries()),
+      reportForeignRollout: (rollout) =>
+        reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
       notifier: reporting.notifier,
-      ...(run.watch && { watch: run.watch }),
+      ...(run.onRolloutUpdate && { watch: run.onRolloutUpdate }),
     },
   };
   return {
@@ -114,7 +115,7 @@ export const createCommandHost = (
     cancelled: run.cancelled,
     files: {
       readForController: () => getParsedSpec(loadConfigurationForControllerMode(run, 'controller')),
-      saveRun: (savedRun) => run.post?.saveRun(savedRun),
+      saveRun: (savedRun) => run.postStepState?.saveRun(savedRun),
     },
     identity: {
       run: { ...toSavedWorkflowRunInfo(run.context), ...reporting.fleet.savedSettings },
@@ -155,8 +156,11 @@ const createDeploymentAdapters = (
   // The watchdog Job's settings come from the inputs, and never from the rollout's saved state. People who cannot
   // change the workflow may still be able to write that state.
   watchdog: createJobWatchdog(spec.watchdog ?? null),
-  jobs: spec.jobs ?? [],
-  load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),
+  jobChecks: spec.jobs ?? [],
+  loadSender: createLoadSender(spec.load ?? null, {
+    cluster,
+    http: createHttpClient({ environment: run.environment }),
+  }),
   provider: createMetricsSource(run, spec, cluster),
   readsLogs: spec.podLogs !== 'off',
 });
@@ -168,10 +172,7 @@ export const describeMetricSourceNeeds = (
   if (!isReleaseSpec(spec)) return { providerPermissions: [], providerNotes: [] };
   const namespace = spec.namespace ?? cluster.defaultNamespace;
   return {
-    providerPermissions: [
-      ...listMetricsProviderPermissions(spec.providers),
-      ...listEndpointPermissions(spec, namespace),
-    ],
+    providerPermissions: [...listProviderPermissions(spec.providers), ...listEndpointPermissions(spec, namespace)],
     providerNotes: listMetricsProviderNotices(spec.providers, namespace),
   };
 };
@@ -200,7 +201,7 @@ const createMemberSettingsLookup = (
 };
 
 export const createHelmOrApplyAdapter = (
-  { context, environment, namedPaths = [], log, secrets }: Invocation,
+  { context, environment, explicitPaths = [], log, secrets }: Invocation,
   spec: CommonSpec,
   cluster: ConnectedCluster,
 ): WholeRelease =>
@@ -214,7 +215,7 @@ export const createHelmOrApplyAdapter = (
       workspace: context.workspace ?? process.cwd(),
       tempFolder: context.tempFolder,
       environment,
-      namedPaths,
+      commandLinePaths: explicitPaths,
       exportKubeconfig: cluster.exportKubeconfig,
     }),
     // Errors passed to `logOnly` go only to the job log. They bypass the rollout's event journal, whose entries are
@@ -225,13 +226,20 @@ export const createHelmOrApplyAdapter = (
 const createWorkflowDependencies = (
   { context, environment }: Invocation,
   { github }: ReportingContext,
-): Pick<JobDependencies, 'workflows'> => {
+): Pick<JobDependencies, 'workflowClient'> => {
   const { apiUrl, repository } = context;
   if (github === null || repository === null) return {};
   const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
   const ref = readDispatchableRef(environment);
   return {
-    workflows: createWorkflowsClient({ client: github, apiUrl, serverUrl, repository, ref, parse: parseWorkflowFile }),
+    workflowClient: createWorkflowsClient({
+      client: github,
+      apiUrl,
+      serverUrl,
+      repository,
+      ref,
+      parse: parseWorkflowFile,
+    }),
   };
 };
 

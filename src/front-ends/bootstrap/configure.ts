@@ -28,7 +28,7 @@ export const toWorkspaceRelativePath = (path: string, workspace: string): string
 const loadConfigFile = ({
   inputs,
   context,
-  namedPaths = [],
+  explicitPaths = [],
 }: Invocation): Pick<RawConfigText, 'file' | 'shadowedFile'> & { readonly issue: ConfigFinding | null } => {
   const configInput = inputs.values['config'];
   const workspace = context.workspace ?? process.cwd();
@@ -45,7 +45,7 @@ const loadConfigFile = ({
     file: null,
     issue: createConfigFinding('invalid-config-file', buildWholeInputPosition('config'), message),
   });
-  const isUserNamedPath = namedPaths.includes(path);
+  const isUserNamedPath = explicitPaths.includes(path);
   const pathError = isUserNamedPath ? null : findWorkspacePathProblem(path);
   if (pathError !== null) return reject(pathError);
 
@@ -112,9 +112,10 @@ const loadConfigText = (run: Invocation): RawConfigText => {
   // Manifests may also be in the runner's temporary folder, where azure/k8s-bake before 4.1.1 writes them:
   // https://github.com/Azure/k8s-bake/pull/289
   const isTemporary = (path: string): boolean => tempFolder !== null && path.startsWith(`${tempFolder}${sep}`);
-  const isJobFile = (path: string): boolean => isTemporary(path) || run.namedPaths?.includes(path) === true;
+  const isAllowedOutsideFile = (path: string): boolean =>
+    isTemporary(path) || run.explicitPaths?.includes(path) === true;
   const readInputFile = (path: string) => {
-    if (!isJobFile(path)) return readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB);
+    if (!isAllowedOutsideFile(path)) return readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB);
     const root = isTemporary(path) ? (tempFolder ?? '') : dirname(path);
     return readWorkspaceFile(root, relative(root, path), MAX_MANIFEST_KIB);
   };
@@ -129,7 +130,7 @@ const loadConfigText = (run: Invocation): RawConfigText => {
     ...files,
     fileIssue: issue,
     readWorkspaceFile: readInputFile,
-    isJobFile,
+    isAllowedOutsideFile,
     findConversions: run.findConversions,
     onManifestObjects: run.secrets.addObjects,
   };

@@ -8,7 +8,7 @@ import { resolvePullRequestHead } from '../../adapters/github/context.ts';
 import { withRateLimitRetry } from '../../adapters/github/retrying-client.ts';
 import { systemClock } from '../../adapters/system/clock.ts';
 import { type JobResult, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
-import { buildKubeconfigRejection, buildRejectedRunOutcome, rejectInvalidConfig } from '../../base/model/rejection.ts';
+import { buildKubeconfigRejection, rejectInvalidConfig, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { ControlSpec, Spec } from '../../base/model/spec.ts';
 import { runControlCommand, runReleaseCommand } from '../../releases/commands/dispatch.ts';
 import {
@@ -72,7 +72,7 @@ const authoriseAndRunRelease = async (
         run,
         reporting,
         spec.command,
-        buildRejectedRunOutcome(actor.problem.code, actor.problem.text),
+        toRejectedOutcome(actor.problem.code, actor.problem.text),
       );
   }
   const context = await timeouts.withShortTimeouts(async () =>
@@ -80,7 +80,7 @@ const authoriseAndRunRelease = async (
   );
   if (spec.command === 'run') {
     const denial = await findReleaseDenialReason(context, github);
-    if (denial !== null) return toJobResult(buildRejectedRunOutcome(denial.code, denial.text));
+    if (denial !== null) return toJobResult(toRejectedOutcome(denial.code, denial.text));
   }
 
   const cluster = connectToCluster(run, reporting, ids.holder);
@@ -154,7 +154,7 @@ const authoriseAndRunControlCommand = async (
 ): Promise<JobResult> => {
   const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelled, run.log.headline);
   const actor = await authorizeCommandActor(run.context, github, spec.command);
-  if (!actor.ok) return toJobResult(buildRejectedRunOutcome(actor.problem.code, actor.problem.text));
+  if (!actor.ok) return toJobResult(toRejectedOutcome(actor.problem.code, actor.problem.text));
   onAuthorised();
   const cluster = connectToCluster(run, reporting, ids.holder);
   if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
@@ -163,7 +163,7 @@ const authoriseAndRunControlCommand = async (
   const adapters = createCommandAdapters(run, reporting, spec, cluster.value);
   return runControlCommand(host, adapters, spec, {
     login,
-    commandId: comment?.id ?? ids.rolloutId,
+    commandId: comment?.commandId ?? ids.rolloutId,
     rolloutId: comment?.rolloutId ?? null,
     explainRejection: (rollout) => (comment === null ? null : findCommentRolloutMismatch(comment, rollout)),
   });

@@ -19,7 +19,7 @@ export interface FleetReporting {
    * way.
    */
   readonly savedSettings: Pick<RunInfo, 'cluster' | 'clusters' | 'services' | 'environment' | 'recordsDeployment'>;
-  readonly records: Reporter;
+  readonly deploymentReporter: Reporter;
   onConnected(cluster: Cluster): void;
   /**
    * Writes the status page if `page` is set. Returns the outcome unchanged, or a rejection if the page could not be
@@ -66,11 +66,11 @@ export const createMultiClusterReporting = ({
   let cluster: Cluster | null = null;
   return {
     savedSettings,
-    records: createDeploymentRecordReporter({
+    deploymentReporter: createDeploymentRecordReporter({
       log,
       client,
       getCluster: () => cluster,
-      place: deploymentSite,
+      deploymentSite,
       isKnative,
       isEnterpriseServer: isEnterprise,
     }),
@@ -78,9 +78,9 @@ export const createMultiClusterReporting = ({
       cluster = connectedCluster;
     },
     writeStatusPage: async (spec, outcome) => {
-      const { page, clusterName: name, clusters = [] } = settings;
-      if (page === undefined || name === undefined) return outcome;
-      const source = { cluster, name, spec, now: now() };
+      const { page, clusterName, clusters = [] } = settings;
+      if (page === undefined || clusterName === undefined) return outcome;
+      const source = { cluster, clusterName, spec, now: now() };
       return writeStatusPage({ page, client, context, log, expectedClusters: clusters.flat() }, source, outcome);
     },
   };

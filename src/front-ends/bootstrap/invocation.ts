@@ -37,12 +37,12 @@ export interface Invocation {
    * Saves the state that the action's post step needs if this process is killed. Unset in the CLI, which has no post
    * step.
    */
-  readonly post?: {
+  readonly postStepState?: {
     readonly saveRun: (saved: SavedRun) => void;
     readonly saveUnsent: (unsent: UnsentReports | null) => void;
   };
   /** The absolute paths that the user passed explicitly on the command line. They may be outside the workspace. */
-  readonly namedPaths?: readonly string[];
+  readonly explicitPaths?: readonly string[];
   /**
    * Looks up the result of converting a manifest with kubectl or Helm, for a manifest that the built-in parser rejects.
    */
@@ -52,5 +52,5 @@ export interface Invocation {
   /** If true, the job summary, pull request comment and commit status are skipped without a warning. */
   readonly skipsGitHub?: boolean;
   /** Called with every state update of a rollout that this process runs. */
-  readonly watch?: (rollout: Rollout) => void;
+  readonly onRolloutUpdate?: (rollout: Rollout) => void;
 }

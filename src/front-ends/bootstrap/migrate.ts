@@ -7,7 +7,7 @@ import {
   formatFindingWithPosition,
 } from '../../base/findings/position.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
-import { buildKubeconfigRejection, buildRejectedRunOutcome, rejectInvalidConfig } from '../../base/model/rejection.ts';
+import { buildKubeconfigRejection, rejectInvalidConfig, toRejectedOutcome } from '../../base/model/rejection.ts';
 import { ok, problem, type Result } from '../../base/util/units.ts';
 import { formatMigrationHeadline } from '../../config/migrate/print/report.ts';
 import { readMigrationSourcesFromCluster } from '../../config/migrate/read/cluster.ts';
@@ -93,9 +93,9 @@ const connectAndReadMigrationSources = async (
     run.cancelled,
   );
   if (sources.kind === 'ok') return ok(sources.value);
-  if (sources.kind !== 'forbidden') return problem(buildRejectedRunOutcome('cluster-unreachable', sources.message));
+  if (sources.kind !== 'forbidden') return problem(toRejectedOutcome('cluster-unreachable', sources.message));
   const text = `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`;
-  return problem(buildRejectedRunOutcome('forbidden', text));
+  return problem(toRejectedOutcome('forbidden', text));
 };
 
 /**
@@ -126,7 +126,7 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
   const options = {
     deployment,
     namespace: namespace === '*' ? null : namespace,
-    action: getActionReference(run),
+    actionRef: getActionReference(run),
     catalogue: ADAPTER_CATALOG,
   };
   const translation = convertAllReleases(sources.value, options);

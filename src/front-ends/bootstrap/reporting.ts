@@ -3,7 +3,7 @@
 
 import { createGitHubClient, type GitHubClient } from '../../adapters/github/client.ts';
 import { toSavedWorkflowRunInfo } from '../../adapters/github/context.ts';
-import { createUnsentReportTracker, type GitHubOutbox } from '../../adapters/github/outbox.ts';
+import { type GitHubOutbox, trackUnsentReports } from '../../adapters/github/outbox.ts';
 import { buildGitHubReporters, type Reporters, type ReportSettings } from '../../adapters/github/reporters.ts';
 import { createGitHubTimeouts, type GitHubTimeouts } from '../../adapters/github/time-budget.ts';
 import { createHistoryReporter } from '../../adapters/history/history-reporter.ts';
@@ -33,7 +33,7 @@ export interface ReportingContext {
   readonly earlyWarnings: EarlyWarningLog;
   readonly journal: Journal;
   readonly reporters: Reporters;
-  readonly reports: ReporterGroup;
+  readonly reporterGroup: ReporterGroup;
   readonly outbox: GitHubOutbox;
   /** The reporter for Slack and other notification targets, or null if none is configured. */
   readonly notifier: ReturnType<typeof createRunNotifier>;
@@ -75,8 +75,8 @@ const buildReportSettings = (
     },
     clusters: settings.clusters,
     services: settings.services,
-    comment: settings.comment,
-    commitStatus: settings.commitStatus,
+    commentMode: settings.comment,
+    commitStatusMode: settings.commitStatus,
     podLogs: spec?.podLogs ?? 'off',
     isControlCommand: spec !== null && !isReleaseSpec(spec),
   };
@@ -100,11 +100,11 @@ export const createReportingContext = (
   const clusterId = createClusterIdLookup();
   const clusterLabel: ClusterLabel = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
   const reportSettings = buildReportSettings(run, settings, spec, clusterLabel);
-  const outbox = createUnsentReportTracker({
+  const outbox = trackUnsentReports({
     client: github,
     settings: reportSettings,
     clusterHash: clusterId.getId,
-    onFinalReports: (unsentReports) => run.post?.saveUnsent(unsentReports),
+    onFinalReports: (unsentReports) => run.postStepState?.saveUnsent(unsentReports),
   });
   const buildReporters = run.skipsGitHub === true ? createEmptyReporters : buildGitHubReporters;
   const reporters = buildReporters({
@@ -125,9 +125,9 @@ export const createReportingContext = (
     group: spec?.group,
     cancelled: run.cancelled,
   });
-  const allReporters = [outbox.reporter, ...reporters.all, fleet.records, history];
+  const allReporters = [outbox.reporter, ...reporters.all, fleet.deploymentReporter, history];
   if (notifier !== null) allReporters.push(notifier);
-  const reports = createReporterGroup(allReporters, warn);
+  const reporterGroup = createReporterGroup(allReporters, warn);
   const onConnected = (cluster: Cluster): void => {
     connectedCluster = cluster;
     clusterId.setCluster(cluster);
@@ -137,7 +137,7 @@ export const createReportingContext = (
     earlyWarnings: createEarlyWarningLog(run, allow),
     journal: createBoundedRolloutLog(),
     reporters,
-    reports,
+    reporterGroup,
     outbox,
     notifier,
     github,
@@ -188,7 +188,9 @@ export const reportOtherJobsRolloutToGitHub = async (
   const outcome = { kind: 'finished', rollout } as const;
   const sendReport = (reporter: Reporter): Promise<void> =>
     rollout.record.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
-  const reporters = [...reporting.reporters.all, reporting.fleet.records].filter(({ name }) => name !== 'summary');
+  const reporters = [...reporting.reporters.all, reporting.fleet.deploymentReporter].filter(
+    ({ name }) => name !== 'summary',
+  );
   await createReporterGroup(
     reporters.map((reporter) => ({ ...reporter, conclude: () => sendReport(reporter) })),
     warning,

@@ -43,7 +43,13 @@ export const toEnvironmentVariableName = (name: string): string =>
 const hasFileFlag = ({ name, secret, type }: InputDefinition): boolean =>
   name !== 'kubeconfig' && (secret || type === 'pem' || type === 'yaml');
 
-const formatInputHelp = ({ description, default: fallback, actionDefault, allowed, type }: InputDefinition): string => {
+const formatInputHelp = ({
+  description,
+  displayedDefault: fallback,
+  actionDefault,
+  allowed,
+  type,
+}: InputDefinition): string => {
   const sentences = [description];
   if (type === 'choice' && allowed !== null) sentences.push(`One of: ${allowed.join(', ')}.`);
   // The CLI's help omits a default that is set in action.yml, because only the GitHub runner applies it.
@@ -129,7 +135,7 @@ const readFlagOrVariable = (
 export interface FlagInputs {
   readonly values: Readonly<Record<string, string>>;
   /** The absolute paths of existing files and folders outside the workspace that the flags name. */
-  readonly namedPaths: readonly string[];
+  readonly explicitPaths: readonly string[];
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -185,17 +191,17 @@ export const readInputsFromFlags = (
 ): FlagInputs => {
   const values: Record<string, string> = {};
   const errors: string[] = [];
-  const namedPaths: string[] = [];
+  const explicitPaths: string[] = [];
   for (const input of FLAG_INPUTS) {
     const inputValue = readFlagOrVariable(input, options, environment);
     if (!inputValue.ok) errors.push(inputValue.problem);
     const text = inputValue.ok ? inputValue.value.trim() : '';
     if (text === '') continue;
     const paths = resolveInputPaths(input, text, workspace);
-    namedPaths.push(...(paths ?? []).filter((path) => isAbsolute(path) && existsSync(path)));
+    explicitPaths.push(...(paths ?? []).filter((path) => isAbsolute(path) && existsSync(path)));
     values[input.name] = paths?.join('\n') ?? text;
   }
   if (options['as'] === undefined && (options['asGroup'] ?? options['asUid']) !== undefined)
     errors.push('--as-group and --as-uid require --as');
-  return { values, namedPaths, errors, warnings: listFlagWarnings(options, environment) };
+  return { values, explicitPaths, errors, warnings: listFlagWarnings(options, environment) };
 };

@@ -48,7 +48,7 @@ export const formatReleaseHistory = (releases: readonly ListedRelease[]): string
 export const runHistorySubcommand = async (cli: CliContext): Promise<number> => {
   const history = await readReleaseHistory(cli.run);
   if (!history.ok) {
-    printOutcome(cli, { outcome: history.problem, pods: [] });
+    printOutcome(cli, { outcome: history.problem, failedPods: [] });
     return EXIT_CODES.rejected;
   }
   const { releases, searchScope } = history.value;

@@ -98,9 +98,9 @@ const buildCliRunContext = (environment: EnvironmentVariables, workspace: string
 };
 
 interface InvocationOptions {
-  readonly name: string;
+  readonly programName: string;
   readonly command: string;
-  readonly parsed: ParsedOptions;
+  readonly parsedOptions: ParsedOptions;
   readonly flags: FlagInputs;
   readonly workspace: string;
   readonly environment: EnvironmentVariables;
@@ -110,18 +110,18 @@ interface InvocationOptions {
 }
 
 export const createCliInvocation = (options: InvocationOptions): Invocation => {
-  const { command, parsed, flags, workspace, environment, terminal, secrets, cancelled } = options;
-  const { values, namedPaths } = flags;
+  const { command, parsedOptions, flags, workspace, environment, terminal, secrets, cancelled } = options;
+  const { values, explicitPaths } = flags;
   return withMaskedLog({
     environment,
     context: buildCliRunContext(environment, workspace),
     inputs: { values: { ...values, command }, unknown: [] },
-    log: createTerminalLog(terminal, options.name, parsed['verbose'] === true),
+    log: createTerminalLog(terminal, options.programName, parsedOptions['verbose'] === true),
     cancelled,
     secrets,
     mask: terminal.mask,
-    namedPaths,
-    connect: createCachedClusterConnector(parsed, terminal.isInteractive),
+    explicitPaths,
+    connect: createCachedClusterConnector(parsedOptions, terminal.isInteractive),
     skipsGitHub: !('github-token' in values) && values['comment'] !== 'true' && values['commit-status'] !== 'true',
   });
 };

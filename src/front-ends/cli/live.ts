@@ -34,7 +34,7 @@ const formatCtrlCHint = (cli: CliContext, { promotion, plan }: Rollout): string 
 };
 
 export interface LiveView {
-  readonly watch: (rollout: Rollout) => void;
+  readonly onRolloutUpdate: (rollout: Rollout) => void;
   /** Stops redrawing, and removes the live view from the terminal. */
   readonly stop: () => void;
 }
@@ -51,7 +51,7 @@ export const createLiveView = (cli: CliContext): LiveView => {
     const activeRollouts = [...rollouts.values()];
     const views = activeRollouts.map((rollout) => renderRolloutView(rollout, systemClock.now(), paint));
     const hints = activeRollouts.slice(-1).map((rollout) => paint('dim', formatCtrlCHint(cli, rollout)));
-    draw(rewordMessageForCli(`\n${[...views, ...hints].join('\n\n')}`, cli.name));
+    draw(rewordMessageForCli(`\n${[...views, ...hints].join('\n\n')}`, cli.programName));
   };
   const startRedrawing = (): (() => void) => {
     const releaseKeyboard = captureKeyboardInput(cli);
@@ -70,7 +70,7 @@ export const createLiveView = (cli: CliContext): LiveView => {
     };
   };
   return {
-    watch: (rollout) => {
+    onRolloutUpdate: (rollout) => {
       if (!isLive) return;
       for (const member of listMembers(rollout))
         rollouts.set(`${member.plan.target.namespace}/${member.plan.target.deployment}`, member);

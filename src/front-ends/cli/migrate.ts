@@ -12,6 +12,6 @@ export const runMigrateSubcommand = async (cli: CliContext): Promise<number> => 
     const print = isJsonOutput(cli) ? cli.terminal.err : cli.terminal.out;
     print(markdownToPlainText(renderMigrationLog(translation.value)));
   }
-  if (!translation.ok || isJsonOutput(cli)) printOutcome(cli, { outcome, pods: [] });
+  if (!translation.ok || isJsonOutput(cli)) printOutcome(cli, { outcome, failedPods: [] });
   return getCliExitCode(outcome, true);
 };

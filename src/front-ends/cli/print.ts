@@ -33,11 +33,11 @@ const withCliFlagNamesInFindings = (outcome: RunOutcome): RunOutcome => {
   return { ...outcome, findings: outcome.findings.map(withFlagLocation) };
 };
 
-const buildCliReportOptions = ({ pods }: JobResult, reporting?: ReportingContext): ReportOptions => ({
+const buildCliReportOptions = ({ failedPods }: JobResult, reporting?: ReportingContext): ReportOptions => ({
   ...reporting?.clusterLabel,
   now: systemClock.now(),
   journal: [],
-  pods,
+  pods: failedPods,
   showsPodLogs: true,
   actionUrl: MANUAL_BASE_URL,
 });
@@ -54,7 +54,7 @@ const suggestWhereToLook = (outcome: RunOutcome, program: string, command: strin
 
 /** Report sections that are collapsed in a pull request comment are printed only with `--verbose`. */
 export const formatTerminalReport = (
-  { name, options, run }: CliContext,
+  { programName, options, run }: CliContext,
   runResult: JobResult,
   reporting?: ReportingContext,
 ): string => {
@@ -64,14 +64,14 @@ export const formatTerminalReport = (
   );
   const sections = report.sections.filter(({ title }) => title === null || options['verbose'] === true);
   const text = markdownToPlainText(
-    rewordMessageForCli(renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT), name),
+    rewordMessageForCli(renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT), programName),
   );
   const hiddenTitles = report.sections
     .filter((section) => !sections.includes(section))
     .map(({ title }) => title)
     .filter((title) => title !== null)
     .map((title) => toPlainText(title));
-  const hint = suggestWhereToLook(runResult.outcome, name, run.inputs.values['command'] ?? '');
+  const hint = suggestWhereToLook(runResult.outcome, programName, run.inputs.values['command'] ?? '');
   if (hint !== null) return `${text}\n\n${hint}`;
   const canRepeat = runResult.outcome.kind !== 'finished';
   return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(' · ')}` : text;

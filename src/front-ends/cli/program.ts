@@ -10,7 +10,7 @@ import { SUBCOMMANDS } from './subcommands.ts';
 
 export interface CliLaunchOptions {
   /** The program's name, either `canary-rollout` or `kubectl canary-rollout`. */
-  readonly name: string;
+  readonly programName: string;
   readonly version: string;
   readonly args: readonly string[];
 }
@@ -37,7 +37,7 @@ const addSubcommand = (
     .addHelpText('after', formatHelpExamples(subcommand.examples, `${root.name()} ${subcommand.name}`));
   // Each subcommand has over a hundred flags, and Commander compares each new one with all others.
   if (!args.includes(subcommand.name) && !args.includes('completion')) return;
-  const helpInputs = args.includes(FULL_HELP_FLAG) ? 'all' : subcommand.inputs;
+  const helpInputs = args.includes(FULL_HELP_FLAG) ? 'all' : subcommand.inputsInHelp;
   for (const option of [...(subcommand.options ?? []), ...buildAllInputOptions(helpInputs)]) command.addOption(option);
   command.option(FULL_HELP_FLAG, 'Print this help with every flag.').on('option:help-all', () => command.help());
   command.action((deployment: string | undefined) => {
@@ -69,10 +69,10 @@ const TOP_LEVEL_EXAMPLES: Subcommand['examples'] = [
 ];
 
 export const buildCommandLineParser = (
-  { name, version, args }: CliLaunchOptions,
+  { programName, version, args }: CliLaunchOptions,
   run: (subcommand: Subcommand, parsedOptions: ParsedOptions) => Promise<void>,
 ): Command => {
-  const root = new Command(name)
+  const root = new Command(programName)
     .description('Canary releases on Kubernetes, with automatic analysis and rollback.')
     .version(version, '--version', 'Print the version.')
     .helpOption('-h, --help', 'Print this help.')
@@ -83,8 +83,8 @@ export const buildCommandLineParser = (
       outputError: (text, write) =>
         write(escapeWorkflowCommands(text.replace(/^(error: unknown option '[^=']*)=.*'/s, "$1'"))),
     })
-    .showHelpAfterError(`Run \`${name} --help\` for usage.`)
-    .addHelpText('after', formatHelpExamples(TOP_LEVEL_EXAMPLES, name))
+    .showHelpAfterError(`Run \`${programName} --help\` for usage.`)
+    .addHelpText('after', formatHelpExamples(TOP_LEVEL_EXAMPLES, programName))
     .exitOverride();
   for (const option of buildGlobalOptions(args.includes(FULL_HELP_FLAG))) root.addOption(option);
   for (const subcommand of SUBCOMMANDS)
@@ -100,7 +100,7 @@ export const runCli = async (launch: CliLaunchOptions): Promise<number> => {
   let exitCode: number = EXIT_CODES.ok;
   const root = buildCommandLineParser(launch, async (subcommand, parsedOptions) => {
     const { runSubcommand } = await import('./run-subcommand.ts');
-    exitCode = await runSubcommand(launch.name, subcommand, parsedOptions);
+    exitCode = await runSubcommand(launch.programName, subcommand, parsedOptions);
   });
   const hasNoCommand = launch.args.every((arg) => arg === FULL_HELP_FLAG);
   try {

@@ -36,7 +36,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   defineRolloutSubcommand({
     name: 'plan',
     summary: 'Run the pre-flight checks and print the plan, without changing anything',
-    inputs: RELEASE_INPUTS,
+    inputsInHelp: RELEASE_INPUTS,
     options: [buildTagOption()],
     examples: [
       ['Check a release in a repository that init set up', '--tag 1.4.2'],
@@ -51,7 +51,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     name: 'run',
     summary: 'Release a new version',
     details: 'Prints the plan and asks first. Ctrl-C returns all traffic to stable.',
-    inputs: RELEASE_INPUTS,
+    inputsInHelp: RELEASE_INPUTS,
     options: [buildTagOption(), new Option('-y, --yes', 'Start without asking. Required without a terminal.')],
     examples: [
       ['Release from a repository that init set up', '--tag 1.4.2'],
@@ -65,7 +65,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   defineRolloutSubcommand({
     name: 'status',
     summary: 'Show open rollouts',
-    inputs: [...TARGET_INPUTS, 'page', 'cluster-name'],
+    inputsInHelp: [...TARGET_INPUTS, 'page', 'cluster-name'],
     options: [new Option('-w, --watch', 'Keep updating until Ctrl-C. Changes nothing.'), buildAllNamespacesOption()],
     examples: [
       ['Follow one rollout', 'checkout -n shop --watch'],
@@ -76,7 +76,7 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   defineRolloutSubcommand({
     name: 'history',
     summary: 'List the last 20 releases, with their outcomes',
-    inputs: TARGET_INPUTS,
+    inputsInHelp: TARGET_INPUTS,
     options: [buildAllNamespacesOption()],
     examples: [
       ['List the releases of one Deployment', 'checkout -n shop'],
@@ -87,14 +87,14 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
   defineRolloutSubcommand({
     name: 'pause',
     summary: 'Hold a rollout at its current weight',
-    inputs: TARGET_INPUTS,
+    inputsInHelp: TARGET_INPUTS,
     examples: [['Hold the weight', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
     name: 'resume',
     summary: 'Continue a paused rollout, or approve its step',
     details: TAKEOVER_HELP,
-    inputs: [...TAKEOVER_INPUTS, 'until'],
+    inputsInHelp: [...TAKEOVER_INPUTS, 'until'],
     options: [buildTagOption()],
     examples: [['Continue up to 50%', 'checkout -n shop --until 50']],
   }),
@@ -102,35 +102,35 @@ export const ROLLOUT_SUBCOMMANDS: readonly Subcommand[] = [
     name: 'promote',
     summary: 'Skip the remaining steps and promote',
     details: TAKEOVER_HELP,
-    inputs: TAKEOVER_INPUTS,
+    inputsInHelp: TAKEOVER_INPUTS,
     options: [buildTagOption()],
     examples: [['Promote now', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
     name: 'abort',
     summary: 'Return all traffic to stable and remove the canary',
-    inputs: TARGET_INPUTS,
+    inputsInHelp: TARGET_INPUTS,
     examples: [['Stop a rollout, wherever it was started', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
     name: 'rollback',
     summary: 'Release the previous version again',
     details: 'For a release that is already promoted. Use `abort` for an open rollout.',
-    inputs: [...TARGET_INPUTS, 'helm', 'apply', 'skip-analysis', ...ANALYSIS_INPUTS],
+    inputsInHelp: [...TARGET_INPUTS, 'helm', 'apply', 'skip-analysis', ...ANALYSIS_INPUTS],
     options: [new Option('-y, --yes', 'Has no effect, because `rollback` never asks.')],
     examples: [['Undo the last release', 'checkout -n shop']],
   }),
   defineRolloutSubcommand({
     name: 'sweep',
     summary: 'Recover orphaned rollouts',
-    inputs: TAKEOVER_INPUTS,
+    inputsInHelp: TAKEOVER_INPUTS,
     options: [buildAllNamespacesOption()],
     examples: [['Recover every rollout whose runner died', '-A']],
   }),
   defineRolloutSubcommand({
     name: 'migrate',
     summary: 'Convert the configuration of Flagger, Argo Rollouts or k8s-deploy',
-    inputs: ['from', 'deployment'],
+    inputsInHelp: ['from', 'deployment'],
     examples: [
       ['Convert the manifests of a folder', '--from k8s/'],
       ['Convert live objects, with a cutover script', '--from cluster -n shop'],

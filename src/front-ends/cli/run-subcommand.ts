@@ -12,7 +12,7 @@ import type { Subcommand } from './subcommand.ts';
 import { createTerminal, type Terminal } from './terminal.ts';
 
 const readInputsAndRun = async (
-  name: string,
+  programName: string,
   subcommand: Subcommand,
   parsedOptions: ParsedOptions,
   terminal: Terminal,
@@ -27,11 +27,11 @@ const readInputsAndRun = async (
   ]);
   for (const error of flags.errors) terminal.err(`Error: ${error}`, 'red');
   if (flags.errors.length > 0) return EXIT_CODES.rejected;
-  const { cancelled, interrupt } = listenForInterrupts(terminal, name);
+  const { cancelled, interrupt } = listenForInterrupts(terminal, programName);
   const run = createCliInvocation({
-    name,
+    programName,
     command: subcommand.name,
-    parsed: parsedOptions,
+    parsedOptions,
     flags,
     workspace,
     environment,
@@ -40,7 +40,7 @@ const readInputsAndRun = async (
     cancelled,
   });
   for (const warning of flags.warnings) run.log.warning(warning);
-  const cli = { name, run, workspace, options: parsedOptions, terminal, interrupt };
+  const cli = { programName, run, workspace, options: parsedOptions, terminal, interrupt };
   const runWithDefaults = await withRepositoryDefaults(cli);
   if (runWithDefaults.ok) return subcommand.run({ ...cli, run: runWithDefaults.value });
   terminal.err(`Error: ${runWithDefaults.problem}`, 'red');

@@ -35,8 +35,10 @@ const withoutPlanWarningsInLog = (cli: CliContext, planOutcome: RunOutcome): Cli
 };
 
 export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = generateRunIds()): Promise<number> => {
-  const { watch, stop } = createLiveView(cli);
-  const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, watch }, ids).finally(stop);
+  const { onRolloutUpdate, stop } = createLiveView(cli);
+  const { reporting, result, spec } = await executeActionOrCliCommand({ ...cli.run, onRolloutUpdate }, ids).finally(
+    stop,
+  );
   const hasRun = reporting.journal.entries().length > 0;
   if (hasRun) cli.terminal.err('');
   const sharesScreenWithLog = cli.terminal.isLive && !isJsonOutput(cli);
@@ -47,17 +49,20 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
   );
   if (hasRun) await saveFullReport(cli, result, reporting);
   await reporting.timeouts.withShortTimeouts(() =>
-    reporting.reports.conclude(result.outcome, reporting.journal.entries(), result.pods),
+    reporting.reporterGroup.conclude(result.outcome, reporting.journal.entries(), result.failedPods),
   );
   // For the `abort` subcommand, an aborted rollout is a success.
   return getCliExitCode(result.outcome, spec?.command !== 'abort' && (spec?.failOnRollback ?? true));
 };
 
 export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => {
-  const { run, terminal, name } = cli;
+  const { run, terminal, programName } = cli;
   if (cli.options['yes'] === true) return runRolloutSubcommand(cli);
   if (!terminal.isInteractive) {
-    terminal.err(`Error: There is no terminal to confirm the release. Add --yes, or use \`${name} plan\``, 'red');
+    terminal.err(
+      `Error: There is no terminal to confirm the release. Add --yes, or use \`${programName} plan\``,
+      'red',
+    );
     return EXIT_CODES.rejected;
   }
   const ids = generateRunIds();

@@ -61,9 +61,9 @@ const createStatusPrinter = (
     const openNames = entries.map(formatRolloutName);
     for (const entry of previousEntries) {
       if (openNames.includes(formatRolloutName(entry))) continue;
-      const lastTitle = rewordMessageForCli(formatStatusEntryTitle(entry, now), cli.name);
+      const lastTitle = rewordMessageForCli(formatStatusEntryTitle(entry, now), cli.programName);
       out(
-        `${formatClockTime(now)}  ${formatRolloutName(entry)} has ended. Last seen: ${lastTitle}. \`${cli.name} history\` shows the outcome`,
+        `${formatClockTime(now)}  ${formatRolloutName(entry)} has ended. Last seen: ${lastTitle}. \`${cli.programName} history\` shows the outcome`,
       );
     }
     previousEntries = entries;
@@ -125,7 +125,7 @@ export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   else cli.terminal.out(renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text));
   if (firstEntry !== undefined && !isJsonOutput(cli) && cli.run.inputs.values['namespace'] === '*') {
     const target = others.length === 0 ? `${firstEntry.deployment} -n ${firstEntry.namespace}` : 'NAME -n NAMESPACE';
-    cli.terminal.err(`\nTo stop a rollout: ${cli.name} abort ${target}`, 'dim');
+    cli.terminal.err(`\nTo stop a rollout: ${cli.programName} abort ${target}`, 'dim');
   }
   return getCliExitCode(firstResult.result.outcome, true);
 };

@@ -5,7 +5,7 @@ import type { Terminal } from './terminal.ts';
 /** The inputs, options and terminal that a subcommand runs with. */
 export interface CliContext {
   /** The program's name for commands in messages, either `canary-rollout` or `kubectl canary-rollout`. */
-  readonly name: string;
+  readonly programName: string;
   /** The inputs from flags, files and the environment, and a cluster connection that applies kubectl's flags. */
   readonly run: Invocation;
   /**
@@ -29,7 +29,7 @@ export interface Subcommand {
   /** Examples for the help page. Each has a comment, and the arguments that follow the subcommand's name. */
   readonly examples: readonly (readonly [comment: string, args: string])[];
   /** The inputs that `--help` lists. Every subcommand accepts every input, as the action does. */
-  readonly inputs: readonly string[];
+  readonly inputsInHelp: readonly string[];
   /** The subcommand's additional flags, which are not inputs of the action. */
   readonly options?: readonly Option[];
   /** Runs the subcommand, and returns its exit code. */

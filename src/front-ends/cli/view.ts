@@ -169,13 +169,13 @@ export const renderRolloutView = (rollout: Rollout, now: Ms, paint: Colorize): s
 
 /** If no process is running the rollout, its saved state may be stale, so the title marks it as orphaned. */
 export const formatStatusEntryTitle = (entry: RolloutEntry, now: Ms): string => {
-  if (entry.rollout !== null && !isRolloutOrphaned(entry) && !entry.seemsLost)
+  if (entry.rollout !== null && !isRolloutOrphaned(entry) && !entry.isLockStale)
     return formatRolloutTitle(entry.rollout, now);
   const reason = { code: 'listed', text: '', metric: null } as const;
   const line = toPlainText(
     buildControlCommandHeadline({ kind: 'accepted', reason, rollouts: [entry], failed: false }, now),
   );
-  if (entry.seemsLost) return `${line}. Its run does not respond`;
+  if (entry.isLockStale) return `${line}. Its run does not respond`;
   return entry.rollout === null ? line : `${line}. Orphaned: no process is running it. \`sweep\` recovers it`;
 };
 

@@ -126,8 +126,8 @@ export const withWorkflowRelease = (
     );
   const copies = writeManifestsWithTag(workspace, paths, edits, tag);
   if (!copies.ok) return copies;
-  const namedPaths = [...(run.namedPaths ?? []), ...copies.value];
-  return ok({ ...withInputValues(stepRun.value, { apply: copies.value.join('\n') }), namedPaths });
+  const explicitPaths = [...(run.explicitPaths ?? []), ...copies.value];
+  return ok({ ...withInputValues(stepRun.value, { apply: copies.value.join('\n') }), explicitPaths });
 };
 
 /** Handles `plan`, `run` and `rbac` without a flag for the version. */

@@ -19,7 +19,7 @@ export interface ListedKind {
   readonly when?: (context: CheckContext) => boolean;
 }
 
-interface ClusterCheckDefinition extends Pick<ClusterCheck, 'name' | 'appliesToAllWorkloads' | 'withoutRoute'> {
+interface ClusterCheckDefinition extends Pick<ClusterCheck, 'name' | 'appliesToAllWorkloads' | 'isRouteIndependent'> {
   /** The kinds to list. Each entry yields the API request and its optional RBAC permission. */
   readonly lists?: readonly ListedKind[];
   /**

@@ -15,8 +15,8 @@ const API_RETRY_INTERVAL_MS: Ms = 3_000;
 /** Finds a transient API server error among the reasons why a release was rejected. Returns null if there is none. */
 export const findTransientApiError = ({ outcome }: JobResult): Finding | null => {
   if (outcome.kind !== 'rejected') return null;
-  const isTransient = ({ severity, code, clearsUp }: Finding): boolean =>
-    severity === 'error' && code === 'cluster-unreachable' && clearsUp !== undefined;
+  const isTransient = ({ severity, code, expectedRecovery }: Finding): boolean =>
+    severity === 'error' && code === 'cluster-unreachable' && expectedRecovery !== undefined;
   return outcome.findings.find(isTransient) ?? null;
 };
 

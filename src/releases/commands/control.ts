@@ -9,7 +9,7 @@ import {
 import { getLeadMember } from '../../base/model/group.ts';
 import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
 import { describeMissingProviderInputs } from '../../base/model/provider-delay.ts';
-import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import {
   classifyWorkflowRunOrder,
@@ -93,8 +93,8 @@ export const sendRolloutCommand = async (
   const commandId = appendWorkflowStepToCommandId(sender.commandId, run);
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const deployment = input.spec.deployment ?? '';
-  const { owner, store, state } = await loadReleaseState(input.openStateStore({ namespace, deployment }));
-  const target = { namespace, deployment: owner ?? deployment };
+  const { ownerDeployment, store, state } = await loadReleaseState(input.openStateStore({ namespace, deployment }));
+  const target = { namespace, deployment: ownerDeployment ?? deployment };
   const commandContext: CommandContext = { input, name, sender: { ...sender, commandId }, run, target, store };
   if (state.kind === 'failed') {
     if (state.problem.kind === 'forbidden') {
@@ -173,7 +173,7 @@ const rejectCommand = (
   input: ControlInput,
   code: 'no-rollout' | 'command-refused' | 'lock-held',
   text: string,
-): JobResult => toJobResult(buildRejectedRunOutcome(code, text, buildCommandTargetForReport(input)));
+): JobResult => toJobResult(toRejectedOutcome(code, text, buildCommandTargetForReport(input)));
 
 const formatNoRolloutMessage = ({ target, name }: CommandContext): string => {
   const state = `No rollout of ${target.namespace}/${target.deployment} is in progress`;
@@ -244,7 +244,7 @@ const describeInputsMissingForTakeover = (
     findMissingMetricInputs(adapters.provider, plan.metrics);
   if (metricInputs !== null) return `its metrics need ${metricInputs}`;
   if (plan.load === undefined || promotion.committedAt !== null) return null;
-  const loadInput = adapters.load?.describeMissingInputs(plan.load);
+  const loadInput = adapters.loadSender?.describeMissingInputs(plan.load);
   return loadInput == null ? null : `it needs ${loadInput}`;
 };
 
@@ -385,7 +385,7 @@ const chooseCommandTakeoverAction = (
 ): TakeoverOptions | TakeoverRefusal => {
   const { input, name } = commandContext;
   const rejectionReason = findTakeoverRejectionReason(commandContext, saved);
-  if (rejectionReason !== null) return { declined: formatCommandRejection(rejectionReason) };
+  if (rejectionReason !== null) return { declineReason: formatCommandRejection(rejectionReason) };
   if (isCommandAlreadySent(commandContext, saved)) return { stopReason: null, isSampleOnly: saved.phase === 'left' };
   const command = isPending || isAbortOfHaltedRollback(saved, name) ? null : buildRolloutCommand(commandContext);
   return { stopReason: null, command, isSampleOnly: name === 'pause', until: input.spec.until };

@@ -39,7 +39,7 @@ import { loadHelmChartOrManifests } from './whole-release.ts';
  * provider and the state store.
  */
 export interface Adapters
-  extends Omit<JobDependencies, 'holder' | 'cancelled' | 'log' | 'onLocked' | 'progress' | 'watch' | 'notifier'>,
+  extends Omit<JobDependencies, 'holder' | 'cancelled' | 'log' | 'onLocked' | 'onMilestone' | 'watch' | 'notifier'>,
     Pick<ControlInput, 'openStateStore' | 'listOpen'>,
     Pick<ReleaseInput, 'files'> {
   readonly controllers: readonly ExternalController[];
@@ -71,9 +71,9 @@ const buildCommandDependencies = (
       holder: CONTROLLER_RELEASE_HOLDER,
       finished: false,
     }),
-  progress: reporters.progress,
+  onMilestone: reporters.progress,
   watch: reporters.watch,
-  reportOtherRelease: reporters.reportOther,
+  reportOtherRelease: reporters.reportForeignRollout,
   notifier: reporters.notifier,
 });
 

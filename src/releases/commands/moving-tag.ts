@@ -20,7 +20,7 @@ import { getPodSpec, listContainerStatuses } from '../../base/kube/pods.ts';
 import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../base/kube/refs.ts';
 import { toLabelSelectorQuery } from '../../base/kube/selecting.ts';
 import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { withWarnings } from '../../base/model/update-rollout.ts';
 import { formatDuration } from '../../base/util/format.ts';
@@ -84,7 +84,7 @@ const buildRejectedResult = (input: TagInput, findings: readonly Finding[]): Job
   const subject = buildReleaseSubject(input);
   if (!input.cancelled.aborted) return toJobResult(rejectWithFindings(findings, subject));
   const text = 'The workflow run was cancelled before the canary was created';
-  return toJobResult(buildRejectedRunOutcome('cancelled', text, subject));
+  return toJobResult(toRejectedOutcome('cancelled', text, subject));
 };
 
 /** Lists the image IDs that stable's ready pods run for this tag, oldest pod first. */
@@ -304,7 +304,7 @@ export const pinStableToRunningDigest = async (
   if (lockResult.rollout !== null) {
     await releaseLock(input, 'keep');
     return toJobResult(
-      buildRejectedRunOutcome(
+      toRejectedOutcome(
         'lock-held',
         'Another rollout started in the meantime. Re-run the job',
         buildReleaseSubject(input),

@@ -6,7 +6,7 @@ import { DEPLOYMENT } from '../../base/kube/objects.ts';
 import { createObjectRef } from '../../base/kube/refs.ts';
 import { listNamedDeployments } from '../../base/model/group.ts';
 import { type JobResult, type ReleaseSubject, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
@@ -106,7 +106,7 @@ export const recoverPendingHelmRelease = async (
         spec.deployment,
       );
       const turn = await waitForRelatedRollouts(input, otherDeployments);
-      if (!turn.ok) return toJobResult(buildRejectedRunOutcome('lock-held', turn.problem, subject));
+      if (!turn.ok) return toJobResult(toRejectedOutcome('lock-held', turn.problem, subject));
       if (clock.now() >= lockUntil || input.cancelled.aborted) handledRevisionNumber = latestRevision.number;
       else await sleepUncancelled(clock, POLL_INTERVAL_MS);
       continue;

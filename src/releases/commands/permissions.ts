@@ -35,7 +35,7 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
   };
   return {
     permissions: [...members.flatMap(({ permissions }) => permissions), ...(await listKindPermissions(planning))],
-    watchdog: members.flatMap(({ watchdog }) => watchdog ?? []).join('---\n') || null,
+    watchdogRbacYaml: members.flatMap(({ watchdogRbacYaml }) => watchdogRbacYaml ?? []).join('---\n') || null,
   };
 };
 

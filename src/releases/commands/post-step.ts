@@ -42,7 +42,7 @@ const shouldKeepCanaryOnCancel = ({ plan, phase, promotion }: Rollout): boolean 
   plan.policy.onCancel === 'keep' && promotion.committedAt === null && phase !== 'rolling-back';
 
 const choosePostStepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
-  if (isTerminalPhase(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
+  if (isTerminalPhase(saved.phase)) return { declineReason: 'The main step left the rollout paused or halted' };
   const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
   return { stopReason: shouldKeepCanaryOnCancel(saved) ? null : why };
 };

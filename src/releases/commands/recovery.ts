@@ -7,7 +7,7 @@ import { HEARTBEAT_INTERVAL_MS } from '../../base/model/journal.ts';
 import { type JobResult, type ReleaseSubject, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../../base/model/run-order.ts';
 import type { Spec } from '../../base/model/spec.ts';
@@ -70,7 +70,7 @@ const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject)
     const result = await tryRecoverOpenRollout(input, subject);
     if (result.kind !== 'held') return result;
     if (input.clock.now() >= giveUpAt || input.cancelled.aborted)
-      return buildRecoveryResultThatEndsRun(buildLockHeldRejection(result.held, subject));
+      return buildFinalResult(buildLockHeldRejection(result.held, subject));
     const logState = { holder: `${result.held.holder} ${result.held.step}`, at: input.clock.now() };
     if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_INTERVAL_MS) {
       logWaitingForLock(input, result.held, giveUpAt);
@@ -103,7 +103,7 @@ const explainRollbackRejection = (rollout: Rollout): string =>
     ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
     : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
-const buildRecoveryResultThatEndsRun = (outcome: RunOutcome): RecoveryResult => ({
+const buildFinalResult = (outcome: RunOutcome): RecoveryResult => ({
   kind: 'ended',
   result: toJobResult(outcome),
 });
@@ -118,24 +118,24 @@ const tryRecoverOpenRollout = async (
     // The pre-flight checks report this missing RBAC permission together with all the others.
     if (state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
     const finding = toApiErrorFinding(state.problem, 'the state of an earlier rollout', input.cluster.server);
-    return buildRecoveryResultThatEndsRun(rejectWithFindings([finding], subject));
+    return buildFinalResult(rejectWithFindings([finding], subject));
   }
   if (state.kind === 'none' && (state.lock === null || input.spec.command === 'plan')) return NO_OPEN_ROLLOUT;
 
   const openRollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
   if (input.spec.command === 'plan') {
-    if (state.lock !== null) return buildRecoveryResultThatEndsRun(buildLockHeldRejection(state.lock, subject));
+    if (state.lock !== null) return buildFinalResult(buildLockHeldRejection(state.lock, subject));
     const text =
       openRollout !== null && getFailedCanaryExpiry(openRollout) !== null
         ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
         : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
-    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('lock-held', text, subject));
+    return buildFinalResult(toRejectedOutcome('lock-held', text, subject));
   }
 
   const isOtherRelease = openRollout !== null && !isRolloutOfSameRelease(input.spec, openRollout);
   if (isOtherRelease) {
     const rejection = checkOpenRolloutBlocksRun(input, openRollout, subject);
-    if (rejection !== null) return buildRecoveryResultThatEndsRun(rejection);
+    if (rejection !== null) return buildFinalResult(rejection);
   }
   if (state.lock !== null && input.spec.lockWaitMs === 0) logLeaseTakeoverWait(input, state.lock);
   const isRevertToStable = isOtherRelease && (await isRevertToStableVersion(input, openRollout));
@@ -148,9 +148,8 @@ const tryRecoverOpenRollout = async (
   if (takeover.kind === 'none') return NO_OPEN_ROLLOUT;
   if (takeover.kind === 'held') return { kind: 'held', held: takeover };
   if (takeover.kind === 'declined')
-    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('stable-not-healthy', takeover.why, subject));
-  if (takeover.kind !== 'taken')
-    return buildRecoveryResultThatEndsRun(buildRejectedRunOutcome('lock-held', takeover.why, subject));
+    return buildFinalResult(toRejectedOutcome('stable-not-healthy', takeover.why, subject));
+  if (takeover.kind !== 'taken') return buildFinalResult(toRejectedOutcome('lock-held', takeover.why, subject));
 
   const { target } = takeover.rollout.plan;
   input.onLocked({ namespace: target.namespace, deployment: getStateOwner(target) });
@@ -182,7 +181,7 @@ const checkOpenRolloutBlocksRun = (
   subject: ReleaseSubject,
 ): RunOutcome | null => {
   if (input.spec.command === 'rollback' && getFailedCanaryExpiry(rollout) === null)
-    return buildRejectedRunOutcome('command-refused', explainRollbackRejection(rollout), subject);
+    return toRejectedOutcome('command-refused', explainRollbackRejection(rollout), subject);
   return rejectIfNewerRunExists(input, rollout.plan.run, subject);
 };
 
@@ -198,7 +197,7 @@ const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToSt
   const { until } = input.spec.policy;
   const isUntilAhead = until !== null && saved.control.isUntilReached && findUntilGateProblem(until, saved) === null;
   if (until !== null && !isUntilAhead && isAtUntilGate(saved) && !isLaterJobOfSameRun(input.run, saved.plan.run))
-    return { stopReason: null, isSampleOnly: true, pausedBy: formatUntilGate(until) };
+    return { stopReason: null, isSampleOnly: true, pauseCause: formatUntilGate(until) };
   if (input.spec.onExpired === 'rollback') return { stopReason: ORPHANED_ROLLOUT_REASON };
   const command = saved.phase === 'left' || isAtUserDeployStep(saved) ? buildResumeCommand(input) : null;
   return { stopReason: null, command, until: isUntilAhead ? until : null };
@@ -298,5 +297,5 @@ export const buildLockHeldRejection = (lockInfo: Omit<LockHeldResult, 'kind'>, s
   const run = lockInfo.runUrl ?? lockInfo.holder;
   const since = lockInfo.since === null ? '' : ` since ${lockInfo.since}`;
   const step = lockInfo.step === null ? '' : `, ${lockInfo.step}`;
-  return buildRejectedRunOutcome('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
+  return toRejectedOutcome('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
 };

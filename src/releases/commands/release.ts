@@ -7,7 +7,7 @@ import { buildStateObjectName } from '../../base/kube/state-name.ts';
 import { listNamedDeployments, mergeMemberMessages, prefixFindingWithDeployment } from '../../base/model/group.ts';
 import { type JobResult, type ReleaseSubject, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
 import type { Reason } from '../../base/model/reason.ts';
-import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import { updateRollout } from '../../base/model/update-rollout.ts';
 import { mapInBatches } from '../../base/util/batches.ts';
 import {
@@ -76,7 +76,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   const turn = await waitForRelatedRollouts(input, otherDeployments);
   if (!turn.ok) {
     const code = input.cancelled.aborted ? 'cancelled' : 'lock-held';
-    return toJobResult(buildRejectedRunOutcome(code, turn.problem, subject));
+    return toJobResult(toRejectedOutcome(code, turn.problem, subject));
   }
   if (turn.value.hasWaited) {
     // A newer push may have been released while this run was waiting.
@@ -90,7 +90,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   );
   if (input.cancelled.aborted) {
     const text = 'The workflow run was cancelled before anything was changed';
-    return toJobResult(buildRejectedRunOutcome('cancelled', text, subject));
+    return toJobResult(toRejectedOutcome('cancelled', text, subject));
   }
   // If another run started a rollout meanwhile, the pre-flight checks may have seen its objects and reached a wrong
   // result. Starting over waits for that run, or reports it as the real cause.
@@ -118,7 +118,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   const reservationProblem = await reserveDeployments(input, input.spec.group ?? []);
   if (reservationProblem !== null) {
     await releaseLock(input, 'delete');
-    return toJobResult(buildRejectedRunOutcome('lock-held', reservationProblem, subject));
+    return toJobResult(toRejectedOutcome('lock-held', reservationProblem, subject));
   }
   return startAndReconcileRollout(input, preflight, lock.token, recovery.warning);
 };
@@ -228,7 +228,7 @@ const acquireReleaseLock = async (
     // plan or ownership annotations.
     await input.store.release(true, AbortSignal.timeout(20_000));
     const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
-    return { kind: 'rejected', rejection: buildRejectedRunOutcome('lock-held', text, subject) };
+    return { kind: 'rejected', rejection: toRejectedOutcome('lock-held', text, subject) };
   }
   if (turn !== null && !(await areRelatedRolloutsUnchanged(input, turn))) {
     await input.store.release(false, AbortSignal.timeout(20_000));

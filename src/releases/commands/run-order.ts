@@ -4,7 +4,7 @@
 import type { Finding } from '../../base/findings/finding.ts';
 import type { LastRelease } from '../../base/kube/last-release.ts';
 import type { ReleaseSubject, RunOutcome } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome } from '../../base/model/rejection.ts';
+import { toRejectedOutcome } from '../../base/model/rejection.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, type RunAttempt } from '../../base/model/run-order.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { checkWorkflowRunOrder } from '../../preflight/rules/run-order.ts';
@@ -28,7 +28,7 @@ export const rejectIfNewerRunExists = (
 ): RunOutcome | null => {
   const finding = checkRunOrder(input, otherRun);
   return finding?.severity === 'error'
-    ? buildRejectedRunOutcome(finding.code, `${finding.message}. ${finding.advice}`, subject)
+    ? toRejectedOutcome(finding.code, `${finding.message}. ${finding.advice}`, subject)
     : null;
 };
 

@@ -32,8 +32,8 @@ export const listTargetRollouts = async (input: ControlInput): Promise<Result<re
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   if (deployment !== null) {
     const owners = await mapInBatches(input.spec.group ?? [deployment], async (name) => {
-      const { owner } = await loadReleaseState(input.openStateStore({ namespace, deployment: name }));
-      return owner ?? name;
+      const { ownerDeployment } = await loadReleaseState(input.openStateStore({ namespace, deployment: name }));
+      return ownerDeployment ?? name;
     });
     return ok([...new Set(owners)].map((owner) => ({ namespace, deployment: owner })));
   }
@@ -64,7 +64,7 @@ export const loadRolloutEntry = async (input: ControlInput, target: OpenRollout)
   // A sweep watches the Lease itself, and so needs no guess.
   if (state.unrenewedMs === undefined || input.spec.command !== 'status') return openEntry;
   const note = `Its run has not renewed the lock for ${formatDuration(state.unrenewedMs)}, and was probably lost. \`abort\` or \`sweep\` takes over, which takes about 30s`;
-  return { ...openEntry, note, seemsLost: true };
+  return { ...openEntry, note, isLockStale: true };
 };
 
 /** Gives each Deployment of a release its own entry. */

@@ -57,8 +57,8 @@ export const runSweepCommand = async (input: ControlInput): Promise<JobResult> =
   await Promise.all(Array.from({ length: MAX_CONCURRENT_SWEEPS }, drainSweepQueue));
   // A reservation is stale only once its release has been swept.
   for (const target of targets.value.filter(({ isReservation }) => isReservation)) {
-    const { owner, state } = await loadReleaseState(input.openStateStore(target));
-    if (owner === null && state.kind === 'none') await removeLockIfStale(input, target);
+    const { ownerDeployment, state } = await loadReleaseState(input.openStateStore(target));
+    if (ownerDeployment === null && state.kind === 'none') await removeLockIfStale(input, target);
   }
   const reason = summarizeSweep(entries);
   const rollouts = entries.flatMap(listMemberEntries);
@@ -121,7 +121,11 @@ const removeLockIfStale = async (
   { namespace, deployment }: OpenRollout,
 ): Promise<RolloutEntry> => {
   const deps = { ...input, store: input.openStateStore({ namespace, deployment }) };
-  const takeover = await takeOverRollout(deps, () => ({ declined: 'A run has just started' }), createContextForRollout);
+  const takeover = await takeOverRollout(
+    deps,
+    () => ({ declineReason: 'A run has just started' }),
+    createContextForRollout,
+  );
   const entry = { namespace, deployment, rollout: null, runUrl: null, failed: false } as const;
   if (takeover.kind === 'held')
     return { ...entry, lock: 'held', runUrl: takeover.runUrl, note: 'A run has just started' };
@@ -169,11 +173,11 @@ const HOTFIX_REASON: Reason = {
  * halted.
  */
 const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: VersionStatus | null): boolean => {
-  if (stable === null || !stable.rolledOut || stable.ready === 0 || stable.isReleased === true) return false;
+  if (stable === null || !stable.rolledOut || stable.ready === 0 || stable.hasNewVersion === true) return false;
   const stableAtHalt = observation?.stable;
   return (
     !isStableOnOldVersion(plan, stable) &&
-    (stableAtHalt?.restartFreeHash ?? stableAtHalt?.template) !== (stable.restartFreeHash ?? stable.template)
+    (stableAtHalt?.restartFreeHash ?? stableAtHalt?.templateHash) !== (stable.restartFreeHash ?? stable.templateHash)
   );
 };
 
@@ -208,7 +212,7 @@ const findHaltedRolloutAction = async (
 };
 
 const chooseSweepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
-  if (needsManualAction(saved)) return { declined: HALTED_ENTRY_FIELDS.note };
+  if (needsManualAction(saved)) return { declineReason: HALTED_ENTRY_FIELDS.note };
   const isPaused = saved.phase === 'left' || saved.control.paused !== null;
   return isPaused ? { stopReason: null, isSampleOnly: true } : { stopReason: ORPHANED_ROLLOUT_REASON };
 };

@@ -30,7 +30,7 @@ export interface Turn {
    */
   readonly deadLeases: ReadonlySet<string>;
   /** This value changes whenever a release of one of the other Deployments is promoted. */
-  readonly fingerprint: string;
+  readonly promotionFingerprint: string;
   readonly hasWaited: boolean;
 }
 
@@ -38,7 +38,7 @@ interface BlockingRollout {
   readonly deployment: ObjectRef;
   /** The Lease's UID and resourceVersion, which changes with every renewal. */
   readonly leaseVersion: string;
-  readonly isHeld: boolean;
+  readonly isLeaseHeld: boolean;
   readonly hasState: boolean;
 }
 
@@ -73,15 +73,15 @@ const readBlockingRollout = async (
   const { namespace, name } = deployment;
   const lease = await cluster.read(createObjectRef(LEASE, namespace, buildStateObjectName(name)), createApiTimeout());
   if (lease.kind !== 'ok') return null;
-  const isHeld = Boolean(asRecord(lease.value['spec'])['holderIdentity']);
+  const isLeaseHeld = Boolean(asRecord(lease.value['spec'])['holderIdentity']);
   const leaseVersion = `${lease.value.metadata.uid}/${lease.value.metadata.resourceVersion}`;
   const state = await openStateStore({ namespace, deployment: name }).load(createApiTimeout());
   if (state.kind !== 'open' || state.saved.kind !== 'rollout')
-    return isHeld ? { deployment, leaseVersion, isHeld, hasState: false } : null;
+    return isLeaseHeld ? { deployment, leaseVersion, isLeaseHeld, hasState: false } : null;
   const { rollout } = state.saved;
   const via = rollout.plan.target.wholeRelease?.via;
   if ((via !== 'helm' && via !== 'apply') || getFailedCanaryExpiry(rollout) !== null) return null;
-  return { deployment, leaseVersion, isHeld, hasState: true };
+  return { deployment, leaseVersion, isLeaseHeld, hasState: true };
 };
 
 const findBlockingRollout = async (
@@ -122,12 +122,12 @@ export const waitForRelatedRollouts = async (
       return ok({
         otherDeployments,
         deadLeases,
-        fingerprint: await readReleaseRecordFingerprint(input, otherDeployments),
+        promotionFingerprint: await readReleaseRecordFingerprint(input, otherDeployments),
         hasWaited: loggedAt !== null,
       });
     const now = clock.now();
     if (blocker.leaseVersion !== renewal.leaseVersion) renewal = { leaseVersion: blocker.leaseVersion, at: now };
-    const isLive = blocker.isHeld && now - renewal.at < LEASE_STALE_AFTER_MS;
+    const isLive = blocker.isLeaseHeld && now - renewal.at < LEASE_STALE_AFTER_MS;
     if (!isLive && !blocker.hasState) {
       deadLeases.add(blocker.leaseVersion);
       continue;
@@ -155,10 +155,10 @@ export const waitForRelatedRollouts = async (
  */
 export const areRelatedRolloutsUnchanged = async (
   input: TurnInput,
-  { otherDeployments, deadLeases, fingerprint }: Turn,
+  { otherDeployments, deadLeases, promotionFingerprint }: Turn,
 ): Promise<boolean> =>
   (await findBlockingRollout(input, otherDeployments, deadLeases)) === undefined &&
-  (await readReleaseRecordFingerprint(input, otherDeployments)) === fingerprint;
+  (await readReleaseRecordFingerprint(input, otherDeployments)) === promotionFingerprint;
 
 /**
  * Waits after two runs for the same chart or manifests took their locks at the same time. The wait depends on the sort

@@ -15,7 +15,7 @@ import type { PreflightResult, ReadyPreflight } from '../../preflight/preflight.
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import type { ResultOrFindings } from '../whole-release/manifests.ts';
 import {
-  addReleasePlanToMembers,
+  addPlanToMembers,
   checkReleasedByOtherStep,
   checkRollbackRestoresSomething,
   checkServiceChanges,
@@ -188,5 +188,5 @@ export const runReleasePreflight = async (
     await repairFieldManagers(cluster, releasePlan.items, log);
   if (members.value.length === 0) return planWithoutCanary(planning.value, releasePlan);
   if (spec.command !== 'plan') for (const line of describeObjectChanges(releasePlan.plan)) log(line);
-  return { kind: 'ready', members: addReleasePlanToMembers(members.value, planning.value, releasePlan) };
+  return { kind: 'ready', members: addPlanToMembers(members.value, planning.value, releasePlan) };
 };

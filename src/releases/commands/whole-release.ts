@@ -77,8 +77,8 @@ export const loadHelmChartOrManifests = async (
   }
   const source = await files.loadSource(namespace, isFirstInstall, subject.images);
   if (!source.ok) return reject(source.problem);
-  const { digest, earlierDigest } = source.value;
-  const wholeRelease = { ...spec.wholeRelease, digest, ...(earlierDigest && { earlierDigest }) };
+  const { digest, legacyDigest } = source.value;
+  const wholeRelease = { ...spec.wholeRelease, digest, ...(legacyDigest && { legacyDigest }) };
   return ok({ ...spec, namespace, wholeRelease });
 };
 
@@ -114,10 +114,10 @@ const buildTaskContextWithoutCanary = (
     planned.namedDeployments.find(({ live }) => live !== null)?.ref ??
     createObjectRef(DEPLOYMENT, namespace, input.spec.deployment),
   rolloutId: input.rolloutId,
-  readyMs: input.spec.readyTimeoutMs,
-  rollout: null,
+  readyTimeoutMs: input.spec.readyTimeoutMs,
+  rolloutPlan: null,
   run: input.run,
-  members: [],
+  memberPlans: [],
   log: createWholeReleaseLogger(input),
 });
 
@@ -211,8 +211,8 @@ export const runReleaseWithoutCanary = async (
     report('application-left-over', { where: planned.plan.via, message, advice: command.join('\n') || null });
     logWarning(note);
   };
-  const failure = await runWhileHoldingLease(input, (lockLoss) =>
-    applyWithoutCanary(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
+  const failure = await runWhileHoldingLease(input, (checkLockLoss) =>
+    applyWithoutCanary(context, { cancelled, checkLockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
 
   const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {

@@ -2,7 +2,7 @@ import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { CommandName } from '../../base/model/command.ts';
 import { isControllerReleaseOver } from '../../base/model/controller.ts';
 import { type JobResult, type RolloutEntry, type RunOutcome, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome, rejectWithFindings } from '../../base/model/rejection.ts';
+import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import { isCommandForAnotherRollout } from '../../base/model/run-order.ts';
 import type { ControlSpec } from '../../base/model/spec.ts';
 import type { CommandSender } from '../../base/ports/host.ts';
@@ -129,7 +129,7 @@ const followReleaseAfterCommand = async (
   const limits = { until: null, onCancel: 'keep', isWatchOnly: true, endsAt } as const;
   if (shouldKeepFollowing) {
     const { outcome } = await followControllerRelease(
-      { ...input, provider: null, progress: () => undefined },
+      { ...input, provider: null, onMilestone: () => undefined },
       release,
       limits,
     );
@@ -208,7 +208,7 @@ export const sendCommandToController = async (
   }
   if (release === null)
     return toJobResult(
-      buildRejectedRunOutcome(
+      toRejectedOutcome(
         'no-rollout',
         `${snapshot.controller.title} has no release of ${formatObjectRef(snapshot.ref)} in progress`,
         subject,
@@ -216,7 +216,7 @@ export const sendCommandToController = async (
     );
   const rejectionReason = explainCommandRejection(input, release, name, sender);
   if (rejectionReason !== null)
-    return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(rejectionReason), subject));
+    return toJobResult(toRejectedOutcome('command-refused', formatCommandRejection(rejectionReason), subject));
 
   const { login, commandId: id, rolloutId } = sender;
   const isRepeat = name === 'resume' && isRerunAwaitingApprovalAtUntilWeight(input, release, spec.until);
@@ -232,7 +232,7 @@ export const sendCommandToController = async (
     });
   const failureReason = updatedRelease.note.commands.find((command) => command.id === id)?.rejection ?? null;
   if (failureReason !== null)
-    return toJobResult(buildRejectedRunOutcome('command-refused', formatCommandRejection(failureReason), subject));
+    return toJobResult(toRejectedOutcome('command-refused', formatCommandRejection(failureReason), subject));
   return followReleaseAfterCommand(input, updatedRelease, name);
 };
 

@@ -16,7 +16,7 @@ export interface ControllerContext
     | 'clock'
     | 'cancelled'
     | 'log'
-    | 'progress'
+    | 'onMilestone'
     | 'watch'
     | 'notifier'
     | 'readsLogs'

@@ -12,7 +12,7 @@ import { RELEASE_NOTE_ANNOTATION, REVISION_ANNOTATION, type ReleaseNote } from '
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import { toJson } from '../../base/util/shape.ts';
 import { findConfigChanges } from '../../preflight/config-changes.ts';
-import { checkChangedManifestObjects } from '../../preflight/other-resources.ts';
+import { checkChangedObjects } from '../../preflight/other-resources.ts';
 import { checkRbacPermissions } from '../../preflight/rbac.ts';
 import { toApiErrorFinding } from '../../preflight/rules/cluster/api-errors.ts';
 import { checkPodTemplate } from '../../preflight/validate-references.ts';
@@ -37,7 +37,7 @@ export interface ControllerPreflight {
   readonly version: ReleaseVersion;
   /** True if the pod template already has the requested version. */
   readonly isTemplateApplied: boolean;
-  readonly note: ReleaseNote;
+  readonly releaseAnnotation: ReleaseNote;
   readonly permissions: readonly Permission[];
   readonly findings: readonly Finding[];
 }
@@ -202,7 +202,7 @@ export const runControllerPreflight = async (
     !hasErrors(writeFindings) &&
     snapshot.controller.read(snapshot, revision).phase === 'promoted'
   ) {
-    const otherChanges = await checkChangedManifestObjects(
+    const otherChanges = await checkChangedObjects(
       cluster,
       snapshot.ref.namespace,
       spec.manifest,
@@ -223,28 +223,36 @@ export const runControllerPreflight = async (
     spec.clusterOptions.allow,
   );
   if (hasErrors(findings)) return { kind: 'rejected', findings };
-  return { kind: 'ready', snapshot, version, isTemplateApplied, note: analysis.note, permissions, findings };
+  return {
+    kind: 'ready',
+    snapshot,
+    version,
+    isTemplateApplied,
+    releaseAnnotation: analysis.note,
+    permissions,
+    findings,
+  };
 };
 
 /** Builds the outcome of `command: plan` for a release that an external controller runs. */
 export const buildControllerPlanOutcome = ({
   snapshot,
-  note,
+  releaseAnnotation,
   version,
   permissions,
   findings,
 }: ControllerPreflight): RunOutcome => {
-  const plan = buildControllerPlan(snapshot, note);
-  const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION_ANNOTATION}`];
+  const plan = buildControllerPlan(snapshot, releaseAnnotation);
+  const writtenPaths = ['spec.template', `spec.template.metadata.annotations.${REVISION_ANNOTATION}`];
   const templateChange = {
     object: formatObjectRef(snapshot.controller.getTemplateOwner(snapshot)),
     action: 'patch',
-    fields,
+    writtenPaths,
   } as const;
   const noteChange = {
     object: formatObjectRef(snapshot.ref),
     action: 'patch',
-    fields: [`metadata.annotations.${RELEASE_NOTE_ANNOTATION}`],
+    writtenPaths: [`metadata.annotations.${RELEASE_NOTE_ANNOTATION}`],
   } as const;
   return {
     kind: 'planned',
@@ -252,10 +260,10 @@ export const buildControllerPlanOutcome = ({
     details: {
       plan,
       findings,
-      durationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
+      minDurationMs: plan.steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0),
       writtenObjects: version.gitOpsTool === null ? [templateChange, noteChange] : [noteChange],
-      role: formatRoleYaml(permissions, snapshot.ref.namespace),
-      watchdogRole: null,
+      rbacRoleYaml: formatRoleYaml(permissions, snapshot.ref.namespace),
+      watchdogRbacYaml: null,
       peak: null,
       forecast: null,
     },

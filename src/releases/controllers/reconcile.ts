@@ -81,7 +81,7 @@ const sampleReleaseMetrics = async (
   if (sampleRequest === null || input.provider === null || input.cancelled.aborted) return release;
   const metrics = rollout.plan.metrics.filter(({ name }) => sampleRequest.metrics.includes(name));
   const target = withControllerObjectNames(rollout.plan.target, snapshot);
-  const during = { rollout, now: queriedAt, hasJoinedLate: release.note.revision.wasAlreadyApplied };
+  const samplingContext = { rollout, now: queriedAt, hasJoinedLate: release.note.revision.wasAlreadyApplied };
   const queries = bindMetricQueries(
     metrics,
     createWorkloadFromControllerPods(input.workload, snapshot),
@@ -89,7 +89,7 @@ const sampleReleaseMetrics = async (
     target,
     {
       ...sampleRequest,
-      during,
+      samplingContext,
     },
   );
   const samples = await input.provider.sample(queries, sampleRequest.from, queriedAt, createJobTimeout(input));
@@ -266,7 +266,12 @@ const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
  * Creates a function that logs a release's changes, plus a heartbeat once a minute. It also updates progress reports,
  * such as the pull request comment, when the status changes.
  */
-const createProgressReporter = ({ log, progress, watch, clock }: ControllerContext): ((rollout: Rollout) => void) => {
+const createProgressReporter = ({
+  log,
+  onMilestone,
+  watch,
+  clock,
+}: ControllerContext): ((rollout: Rollout) => void) => {
   let previousRollout: Rollout | null = null;
   let lastEntry: JournalEntry | null = null;
   let lastReport = { turn: '', details: '', at: 0 };
@@ -286,7 +291,7 @@ const createProgressReporter = ({ log, progress, watch, clock }: ControllerConte
       currentReport.turn !== lastReport.turn ||
       (details !== lastReport.details && currentReport.at - lastReport.at >= DETAIL_REPORT_INTERVAL_MS);
     if (!shouldReport || rollout.record.finishedAt !== null) return;
-    progress(rollout);
+    onMilestone(rollout);
     lastReport = currentReport;
   };
 };
@@ -341,7 +346,7 @@ export const followControllerRelease = async (
     reportProgress(rollout);
     return {
       outcome: { kind: 'finished', rollout, ...(diagnostics && { diagnostics: await diagnostics }) },
-      pods: await readCanaryPodFailureDetails(input, lastSnapshotWithPods, rollout),
+      failedPods: await readCanaryPodFailureDetails(input, lastSnapshotWithPods, rollout),
     };
   };
   for (;;) {

@@ -8,7 +8,7 @@ import type { ObjectRef } from '../../base/kube/refs.ts';
 import { RELEASE_NOTE_ANNOTATION, type ReleaseNote } from '../../base/model/controller-note.ts';
 import { planSchema, type RunInfo } from '../../base/model/plan.ts';
 import { rolloutSchema } from '../../base/model/rollout.ts';
-import { pickWorkflowRunAttemptFields } from '../../base/model/run-order.ts';
+import { pickRunAttempt } from '../../base/model/run-order.ts';
 import {
   containerImageSchema,
   countSchema,
@@ -119,7 +119,7 @@ export const buildNotePatch = (
 export const buildLastReleasePatch = (ref: ObjectRef, object: KubeObject, run: RunInfo): readonly WriteRequest[] =>
   run.order === undefined
     ? []
-    : [buildAnnotationPatch(ref, object, LAST_RELEASE_ANNOTATION, JSON.stringify(pickWorkflowRunAttemptFields(run)))];
+    : [buildAnnotationPatch(ref, object, LAST_RELEASE_ANNOTATION, JSON.stringify(pickRunAttempt(run)))];
 
 /** Builds the patch that removes a command annotation, which a user set with kubectl. */
 export const buildCommandRemoval = (ref: ObjectRef, object: KubeObject): WriteRequest =>

@@ -2,7 +2,7 @@ import type { ConfigFinding } from '../../base/findings/position.ts';
 import { listRequestedImages } from '../../base/kube/manifest.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
 import { type JobResult, toJobResult } from '../../base/model/outcome.ts';
-import { buildRejectedRunOutcome, rejectInvalidConfig, rejectWithFindings } from '../../base/model/rejection.ts';
+import { rejectInvalidConfig, rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Spec } from '../../base/model/spec.ts';
 import { buildUnchangedOutcome } from '../../preflight/unchanged.ts';
 import { type ControllerPoll, logForController } from './context.ts';
@@ -57,7 +57,7 @@ export const runControllerRelease = async (
   if (issues.length > 0) return toJobResult(rejectInvalidConfig(issues));
   if (spec.command === 'rollback') {
     const text = `${initialSnapshot.controller.title} manages this workload (${formatObjectRef(initialSnapshot.ref)}). To roll back, use \`command: run\` with the previous image`;
-    return toJobResult(buildRejectedRunOutcome('command-refused', text, subject));
+    return toJobResult(toRejectedOutcome('command-refused', text, subject));
   }
   logForController(
     input,
@@ -66,7 +66,7 @@ export const runControllerRelease = async (
   const preflightResult = await runPreflightAfterControllerCatchesUp(input, initialSnapshot);
   if (input.cancelled.aborted)
     return toJobResult(
-      buildRejectedRunOutcome('cancelled', 'The workflow run was cancelled before anything was changed', subject),
+      toRejectedOutcome('cancelled', 'The workflow run was cancelled before anything was changed', subject),
     );
   if (preflightResult.kind === 'rejected') return toJobResult(rejectWithFindings(preflightResult.findings, subject));
   if (preflightResult.kind === 'unchanged')

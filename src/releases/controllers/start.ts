@@ -67,7 +67,7 @@ const waitUntilReleaseCanStart = async (
   input: ControllerReleaseInput,
   preflight: ControllerPreflight,
 ): Promise<Result<StartSnapshots, Finding>> => {
-  const { note } = preflight;
+  const { releaseAnnotation } = preflight;
   const where = formatObjectRef(preflight.snapshot.ref);
   let before = preflight.snapshot;
   let lastMessage = '';
@@ -78,11 +78,11 @@ const waitUntilReleaseCanStart = async (
     if (pollResponse.kind === 'ok' && blocker === null && !input.cancelled.aborted)
       return ok({ snapshot: pollResponse.value, before });
     if (pollResponse.kind === 'ok') before = pollResponse.value;
-    if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
+    if (input.clock.now() - releaseAnnotation.startedAt >= releaseAnnotation.timings.timeoutMs)
       return problem(
         createFinding('controller-start-timeout', {
           where,
-          message: `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${blocker}`,
+          message: `Timed out after ${formatDuration(releaseAnnotation.timings.timeoutMs)} waiting for ${blocker}`,
         }),
       );
     if (input.cancelled.aborted) break;
@@ -91,9 +91,9 @@ const waitUntilReleaseCanStart = async (
     if (message !== lastMessage) {
       lastMessage = message;
       logForController(input, message);
-      const waitingState = { status: { ...UNNOTICED_STATUS, activity: message }, acceptedCommands: [] };
-      const { rollout } = restoreTrackedRelease(input, before, note);
-      input.progress(applyControllerStatus(rollout, waitingState, note, input.clock.now()));
+      const waitingState = { status: { ...UNNOTICED_STATUS, activity: message }, availableCommands: [] };
+      const { rollout } = restoreTrackedRelease(input, before, releaseAnnotation);
+      input.onMilestone(applyControllerStatus(rollout, waitingState, releaseAnnotation, input.clock.now()));
     }
     await sleepUnlessCancelled(input, START_POLL_MS);
   }
@@ -136,7 +136,7 @@ const chooseRevisionToFollow = (
   const isReturnToStable =
     input.spec.manifest === null &&
     podTemplateMatchesRevision(stable, { images, annotationValue: null }) &&
-    (controller.returnsToStable || !isBusy);
+    (controller.abortsOnRevert || !isBusy);
   // The pod template already equals stable's, so nothing is written. The job only reports the result that Flagger or
   // Argo Rollouts has for the current configuration.
   if (isReturnToStable && isTemplateCurrent && currentRevision.annotationValue === getRevisionAnnotation(stable))
@@ -241,14 +241,14 @@ export const startOrJoinRelease = async (
       : null;
   const previousNote = joinedNote === null ? existingNote : null;
   const { id, startedAt, commands, steps, lastWatchedAt } = joinedNote ?? {
-    ...preflight.note,
+    ...preflight.releaseAnnotation,
     startedAt: input.clock.now(),
   };
   const fromImages = (joinedNote?.fromImages ?? listPodTemplateImages(findVersionPodOwner(before, 'stable'))).filter(
     ({ container }) => revision.images.some((image) => image.container === container),
   );
   const note = {
-    ...preflight.note,
+    ...preflight.releaseAnnotation,
     ...pickNotifierState(joinedNote),
     ...(joinedNote?.configChanges && { configChanges: joinedNote.configChanges }),
     revision,

@@ -42,7 +42,7 @@ const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'analysis' | 'timings'
     requireEvidence: null,
     ignoreFirstMs: 0,
     mode: 'decide',
-    metrics: {},
+    calibrations: {},
   },
   timings: {
     timeoutMs: 60 * MINUTE,
@@ -50,7 +50,7 @@ const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'analysis' | 'timings'
     noDataTimeoutMs: 5 * MINUTE,
     drainMs: 0,
     settleMs: 0,
-    revertWaitMs: 0,
+    gitOpsRevertWaitMs: 0,
     verifyTimeoutMs: MINUTE,
     pollIntervalMs: MINUTE,
     counterIntervalMs: MINUTE,
@@ -131,7 +131,7 @@ export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote)
     policy,
     stableReplicas: 1,
     stableTemplateHash: '',
-    uids: {},
+    lockedObjectUids: {},
     originalRoutes: null,
     watchdog: null,
     bypassingObjects: [],
@@ -216,7 +216,9 @@ export const updateTrackedRelease = (
     wait: isControllerReleaseOver(reportedStatus) ? null : reportedStatus.wait,
     activity: podProblem ?? reportedStatus.activity,
   };
-  const acceptedCommands = ROLLOUT_COMMANDS.filter((name) => buildCommandRequests({ snapshot, note }, status, name).ok);
+  const availableCommands = ROLLOUT_COMMANDS.filter(
+    (name) => buildCommandRequests({ snapshot, note }, status, name).ok,
+  );
   const metrics = recordPodRestarts(previous.rollout.analysis.metrics, observation);
   // Pod health is recorded only during the traffic steps. Before and after them, the canary pods of Flagger or Argo
   // Rollouts may run a different version.
@@ -230,7 +232,7 @@ export const updateTrackedRelease = (
   return {
     snapshot,
     note,
-    rollout: applyControllerStatus(updatedRollout, { status, acceptedCommands }, note, clock.now()),
+    rollout: applyControllerStatus(updatedRollout, { status, availableCommands }, note, clock.now()),
   };
 };
 

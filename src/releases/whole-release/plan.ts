@@ -1,6 +1,6 @@
 // Compares a whole release with the cluster, and plans its changes and their order.
 export {
-  addReleasePlanToMembers,
+  addPlanToMembers,
   toRolloutSpec,
   withoutTemplateOnlyFindings,
   withPlannedObjects,

@@ -15,8 +15,8 @@ import { describeUserImpact } from '../harm.ts';
 import { boldText, type InlineText, inlineCode, inlineMessage, inlineText, joinInline, toMarkdown } from '../inline.ts';
 import { formatUtcTimeToMinute } from '../numbers.ts';
 import { renderDryRunResults, renderRolloutNameAndVersionsLine } from '../sections.ts';
-import { formatOldAndNewVersion } from '../subject.ts';
 import { renderStepTable } from '../table.ts';
+import { formatOldAndNewVersion } from '../versions.ts';
 
 const MAX_CHECKS_SHOWN = 30;
 const VERDICT_ICONS: Readonly<Record<ControllerCheck['verdict'], string>> = {
@@ -116,7 +116,7 @@ const describeUnmonitoredPeriod = (
   }: Rollout,
   now: Ms,
 ): InlineText | null => {
-  if (controllerState?.wasWatched === false && (phase === 'promoted' || phase === 'rolled-back'))
+  if (controllerState?.wasRecentlyPolled === false && (phase === 'promoted' || phase === 'rolled-back'))
     return inlineText`No job was following the release when it ended. The result was read at ${formatUtcTimeToMinute(now, now)}${phase === 'promoted' ? '' : ', and the release may have reached a later step than shown here'}.`;
   return gap === undefined
     ? null
@@ -128,7 +128,7 @@ const describeUnmonitoredPeriod = (
  */
 const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedController): string | null => {
   const [firstCommand, ...otherCommands] =
-    rollout.phase === 'rolling-back' ? [] : (rollout.controllerState?.acceptedCommands ?? []).toReversed();
+    rollout.phase === 'rolling-back' ? [] : (rollout.controllerState?.availableCommands ?? []).toReversed();
   if (firstCommand === undefined) return null;
   const { rolloutId } = rollout.plan.target;
   const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${getApiGroup(object)} ${object.name} --overwrite canary-rollout.github.io/command=${firstCommand}@${rolloutId}`;

@@ -13,13 +13,9 @@ import { type InlineText, inlineCode, inlineLink, inlineMessage, inlineText, joi
 import { explainStableOutage } from '../outage.ts';
 import { explainMetricFailure } from '../rollback.ts';
 import { describeDryRunRollbacks } from '../sections.ts';
-import {
-  formatOldAndNewVersion,
-  formatRollbackTarget,
-  getLatestStepRecord,
-  isTrafficConfirmedOnStable,
-} from '../subject.ts';
+import { getLatestStepRecord, isTrafficConfirmedOnStable } from '../subject.ts';
 import { formatVersionMetricValue } from '../table.ts';
+import { formatOldAndNewVersion, formatRollbackTarget } from '../versions.ts';
 
 const MAX_METRICS_SHOWN = 3;
 

@@ -15,13 +15,8 @@ import { toSafeLinkUrl } from '../escape.ts';
 import { buildReportHeadline } from '../headline.ts';
 import { findShortenedMessage, type InlineText, inlineText, toPlainText } from '../inline.ts';
 import { buildResultOutput, getFinalWeightPercent } from '../result.ts';
-import {
-  formatOldAndNewVersion,
-  formatStepSuffix,
-  formatSubjectName,
-  type ReportSubject,
-  wasRolloutAborted,
-} from '../subject.ts';
+import { formatStepSuffix, formatSubjectName, type ReportSubject, wasRolloutAborted } from '../subject.ts';
+import { formatOldAndNewVersion } from '../versions.ts';
 import { toNotificationLine } from './blocks.ts';
 import { buildFirstReleaseChatLines, buildRolloutChatLines } from './chat-lines.ts';
 

@@ -110,7 +110,7 @@ export interface StatusPageInput {
   readonly snapshots: readonly StatusPageSnapshot[];
   readonly history: StatusPageHistory;
   /** The names of the expected clusters, in the order of their waves. */
-  readonly expected: readonly string[];
+  readonly expectedClusters: readonly string[];
   readonly problems: readonly string[];
 }
 
@@ -237,10 +237,15 @@ const formatStatusPageTitle = (open: readonly OpenRolloutSummary[], unreadCluste
 };
 
 /** Renders the status page: open rollouts with the worst first, stable's version in each cluster, and past rollouts. */
-export const renderStatusPage = ({ snapshots: allSnapshots, history, expected, problems }: StatusPageInput): string => {
-  const names = [...new Set([...expected, ...allSnapshots.map(({ cluster }) => cluster).sort()])];
+export const renderStatusPage = ({
+  snapshots: allSnapshots,
+  history,
+  expectedClusters,
+  problems,
+}: StatusPageInput): string => {
+  const names = [...new Set([...expectedClusters, ...allSnapshots.map(({ cluster }) => cluster).sort()])];
   const snapshots = names.flatMap((name) => allSnapshots.filter(({ cluster }) => cluster === name));
-  const missingClusters = expected.filter((name) => !allSnapshots.some(({ cluster }) => cluster === name));
+  const missingClusters = expectedClusters.filter((name) => !allSnapshots.some(({ cluster }) => cluster === name));
   const unreadClusters = new Set([
     ...missingClusters,
     ...allSnapshots.filter(({ open }) => open === null).map(({ cluster }) => cluster),

@@ -69,7 +69,7 @@ export type StatusPageSnapshot = Readonly<z.infer<typeof SNAPSHOT_SCHEMA>>;
  * Parses the cluster state that is published next to the status page. Returns null if the JSON is invalid, or has a
  * later schema version.
  */
-export const parseStatusPageSnapshot = (json: string): StatusPageSnapshot | null => {
+export const parseSnapshot = (json: string): StatusPageSnapshot | null => {
   try {
     return SNAPSHOT_SCHEMA.parse(JSON.parse(json));
   } catch {

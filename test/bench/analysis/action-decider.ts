@@ -66,7 +66,7 @@ const buildDefaultAnalysis = (calibration: Calibration): PlannedAnalysis => ({
   requireEvidence: null,
   ignoreFirstMs: 0,
   mode: 'decide',
-  metrics: { [SIMULATED_ERROR_METRIC.name]: calibration },
+  calibrations: { [SIMULATED_ERROR_METRIC.name]: calibration },
 });
 
 /** The state of one simulated release so far. Times are in seconds. */
@@ -203,7 +203,7 @@ const analyseErrorMetric = (
     {
       analysis,
       versionUnderTest: 'canary',
-      steps: SIMULATED_WEIGHTS.length,
+      stepCount: SIMULATED_WEIGHTS.length,
       isHeldLongEnough: suspected >= MAX_HOLD_SECONDS,
       isLastStep: step === SIMULATED_WEIGHTS.length - 1,
       canaryPods: countSimulatedCanaryPods(getSimulatedStepWeight(step)),

@@ -12,5 +12,5 @@ export const calibrateFromHistory = (getHistory: (metric: string) => Sample): Ca
     getHistory(SIMULATED_ERROR_METRIC.name),
     countSimulatedCanaryPods(getSimulatedStepWeight(0)),
   ),
-  evidenceShare: 1,
+  evidenceWeight: 1,
 });

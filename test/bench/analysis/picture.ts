@@ -13,7 +13,7 @@ import {
 } from './world.ts';
 
 const SCENARIO: SimulationScenario = { ...NOISELESS_SCENARIO, rate: 100, base: 0.01 };
-const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceShare: 1, history: null };
+const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceWeight: 1, history: null };
 
 /** The evidence score of one simulated release over time. */
 interface EvidenceCurve {

@@ -85,7 +85,7 @@ const createAwsJob = ({ url }: MotoServer, service: string, role: string | null,
     readFile: () => null,
     mask: (secrets) => masked.push(...secrets),
   });
-  const endpoint = { origin: url, endpoint: url, region: REGION, service };
+  const endpoint = { origin: url, tokenServiceOrigin: url, region: REGION, service };
   const http = logins.logIn({ ...endpoint, cloud: 'aws', input: 'login', audience: null, expiresAt: null, role });
   return { time, masked, logins, ask: (fields: StringMap) => postForm(http, url, fields) };
 };

@@ -38,7 +38,7 @@ const failDuringMinutes =
   (second: number): number =>
     minutes.includes(Math.floor(second / 60) + 1) ? 0.5 : 0.001;
 
-const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceShare: 1, history: null };
+const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceWeight: 1, history: null };
 
 describe('the model of Flagger', () => {
   test('the Flagger model promotes after every weight has passed its check', () => {

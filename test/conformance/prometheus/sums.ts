@@ -96,8 +96,8 @@ const countByPolling = async (
       const options = { keyPrefix, podKeyPrefix: 'pod', since: START + 200_000, scrapeMs: 15_000, decreasesByPod };
       const extracted = extractCounterIncrements(cursors, series, options);
       cursors = extracted.cursors;
-      for (const { id, pod, to: at, amount } of extracted.increments) {
-        const labels = parseSeriesLabels(id);
+      for (const { seriesId, pod, to: at, amount } of extracted.increments) {
+        const labels = parseSeriesLabels(seriesId);
         const isMerged =
           /^\/r3\d/.test(labels.get('route') ?? '') || (query.kind === 'latency' && labels.get('code') === '500');
         const key = [keyPrefix, pod, at, labels.get('code'), isMerged ? '(other)' : labels.get('route')].join(' ');

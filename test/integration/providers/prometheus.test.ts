@@ -325,7 +325,11 @@ describe('pre-flight check of a query without a single value', () => {
       'x{a="b"}[5m]': formatMatrixResponse({ metric: { a: 'b' }, values: [[1, '1']] }),
     });
 
-    expect(finding).toMatchObject({ rule: 'query-too-few-samples', code: 'metric-not-found', clearsUp: 'soon' });
+    expect(finding).toMatchObject({
+      rule: 'query-too-few-samples',
+      code: 'metric-not-found',
+      expectedRecovery: 'soon',
+    });
   });
 
   test('names the labels that differ if a query returns several series', async () => {

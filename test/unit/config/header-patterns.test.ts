@@ -88,7 +88,7 @@ describe('header patterns in `preview` and `match`', () => {
         fc.pre(headerRouting.ok);
         const regex = buildHeaderPatternRegex({ type: 'regex', text });
         const annotation = String(
-          nginxPreviewFields.listOpenFields(headerRouting.value).find(([key]) => key.endsWith('-pattern'))?.[1],
+          nginxPreviewFields.listEnablingFields(headerRouting.value).find(([key]) => key.endsWith('-pattern'))?.[1],
         );
         const reference = RE2JS.compile(text);
         const samples = [...otherValues, ...[1, 2, 3, 4].map((count) => headerRouting.value.value.repeat(count))];

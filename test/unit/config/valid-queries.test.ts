@@ -10,7 +10,7 @@ describe('a valid query', () => {
 
       expect({ errors, warnings }).toEqual({ errors: [], warnings: [] });
       expect(metric).toMatchObject({ query, min: null, max: null, ...thresholds });
-      expect(metric).not.toHaveProperty('stableChecks');
+      expect(metric).not.toHaveProperty('suspectedMistakes');
     },
   );
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { readObjects } from '../../../src/base/calls/read-objects.ts';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../src/base/kube/objects.ts';
+import { HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../../src/base/kube/objects.ts';
 import { formatObjectRef } from '../../../src/base/kube/refs.ts';
 import type { AccessReviewRequest } from '../../../src/base/ports/cluster.ts';
 import { deploymentWorkload } from '../../../src/core/workloads/index.ts';
@@ -24,7 +24,7 @@ import {
 import { stringContainingInOrder } from './input.ts';
 
 const OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkout', { app: 'checkout' })];
-const HPA = buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
+const HPA = buildShopObject(HPA_KIND, 'scaler', {
   spec: {
     scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
     minReplicas: 2,

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/base/findings/finding.ts';
 import { retryUntilNewPodsAreScraped } from '../../../src/preflight/await-scrapes.ts';
 
-const buildNoDataFinding = (clearsUp?: 'soon' | 'perhaps'): Finding => ({
+const buildNoDataFinding = (expectedRecovery?: 'soon' | 'perhaps'): Finding => ({
   ...createFinding('query-no-data', { where: 'metric "x"', message: 'no data' }),
-  ...(clearsUp === undefined ? {} : { clearsUp }),
+  ...(expectedRecovery === undefined ? {} : { expectedRecovery }),
 });
 
 /**

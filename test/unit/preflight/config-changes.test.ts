@@ -53,9 +53,9 @@ test("ignores images, restarts and the action's own annotation", async () => {
 
 test('lists 20 of 500 changes and counts the rest', async () => {
   const env = Array.from({ length: 500 }, (_, index) => ({ name: `V${index}` }));
-  const { listed, omitted } = await compare(buildTemplate({}), buildTemplate({ env }));
+  const { listed, omittedCount } = await compare(buildTemplate({}), buildTemplate({ env }));
 
-  expect([listed.length, omitted]).toEqual([20, 480]);
+  expect([listed.length, omittedCount]).toEqual([20, 480]);
 });
 
 test.each([

@@ -69,7 +69,7 @@ describe('resources copied for the canary', () => {
   test("updates a copied resource's fencing tokens when another run takes over", async () => {
     const fencingTokens = {
       [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
-      [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value,
+      [reconcilerFencingGuard.rollbackToken.key]: reconcilerFencingGuard.rollbackToken.value,
     };
     const existingCopy: KubeObject = {
       ...COPY_REF,
@@ -89,7 +89,7 @@ describe('resources copied for the canary', () => {
     expect(
       after === null
         ? null
-        : [readFencingToken(after, TAKEOVER_GUARD.holder), readFencingToken(after, TAKEOVER_GUARD.rollbackPatch)],
+        : [readFencingToken(after, TAKEOVER_GUARD.holder), readFencingToken(after, TAKEOVER_GUARD.rollbackToken)],
     ).toEqual(['token-2', 'r1']);
   });
 

@@ -70,7 +70,7 @@ const UNSUPPORTED_ROUTER: UnsupportedRouter = {
   name: 'the old splitter',
   aliases: ['old'],
   kinds: [{ apiVersion: 'old.example/v1', kind: 'Split', plural: 'oldsplits', isNamespaced: true }],
-  foreignKinds: ['trafficsplits.split.example'],
+  sharedRouteKinds: ['trafficsplits.split.example'],
   why: 'nobody reads it any more',
   advice: 'write an HTTPRoute',
 };
@@ -147,7 +147,7 @@ const chooseRouteInCluster = (cluster: FakeCluster) =>
   );
 
 const getAdviceSnippet = (finding: Finding | null): string =>
-  splitAdviceIntoTextAndSnippet(finding?.advice ?? '').toPaste;
+  splitAdviceIntoTextAndSnippet(finding?.advice ?? '').snippet;
 
 describe('route auto-detection', () => {
   test('finds the only route with one discovery call, and one list call per served kind', async () => {

@@ -87,7 +87,7 @@ describe('runPreflight', () => {
       granularity: 100,
       why: 'old ones read 50%',
       advice: 'whole ones',
-      allow: 'tenths',
+      allowName: 'tenths',
     });
     const steps = [50, 500].map((weight) => ({ weight, intervalMs: 60_000, approval: false }));
     const clusterOptions = { ...SPEC.clusterOptions, allow: ['tenths'] };

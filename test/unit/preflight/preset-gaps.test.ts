@@ -89,7 +89,7 @@ describe('custom-http-errors', () => {
     expect(metrics).toMatchObject([
       { ceiling: 0.01 },
       { kind: 'latency' },
-      { ceiling: null, failures, canary: { failures } },
+      { ceiling: null, failures, canarySelectors: { failures } },
     ]);
   });
 
@@ -172,7 +172,7 @@ test.each([
   '%s selects each version by the name that the route gives its series (%#)',
   async (router, route, stable, canary) => {
     const [metric] = (await resolve(router, route, /^skipper_|backend\/0"/)).metrics;
-    const selectors = metric?.kind === 'counted' ? [metric.requests, metric.canary?.requests ?? ''] : [];
+    const selectors = metric?.kind === 'counted' ? [metric.requests, metric.canarySelectors?.requests ?? ''] : [];
 
     const patterns = selectors.map((selector) => new RegExp(`^(${selector.split('"')[1]})$`));
     expect(patterns.map((pattern) => [stable, canary].filter((name) => pattern.test(name)))).toEqual([

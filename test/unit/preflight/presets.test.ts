@@ -134,7 +134,7 @@ describe('resolving a preset', () => {
     expect(metrics).toMatchObject([
       {
         requests: expect.stringContaining('canary=""'),
-        canary: { failures: expect.stringMatching(/canary=~.*5\.\./) },
+        canarySelectors: { failures: expect.stringMatching(/canary=~.*5\.\./) },
       },
       { histogram: expect.stringContaining('canary=""'), canaryHistogram: expect.stringContaining('canary=~') },
     ]);

@@ -4,7 +4,7 @@ import { validateWorkflowsInChecksInput } from '../../../src/preflight/workflows
 import { buildTestSpec } from '../../fakes/spec.ts';
 
 test('rejects a check workflow if GitHub is unreachable and the branch to run it on is unknown', async () => {
-  const workflows: Workflows = {
+  const workflowClient: Workflows = {
     find: async () => ({ kind: 'unknown', why: 'GitHub was not reached (ECONNREFUSED)', ref: null }),
     explainCannotDispatch: async () => null,
     needsRunName: false,
@@ -12,9 +12,9 @@ test('rejects a check workflow if GitHub is unreachable and the branch to run it
     poll: async () => ({ kind: 'cancelled' }),
     cancel: async () => ({ kind: 'cancelled' }),
   };
-  const spec = buildTestSpec({ workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, at: 'weights' }] });
+  const spec = buildTestSpec({ workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, trigger: 'weights' }] });
 
-  expect(await validateWorkflowsInChecksInput({ spec, workflows })).toMatchObject({
+  expect(await validateWorkflowsInChecksInput({ spec, workflowClient })).toMatchObject({
     planned: [],
     findings: [{ rule: 'workflow-ref-unknown', severity: 'error', message: expect.stringContaining('ECONNREFUSED') }],
   });

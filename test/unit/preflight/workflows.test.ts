@@ -8,7 +8,7 @@ import type { PreflightResult } from '../../../src/preflight/preflight.ts';
 import { validateWorkflowsInChecksInput, withWorkflowChecks } from '../../../src/preflight/workflows.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 
-const SMOKE_WORKFLOW = { file: 'smoke-test.yml', timeoutMs: 600_000, at: 'weights' } as const;
+const SMOKE_WORKFLOW = { file: 'smoke-test.yml', timeoutMs: 600_000, trigger: 'weights' } as const;
 
 const buildFoundWorkflow = (
   file: WorkflowFile | null,
@@ -38,7 +38,7 @@ describe('planning a check workflow', () => {
   test('plans a check workflow with the branch that it runs on', async () => {
     const result = await validateWorkflowsInChecksInput({
       spec: buildSmokeTestSpec(),
-      workflows: createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('weight'))),
+      workflowClient: createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('weight'))),
     });
 
     expect(result).toEqual({ planned: [{ ...SMOKE_WORKFLOW, ref: 'main' }], findings: [] });
@@ -50,7 +50,10 @@ describe('planning a check workflow', () => {
       why: 'GitHub was not reached (ECONNREFUSED)',
       ref: 'main',
     });
-    const result = await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec(), workflows: unreachableGitHub });
+    const result = await validateWorkflowsInChecksInput({
+      spec: buildSmokeTestSpec(),
+      workflowClient: unreachableGitHub,
+    });
 
     expect(result.planned).toHaveLength(1);
     expect(result.findings).toMatchObject([
@@ -59,17 +62,17 @@ describe('planning a check workflow', () => {
   });
 
   test("gives hints about a check workflow's inputs and `run-name` only in `plan`", async () => {
-    const workflows = createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('browser')), {
+    const workflowClient = createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('browser')), {
       needsRunName: true,
     });
-    const { findings } = await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec('plan'), workflows });
+    const { findings } = await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec('plan'), workflowClient });
 
     expect(findings).toMatchObject([{ rule: 'workflow-no-inputs' }, { rule: 'workflow-run-name' }]);
     expect(findings.map(({ advice }) => advice)).toEqual([
       expect.stringContaining('rollout, namespace, deployment, service, weight, preview'),
       expect.stringContaining('`run-name`'),
     ]);
-    expect((await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec(), workflows })).findings).toEqual([]);
+    expect((await validateWorkflowsInChecksInput({ spec: buildSmokeTestSpec(), workflowClient })).findings).toEqual([]);
   });
 });
 
@@ -97,10 +100,10 @@ describe('an unusable check workflow', () => {
     ],
   ];
 
-  test.each(refusals)('rejects a release with %s, and gives advice', async (rule, workflows, expectedText) => {
+  test.each(refusals)('rejects a release with %s, and gives advice', async (rule, workflowClient, expectedText) => {
     const { findings } = await validateWorkflowsInChecksInput({
       spec: buildSmokeTestSpec(),
-      ...(workflows === null ? {} : { workflows }),
+      ...(workflowClient === null ? {} : { workflowClient }),
     });
 
     expect(findings).toMatchObject([{ rule, severity: 'error', message: expect.stringContaining(expectedText) }]);
@@ -109,10 +112,10 @@ describe('an unusable check workflow', () => {
 
   test.each(refusals)(
     'skips the check workflow with a warning in a rollback, instead of rejecting with %s',
-    async (_rule, workflows) => {
+    async (_rule, workflowClient) => {
       const result = await validateWorkflowsInChecksInput({
         spec: buildSmokeTestSpec('rollback'),
-        ...(workflows === null ? {} : { workflows }),
+        ...(workflowClient === null ? {} : { workflowClient }),
       });
 
       expect(result).toMatchObject({ planned: [], findings: [{ severity: 'warning' }] });
@@ -124,7 +127,7 @@ describe('an unusable check workflow', () => {
     const rejected: PreflightResult = { kind: 'rejected', findings: [routeFinding] };
     const missing = createFakeWorkflows({ kind: 'missing', others: [] });
     const result = await withWorkflowChecks(
-      { spec: buildSmokeTestSpec(), workflows: missing },
+      { spec: buildSmokeTestSpec(), workflowClient: missing },
       Promise.resolve(rejected),
     );
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { buildWholeInputPosition, createConfigFinding } from '../../../src/base/findings/position.ts';
-import { buildRejectedRunOutcome, rejectInvalidConfig } from '../../../src/base/model/rejection.ts';
+import { rejectInvalidConfig, toRejectedOutcome } from '../../../src/base/model/rejection.ts';
 import { renderJobSummary, renderPullRequestComment } from '../../../src/report/comment.ts';
 import { formatCommitStatusDescription } from '../../../src/report/headline.ts';
 import { formatOtherClusterWarning, type OtherClusterReport } from '../../../src/report/other-cluster.ts';
@@ -23,7 +23,7 @@ describe('the cluster name in reports', () => {
     expect(
       [
         formatStatusInCluster(rejectInvalidConfig([issue])),
-        formatStatusInCluster(buildRejectedRunOutcome('cluster-unreachable', 'no answer', subject)),
+        formatStatusInCluster(toRejectedOutcome('cluster-unreachable', 'no answer', subject)),
         formatStatusInCluster({
           kind: 'unchanged',
           reason: { code: 'already-running', text: 'it runs', metric: null },

@@ -47,7 +47,7 @@ const buildStepDetections = (first: readonly Detection[], later: readonly Detect
   [500, 1000, 2000, 5000, 8000].map((weight) => ({
     weight,
     durationMs: 60_000,
-    sights: weight < 2000 ? first : later,
+    stepDetections: weight < 2000 ? first : later,
   }));
 
 const errorsForecast: MetricForecast & MetricPowerAnalysis = {
@@ -84,10 +84,10 @@ const cleanBacktest: Backtest = {
   kind: 'replayed',
   pods: 4,
   windowMs: 300_000,
-  releases: 144,
-  rolledBack: 0,
+  runCount: 144,
+  rollbackCount: 0,
   heldCount: 2,
-  byMetric: {},
+  failedRunsByMetric: {},
   remedies: [],
 };
 
@@ -95,14 +95,14 @@ const advice: readonly ForecastAdvice[] = [
   {
     kind: 'first-weight',
     weight: 100,
-    now: { detectionMs: 5_000, requests: 250, maxRequests: 250 },
-    improved: { detectionMs: 5_000, requests: 50, maxRequests: 50 },
+    beforeChange: { detectionMs: 5_000, requests: 250, maxRequests: 250 },
+    afterChange: { detectionMs: 5_000, requests: 50, maxRequests: 50 },
   },
-  { kind: 'interval', factor: 3, firstMs: 180_000, now: 3, improved: 2 },
+  { kind: 'interval', factor: 3, firstIntervalMs: 180_000, beforeChange: 3, afterChange: 2 },
   {
     kind: 'sooner',
-    now: { detectionMs: 15_000, requests: 750, maxRequests: 1_500 },
-    improved: { detectionMs: 1_000, requests: 50, maxRequests: 100 },
+    beforeChange: { detectionMs: 15_000, requests: 750, maxRequests: 1_500 },
+    afterChange: { detectionMs: 1_000, requests: 50, maxRequests: 100 },
   },
 ];
 
@@ -121,10 +121,10 @@ const buildPlannedOutcome = (forecast: Forecast | null, plan = buildTestPlan()) 
     details: {
       plan,
       findings: [],
-      durationMs: 372_000,
+      minDurationMs: 372_000,
       writtenObjects: [],
-      role: 'kind: Role',
-      watchdogRole: null,
+      rbacRoleYaml: 'kind: Role',
+      watchdogRbacYaml: null,
       peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
       forecast,
     },
@@ -147,9 +147,9 @@ const FORECAST_FIXTURES: Readonly<Record<string, Forecast>> = {
     metrics: [{ ...errorsForecast, dispersion: 1.2 }, latencyForecast],
     backtest: {
       ...cleanBacktest,
-      rolledBack: 12,
+      rollbackCount: 12,
       heldCount: 9,
-      byMetric: { errors: 12, 'p99 | latency': 3 },
+      failedRunsByMetric: { errors: 12, 'p99 | latency': 3 },
       remedies: [
         { kind: 'strict', rolledBack: 4 },
         { kind: 'floor', metric: 'errors', floor: 0.02, rolledBack: 0 },
@@ -159,7 +159,7 @@ const FORECAST_FIXTURES: Readonly<Record<string, Forecast>> = {
     advice,
   }),
   'no-remedy': buildForecast({
-    backtest: { ...cleanBacktest, releases: 12, rolledBack: 6, heldCount: 0, byMetric: { errors: 6 } },
+    backtest: { ...cleanBacktest, runCount: 12, rollbackCount: 6, heldCount: 0, failedRunsByMetric: { errors: 6 } },
     advice: [{ kind: 'little-traffic', worse: 5 }],
   }),
   'never-failed': buildForecast({
@@ -251,8 +251,8 @@ describe('the forecast in a plan report', () => {
           ],
           backtest: {
             ...cleanBacktest,
-            rolledBack: 9,
-            byMetric: { [hostileText]: 9 },
+            rollbackCount: 9,
+            failedRunsByMetric: { [hostileText]: 9 },
             remedies: [{ kind: 'dispersion', metric: hostileText, dispersion: 3, rolledBack: 1 }],
           },
         }),
@@ -324,8 +324,8 @@ describe('the forecast in a plan report', () => {
 });
 
 test('a plan of several Deployments shows a forecast uncollapsed only if the headline warns of it', () => {
-  const renderVisiblePart = (rolledBack: number) => {
-    const outcome = buildPlannedOutcome(buildForecast({ backtest: { ...cleanBacktest, rolledBack } }));
+  const renderVisiblePart = (rollbackCount: number) => {
+    const outcome = buildPlannedOutcome(buildForecast({ backtest: { ...cleanBacktest, rollbackCount } }));
     const details = { ...outcome.details, members: [outcome.details] };
     return renderPullRequestComment({ ...outcome, details }, RENDER_OPTIONS).split('<details>')[0];
   };

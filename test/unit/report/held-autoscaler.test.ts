@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT } from '../../../src/base/kube/objects.ts';
+import { HPA_KIND, SCALED_OBJECT } from '../../../src/base/kube/objects.ts';
 import { createObjectRef } from '../../../src/base/kube/refs.ts';
 import type { Target } from '../../../src/base/model/target.ts';
 import { renderPullRequestComment } from '../../../src/report/comment.ts';
@@ -12,7 +12,7 @@ import {
   updatedStableStatus,
 } from './open-rollouts.ts';
 
-const HPA_REF = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
+const HPA_REF = createObjectRef(HPA_KIND, 'shop', 'checkout');
 const SCALED_OBJECT_REF = createObjectRef(SCALED_OBJECT, 'shop', 'checkout');
 const PAUSED_ANNOTATION_PATH = '/metadata/annotations/autoscaling.keda.sh~1paused';
 
@@ -24,7 +24,7 @@ const renderHaltedComment = (changes: Partial<Target>): string => {
   const plan = buildTestPlan({ target: { ...buildTestPlan().target, ...changes } as Target });
   const observation = buildTestObservation({
     isRouteRestored: false,
-    stable: { ...updatedStableStatus, template: 'new', rolledOut: false },
+    stable: { ...updatedStableStatus, templateHash: 'new', rolledOut: false },
     canary: readyCanaryStatus,
   });
   const { situation, now } = toFinishedReportFixture(

@@ -29,9 +29,9 @@ const haltedInPlace = buildHaltedRollout('promote-failed', 'waited 5m for stable
   plan,
   traffic: halfTraffic,
   observation: buildTestObservation({
-    traffic: toTrafficSplit(5_000),
+    observedTraffic: toTrafficSplit(5_000),
     isRouteRestored: false,
-    stable: { ...updatedStableStatus, template: 'new', rolledOut: false, ready: 9 },
+    stable: { ...updatedStableStatus, templateHash: 'new', rolledOut: false, ready: 9 },
     canary: readyCanaryStatus,
   }),
 });

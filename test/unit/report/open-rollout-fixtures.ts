@@ -40,10 +40,10 @@ export const buildPlannedFixture = (plan: Plan): ReportFixture => ({
     details: {
       plan,
       findings: [],
-      durationMs: 372_000,
+      minDurationMs: 372_000,
       writtenObjects: [],
-      role: 'kind: Role',
-      watchdogRole: plan.watchdog === null ? null : 'kind: Role\n---\nkind: RoleBinding',
+      rbacRoleYaml: 'kind: Role',
+      watchdogRbacYaml: plan.watchdog === null ? null : 'kind: Role\n---\nkind: RoleBinding',
       peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
       forecast: null,
     },
@@ -82,7 +82,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'left-for-deploy': toFinishedReportFixture(rolloutPausedAtPromotion),
   'left-for-deploy-done': toFinishedReportFixture({
     ...rolloutPausedAtPromotion,
-    observation: buildAllOnCanaryObservation({ ...updatedStableStatus, template: 'new' }),
+    observation: buildAllOnCanaryObservation({ ...updatedStableStatus, templateHash: 'new' }),
   }),
   paused: toRunningReportFixture(rolloutPausedByUser, '10:05:30'),
   approval: toRunningReportFixture(rolloutAwaitingApproval, '10:17:15'),
@@ -185,7 +185,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
     buildHaltedRollout('promote-failed', 'waited 5m for stable: `ImagePullBackOff` on 1 of 10 pods', {
       observation: buildAllOnCanaryObservation({
         ...updatedStableStatus,
-        template: 'new',
+        templateHash: 'new',
         rolledOut: false,
         ready: 9,
         problem: 'ImagePullBackOff on 1 of 10 pods',
@@ -195,7 +195,12 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'halted-with-route-affinity': toFinishedReportFixture(
     buildHaltedRollout('promote-failed', 'waited 5m for stable', {
       plan: buildTestPlan({ target: { ...buildTestPlan().target, routeAffinity: 'until-weight-0' } }),
-      observation: buildAllOnCanaryObservation({ ...updatedStableStatus, template: 'new', rolledOut: false, ready: 9 }),
+      observation: buildAllOnCanaryObservation({
+        ...updatedStableStatus,
+        templateHash: 'new',
+        rolledOut: false,
+        ready: 9,
+      }),
     }),
   ),
   'halted-stable-not-updated': toFinishedReportFixture(
@@ -210,7 +215,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
     buildHaltedRollout('image-moved', 'stable runs `sha256:cd34`, which is not the image that was judged', {
       observation: buildAllOnCanaryObservation({
         ...updatedStableStatus,
-        template: 'new',
+        templateHash: 'new',
         imageIds: [`ghcr.io/acme/checkout@sha256:${'cd34'.repeat(16)}`],
       }),
     }),
@@ -226,7 +231,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
       },
       traffic: { verified: toTrafficSplit(2000), rollbackDoneAt: null },
       observation: buildTestObservation({
-        traffic: toTrafficSplit(2000),
+        observedTraffic: toTrafficSplit(2000),
         isRouteRestored: false,
         stable: oldStableStatus,
         canary: readyCanaryStatus,
@@ -315,7 +320,12 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'halted-rolling-back-a-promotion': toFinishedReportFixture(
     buildHaltedRollout('promote-failed', 'waited 5m for stable', {
       plan: buildTestPlan({ target: { ...buildTestPlan().target, template: { spec: {} } } }),
-      observation: buildAllOnCanaryObservation({ ...updatedStableStatus, template: 'new', rolledOut: false, ready: 9 }),
+      observation: buildAllOnCanaryObservation({
+        ...updatedStableStatus,
+        templateHash: 'new',
+        rolledOut: false,
+        ready: 9,
+      }),
     }),
   ),
   'undoing-at-deploy': toRunningReportFixture(

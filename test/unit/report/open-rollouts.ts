@@ -54,7 +54,7 @@ export const oldStableStatus = {
   ...updatedStableStatus,
   images: [{ container: 'checkout', image: 'ghcr.io/acme/checkout:1.4.1' }],
 };
-export const readyCanaryStatus = { ...updatedStableStatus, uid: 'u2', template: 'canary' };
+export const readyCanaryStatus = { ...updatedStableStatus, uid: 'u2', templateHash: 'canary' };
 
 export const rolloutPausedAtWeight = buildTestRollout({
   plan: buildPlanWithPolicy({ until: { kind: 'weight', weight: 2000 } }),
@@ -91,7 +91,7 @@ export const rolloutPausedAtPromotion = buildTestRollout(
       verified: toTrafficSplit(10_000),
     },
     observation: buildTestObservation({
-      traffic: toTrafficSplit(10_000),
+      observedTraffic: toTrafficSplit(10_000),
       isRouteRestored: false,
       stable: oldStableStatus,
       canary: readyCanaryStatus,
@@ -116,7 +116,7 @@ export const buildHaltedRollout = (code: ReasonCode, text: string, changes: Roll
 
 export const buildAllOnCanaryObservation = (stable: typeof updatedStableStatus): Rollout['observation'] =>
   buildTestObservation({
-    traffic: toTrafficSplit(10_000),
+    observedTraffic: toTrafficSplit(10_000),
     isRouteRestored: false,
     stable,
     canary: readyCanaryStatus,

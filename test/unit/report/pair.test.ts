@@ -55,7 +55,7 @@ describe('reports for an existing canary Deployment', () => {
           plan,
           observation: buildTestObservation({
             isRouteRestored: false,
-            stable: { ...updatedStableStatus, template: 'new', rolledOut: false },
+            stable: { ...updatedStableStatus, templateHash: 'new', rolledOut: false },
             canary: readyCanaryStatus,
           }),
         }),

@@ -23,10 +23,10 @@ const renderPlanHeadline = (findings: readonly Finding[], plan: Plan = PLAN): st
       details: {
         plan,
         findings,
-        durationMs: 60_000,
+        minDurationMs: 60_000,
         writtenObjects: [],
-        role: '',
-        watchdogRole: null,
+        rbacRoleYaml: '',
+        watchdogRbacYaml: null,
         peak: null,
         forecast: null,
       },
@@ -41,7 +41,7 @@ test.each([
   ['may', buildWarning('metric-failed')],
   ['may', withRollbackRisk(buildWarning('policy-mismatch'), 'no-series')],
   ['would', withRollbackRisk(buildWarning('invalid-config'), 'pods-do-not-start', true)],
-  ['would', { ...buildWarning('metric-no-data'), cannotSucceed: true as const }],
+  ['would', { ...buildWarning('metric-no-data'), failsHealthyRelease: true as const }],
 ])('the plan headline says "%s be rolled back" even if only the fifth warning predicts it', (word, finding) => {
   expect(renderPlanHeadline([...HARMLESS_WARNINGS, finding])).toContain(`${word} be rolled back`);
 });

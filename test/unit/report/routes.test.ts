@@ -1,12 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { FAILED_KEY, LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../src/base/model/count-keys.ts';
 import type { MetricSpec } from '../../../src/base/model/metric-spec.ts';
-import {
-  FAILED_KEY,
-  LATENCY_SUM_KEY,
-  REQUESTS_KEY,
-  type RouteCounts,
-  toCountKey,
-} from '../../../src/base/model/readings.ts';
+import type { RouteCounts } from '../../../src/base/model/readings.ts';
 import { updateRollout } from '../../../src/base/model/update-rollout.ts';
 import { toPlainText } from '../../../src/report/inline.ts';
 import { describeAffectedRoutes } from '../../../src/report/responses.ts';

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { routeKinds } from '../../../src/adapters/routers/index.ts';
 import { createObjectRef } from '../../../src/base/kube/refs.ts';
 import { collectConfigChanges } from '../../../src/base/model/config-changes.ts';
-import { describeReleasedVersion, isStableOnNewVersion, listRouteDisplayNames } from '../../../src/report/subject.ts';
+import { listRouteDisplayNames } from '../../../src/report/subject.ts';
+import { describeReleasedVersion, isStableOnNewVersion } from '../../../src/report/versions.ts';
 import { buildTestObservation, buildTestPlan, buildTestRollout } from '../../fakes/rollout.ts';
 
 const { target } = buildTestPlan();

@@ -53,7 +53,7 @@ describe('the accuracy of reports', () => {
         0,
       );
 
-    expect(describeHalted(buildTestObservation({ traffic: toTrafficSplit(1000) }))).toContain(
+    expect(describeHalted(buildTestObservation({ observedTraffic: toTrafficSplit(1000) }))).toContain(
       '10% of traffic on 1.4.2, the rest on 1.4.1',
     );
     expect(describeHalted(null)).toContain('the traffic split could not be confirmed');

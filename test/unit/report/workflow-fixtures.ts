@@ -18,7 +18,9 @@ const buildRequestedCheck = (step: number, changes: Partial<RequestedCheck> = {}
   ...changes,
 });
 
-const plan = buildTestPlan({ workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, at: 'weights', ref: 'main' }] });
+const plan = buildTestPlan({
+  workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, trigger: 'weights', ref: 'main' }],
+});
 const WAITING_REASON = 'it is waiting for an approval or another protection rule of its environment';
 
 /** Report fixtures for rollouts that run one of the user's workflows as a check. */

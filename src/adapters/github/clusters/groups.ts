@@ -30,7 +30,7 @@ export interface CombinedReport {
 export interface ReleaseGroup {
   readonly kind: 'clusters' | 'services';
   /** The name of the commit status that summarises all clusters or services. */
-  readonly context: string;
+  readonly statusContext: string;
   /** The number of jobs that run in parallel, including the current job. */
   readonly parallelJobs: number;
   /**
@@ -78,7 +78,7 @@ const createMultiClusterReleaseGroup = (
   waves: NonNullable<RunInfo['clusters']>,
 ): ReleaseGroup => ({
   kind: 'clusters',
-  context: buildCommitStatusName({ ...member, cluster: ALL_CLUSTERS }),
+  statusContext: buildCommitStatusName({ ...member, cluster: ALL_CLUSTERS }),
   parallelJobs: waves.find((wave) => wave.includes(member.cluster))?.length ?? 1,
   buildMarker: (sha) =>
     `<!-- canary-rollout-clusters:${escapeCommentMarkerText(`${member.namespace}/${member.deployment}/${sha}`)} -->`,
@@ -124,10 +124,10 @@ const createMultiServiceReleaseGroup = (
     namespaces.includes(target.namespace ?? '') && target.cluster?.toLowerCase() === cluster.toLowerCase();
   const formatMemberName = ({ namespace, deployment }: ReportTarget): string =>
     namespaces.length === 1 ? deployment : `${namespace}/${deployment}`;
-  const context = `canary-rollout/${toSafeSingleLine(namespaces.join('+'), 100)} (all services in ${cluster})`;
+  const statusContext = `canary-rollout/${toSafeSingleLine(namespaces.join('+'), 100)} (all services in ${cluster})`;
   return {
     kind: 'services',
-    context,
+    statusContext,
     parallelJobs: listedMembers.length,
     buildMarker: (sha) =>
       `<!-- canary-rollout-services:${escapeCommentMarkerText(`${namespaces.join('/')}/${cluster}/${sha}`)} -->`,

@@ -11,7 +11,7 @@ import {
 import { withDocsLinks } from '../../../report/docs-links.ts';
 import { formatCommitStatusDescription } from '../../../report/headline.ts';
 import { findReportedRollout, type ReportSubject } from '../../../report/subject.ts';
-import { createGitHubErrorTracker, type GitHubClient, type GitHubProblem } from '../client.ts';
+import { createErrorTracker, type GitHubClient, type GitHubProblem } from '../client.ts';
 import {
   createCommentFinder,
   type ExistingComment,
@@ -32,7 +32,7 @@ import {
   fetchCommitStatuses,
   parseCommitStatus,
 } from '../status.ts';
-import { toCommitStatusDescription, withoutDeploymentPrefix } from '../status-text.ts';
+import { toDescription, withoutDeploymentPrefix } from '../status-text.ts';
 import {
   type CombinedReport,
   createReleaseGroup,
@@ -98,7 +98,7 @@ interface GroupMembership {
   readonly group: ReleaseGroup;
   readonly cluster: string;
   /** The name of this release's own commit status. */
-  readonly context: string;
+  readonly statusContext: string;
   readonly releaseStatus: ClusterReleaseStatus;
 }
 
@@ -106,10 +106,7 @@ interface GroupMembership {
  * Finds the group of clusters or services with which a release shares a pull request comment, or returns null. The
  * `clusters` and `services` lists come from the saved rollout, or from this run's inputs if there is no rollout.
  */
-const findReleaseGroupMembership = (
-  subject: ReportSubject,
-  options: CombinedReporterOptions,
-): GroupMembership | null => {
+const findMembership = (subject: ReportSubject, options: CombinedReporterOptions): GroupMembership | null => {
   const { namespace, deployment, cluster } = resolveReportTarget(subject, options.target);
   if (namespace === null || deployment === '' || cluster === undefined) return null;
   const member = { namespace, deployment, cluster };
@@ -117,7 +114,7 @@ const findReleaseGroupMembership = (
   const releaseStatus = group === null ? null : getClusterReleaseStatus(subject);
   return group === null || releaseStatus === null
     ? null
-    : { group, cluster, context: buildCommitStatusName(member), releaseStatus };
+    : { group, cluster, statusContext: buildCommitStatusName(member), releaseStatus };
 };
 
 /**
@@ -136,20 +133,17 @@ interface RowWriter {
  * Creates the reporter for this cluster's or service's row in the shared comment. It also sets the combined commit
  * status, which shows the worst row.
  */
-export const createReleaseGroupReporter = (options: CombinedReporterOptions): CombinedReporter => {
+export const createGroupReporter = (options: CombinedReporterOptions): CombinedReporter => {
   const rows = new Map<string, RowWriter>();
   let url: string | null = null;
   const onCommentWritten = (commentUrl: string | null): void => {
     url = commentUrl;
   };
   const updateRow = (subject: ReportSubject, writeOwnComment: RowUpdate['writeOwnComment']): void => {
-    const [membership, place] = [
-      findReleaseGroupMembership(subject, options),
-      findRunContextForReport(subject, options.context),
-    ];
+    const [membership, place] = [findMembership(subject, options), findRunContextForReport(subject, options.context)];
     if (membership === null || place === null) return;
-    const { group, cluster, context, releaseStatus } = membership;
-    const key = JSON.stringify([place.sha, group.context, context]);
+    const { group, cluster, statusContext, releaseStatus } = membership;
+    const key = JSON.stringify([place.sha, group.statusContext, statusContext]);
     const previousRow = rows.get(key);
     const turns =
       previousRow?.writer ??
@@ -159,7 +153,7 @@ export const createReleaseGroupReporter = (options: CombinedReporterOptions): Co
       );
     rows.set(key, { writer: turns, releaseStatus });
     const line = formatCommitStatusDescription(subject, options.now(), cluster);
-    const statusUpdate = { context, releaseStatus, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
+    const statusUpdate = { statusContext, releaseStatus, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
     const isLast = subject.kind !== 'running';
     turns[isLast || releaseStatus !== previousRow?.releaseStatus ? 'writeNow' : 'writeSoon']({
       statusUpdate,
@@ -180,7 +174,7 @@ export const createReleaseGroupReporter = (options: CombinedReporterOptions): Co
     },
     url: () => url,
     unlessShared: (reporter) =>
-      withoutReleaseGroupReports((subject) => findReleaseGroupMembership(subject, options) !== null, reporter),
+      withoutReleaseGroupReports((subject) => findMembership(subject, options) !== null, reporter),
   };
 };
 
@@ -230,7 +224,7 @@ const createSharedCommentWriter = (client: GitHubClient, place: PullRequestRef, 
 
 interface WriterOptions {
   readonly client: GitHubClient;
-  readonly comment: 'auto' | 'true' | 'false';
+  readonly commentMode: 'auto' | 'true' | 'false';
   readonly warn: (text: string) => void;
   readonly onCommented: (url: string | null) => void;
 }
@@ -249,19 +243,19 @@ interface RowUpdate {
 type WriteGroupComment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
 
 const createGroupCommentWriter = (
-  { client, comment, warn, onCommented }: WriterOptions,
+  { client, commentMode, warn, onCommented }: WriterOptions,
   group: ReleaseGroup,
 ): WriteGroupComment => {
-  const errors = createGitHubErrorTracker('comment on the pull request', 'pull-requests: write', warn);
+  const errors = createErrorTracker('comment on the pull request', 'pull-requests: write', warn);
   let write: WriteSharedComment | null = null;
-  let isCommentSkipped = comment === 'false';
+  let isCommentSkipped = commentMode === 'false';
   return async (context, text, isLast) => {
     if (isCommentSkipped || errors.isAccessDenied()) return;
     if (write === null) {
       const place = await findPullRequestToComment(client, context);
       if (!place.ok) return errors.recordProblem(place.problem);
       isCommentSkipped = place.value === null;
-      if (place.value === null) return comment === 'true' ? errors.warnOnce(NO_PULL_REQUEST_WARNING) : undefined;
+      if (place.value === null) return commentMode === 'true' ? errors.warnOnce(NO_PULL_REQUEST_WARNING) : undefined;
       write = createSharedCommentWriter(client, place.value, group.buildMarker(context.sha ?? ''));
     }
     const writeResult = await write(text, isLast);
@@ -282,7 +276,7 @@ const createSharedCommentRowWriter = (
   group: ReleaseGroup,
 ): ((update: RowUpdate) => Promise<void>) => {
   const { client, warn } = options;
-  const errors = createGitHubErrorTracker(`update the report of all ${group.kind}`, 'statuses: write', warn);
+  const errors = createErrorTracker(`update the report of all ${group.kind}`, 'statuses: write', warn);
   const write = createGroupCommentWriter(options, group);
   let context = place;
   let lastWrittenLine = '';
@@ -294,11 +288,8 @@ const createSharedCommentRowWriter = (
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
     const comment: GroupReportTarget['writeComment'] = (text) =>
-      write(context, withDocsLinks(text, context.actionUrl), isLast);
-    const publishResult = await publishCommitStatusAndSharedComment(
-      { client, commit, group, writeComment: comment },
-      statusUpdate,
-    );
+      write(context, withDocsLinks(text, context.actionFilesUrl), isLast);
+    const publishResult = await publishGroupReport({ client, commit, group, writeComment: comment }, statusUpdate);
     lastWrittenLine = publishResult.ok && publishResult.value ? statusUpdate.line : '';
     if (publishResult.ok) return isLast && !publishResult.value ? errors.warnOnce(STALE_REPORT_WARNING) : undefined;
     errors.recordProblem(publishResult.problem);
@@ -308,7 +299,7 @@ const createSharedCommentRowWriter = (
 
 /** A commit status to post, either for one cluster or service or for the whole group. */
 interface StatusUpdate {
-  readonly context: string;
+  readonly statusContext: string;
   readonly releaseStatus: ClusterReleaseStatus;
   readonly line: string;
   readonly runUrl: string | null;
@@ -332,9 +323,9 @@ const postCommitStatus = async (
 ): GitHubResult<CommitStatus> => {
   const response = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
     ...commit,
-    context: statusUpdate.context,
+    context: statusUpdate.statusContext,
     state: RELEASE_STATUS_DISPLAY[statusUpdate.releaseStatus].state,
-    description: toCommitStatusDescription(statusUpdate.line),
+    description: toDescription(statusUpdate.line),
     ...(statusUpdate.runUrl === null
       ? {}
       : { target_url: appendReleaseStatusToRunUrl(statusUpdate.runUrl, statusUpdate.releaseStatus) }),
@@ -347,13 +338,13 @@ const postCommitStatus = async (
  * and links to that release's workflow run.
  */
 const buildOverallCommitStatus = (
-  { context }: ReleaseGroup,
+  { statusContext }: ReleaseGroup,
   { rows, line }: CombinedReport,
   runUrl: string | null,
 ): StatusUpdate => {
   const releaseStatus = findWorstReleaseStatus(rows);
   return {
-    context,
+    statusContext,
     releaseStatus,
     line,
     runUrl: rows.find((row) => row.releaseStatus === releaseStatus)?.runUrl ?? runUrl,
@@ -377,15 +368,12 @@ const MAX_RENDER_ROUNDS = 10;
  * therefore stores its row in its own commit status, and renders the comment from all statuses. It then reads the
  * statuses again and repeats if they changed, so the last writer shows the newest rows.
  */
-const publishCommitStatusAndSharedComment = async (
-  target: GroupReportTarget,
-  statusUpdate: StatusUpdate,
-): GitHubResult<boolean> => {
+const publishGroupReport = async (target: GroupReportTarget, statusUpdate: StatusUpdate): GitHubResult<boolean> => {
   const { client, commit, group } = target;
   if (statusUpdate.isOnlyIfNew === true) {
     const existingStatuses = await fetchCommitStatuses(client, commit, 'latest');
     if (!existingStatuses.ok) return existingStatuses;
-    if (findLatestCommitStatus(existingStatuses.value, statusUpdate.context) !== undefined) return ok(true);
+    if (findLatestCommitStatus(existingStatuses.value, statusUpdate.statusContext) !== undefined) return ok(true);
   }
   const ownStatus = await postCommitStatus(target, statusUpdate);
   if (!ownStatus.ok) return ownStatus;
@@ -400,7 +388,10 @@ const publishCommitStatusAndSharedComment = async (
     const text = report.comment;
     if (text === lastRenderedText) return ok(true);
     const combinedStatus = buildOverallCommitStatus(group, report, statusUpdate.runUrl);
-    const hasStatusChanged = !isCommitStatusUpToDate(findLatestCommitStatus(statuses, group.context), combinedStatus);
+    const hasStatusChanged = !isCommitStatusUpToDate(
+      findLatestCommitStatus(statuses, group.statusContext),
+      combinedStatus,
+    );
     const [postResult] = await Promise.all([
       hasStatusChanged ? postCommitStatus(target, combinedStatus) : null,
       target.writeComment(text),

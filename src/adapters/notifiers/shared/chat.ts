@@ -22,7 +22,7 @@ export interface ChatClient {
    * A secret that only this workflow has. It is used to sign the chat message's id, because others could edit that id
    * in the saved rollout state.
    */
-  readonly secret: string;
+  readonly signingSecret: string;
   /**
    * Posts a message and returns its id. Returns null if the chat service returns no id, in which case the message
    * cannot be edited.
@@ -40,9 +40,9 @@ const SIGNATURE_LENGTH = 32;
  * Signs a chat message's id before it is saved. Otherwise anyone who can edit the rollout state could make the action
  * overwrite another message or post to another channel.
  */
-const signMessageId = ({ secret }: ChatClient, { facts }: Notification, messageId: string): string => {
+const signMessageId = ({ signingSecret }: ChatClient, { facts }: Notification, messageId: string): string => {
   const payload = JSON.stringify([facts.namespace, facts.deployment, facts.id, messageId]);
-  return createHmac('sha256', secret).update(payload).digest('hex').slice(0, SIGNATURE_LENGTH) + messageId;
+  return createHmac('sha256', signingSecret).update(payload).digest('hex').slice(0, SIGNATURE_LENGTH) + messageId;
 };
 
 const buildThreadReply = ({ headline, facts }: Notification): ChatMessage => ({

@@ -126,7 +126,7 @@ const MAX_FAILURES_BEFORE_WARNING = 3;
 
 interface QueueState {
   next: (() => Promise<void>) | null;
-  until: Ms | null;
+  deadline: Ms | null;
   /**
    * When the delivery queue's self-imposed pause between two deliveries ends. The job's final notification skips this
    * pause.
@@ -135,7 +135,7 @@ interface QueueState {
   /** The end of the wait that the target requested with Retry-After. This wait is never shortened. */
   rateLimitedUntil: Ms;
   failures: number;
-  why: string | null;
+  lastError: string | null;
   wake: AbortController;
   running: Promise<void> | null;
 }
@@ -150,14 +150,14 @@ const attemptNotificationDelivery = async (
   try {
     await deliver();
     state.failures = 0;
-    state.why = null;
-    state.pausedUntil = state.until === null ? clock.now() + MIN_DELIVERY_INTERVAL_MS : 0;
+    state.lastError = null;
+    state.pausedUntil = state.deadline === null ? clock.now() + MIN_DELIVERY_INTERVAL_MS : 0;
   } catch (error) {
     if (!(error instanceof DeliveryError))
       return warnUndelivered('the message could not be built. Please report this bug');
     if (error.problem === 'refused') return warnUndelivered(error.message);
     state.next ??= deliver;
-    state.why = error.message;
+    state.lastError = error.message;
     state.rateLimitedUntil = clock.now() + error.retryAfterMs;
     state.pausedUntil = clock.now() + (RETRY_DELAYS_MS[Math.min(state.failures, RETRY_DELAYS_MS.length - 1)] ?? 0);
     state.failures += 1;
@@ -173,18 +173,18 @@ const createNotificationQueue = (
   const wake = new AbortController();
   const state: QueueState = {
     next: null,
-    until: null,
+    deadline: null,
     pausedUntil: 0,
     rateLimitedUntil: 0,
     failures: 0,
-    why: null,
+    lastError: null,
     wake,
     running: null,
   };
   const processQueue = async (): Promise<void> => {
     while (state.next !== null && !stopSignal.aborted) {
       const nextAttemptAt = Math.max(state.pausedUntil, state.rateLimitedUntil);
-      if (state.until !== null && nextAttemptAt >= state.until) break;
+      if (state.deadline !== null && nextAttemptAt >= state.deadline) break;
       state.wake = new AbortController();
       if (nextAttemptAt <= clock.now()) await attemptNotificationDelivery(state, state.next, clock, warnUndelivered);
       else
@@ -194,14 +194,14 @@ const createNotificationQueue = (
   };
   return {
     enqueue: (deliver, deadline) => {
-      if (deadline !== null && state.until === null) Object.assign(state, { pausedUntil: 0, failures: 0 });
+      if (deadline !== null && state.deadline === null) Object.assign(state, { pausedUntil: 0, failures: 0 });
       state.next = deliver;
-      state.until = deadline;
+      state.deadline = deadline;
       state.wake.abort();
       state.running ??= Promise.resolve().then(processQueue);
     },
     waitUntilIdle: async () => state.running ?? undefined,
     getUndeliveredReason: () =>
-      state.next === null && state.running === null ? null : (state.why ?? 'no response before the job ended'),
+      state.next === null && state.running === null ? null : (state.lastError ?? 'no response before the job ended'),
   };
 };

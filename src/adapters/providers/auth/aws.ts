@@ -28,7 +28,7 @@ const getAwsOidcAudience = ({ audience, region }: RegionalAuth): string =>
   audience ?? (region.startsWith('cn-') ? 'sts.amazonaws.com.cn' : 'sts.amazonaws.com');
 
 const getStsEndpoint = (auth: RegionalAuth, deps: AuthDependencies): string =>
-  auth.endpoint ??
+  auth.tokenServiceOrigin ??
   readEnvVariable(deps, 'AWS_ENDPOINT_URL_STS') ??
   readEnvVariable(deps, 'AWS_ENDPOINT_URL') ??
   `https://sts.${auth.region}.${getAwsEndpointDomains(auth.region)[0]}`;

@@ -25,7 +25,7 @@ interface AzureIdentity {
 }
 
 interface ClientCredential {
-  readonly fields: Readonly<Record<string, string>>;
+  readonly tokenRequestParams: Readonly<Record<string, string>>;
   readonly advice: string;
   /** True if neither the workflow nor azure/login specified the OIDC audience. */
   readonly isDefaultAudience?: boolean;
@@ -74,7 +74,10 @@ const getAzureClientCredential = async (
   const secret = readClientVariable('AZURE_CLIENT_SECRET') ?? asString(entry['client_secret']);
   if (secret !== null) {
     deps.mask([secret]);
-    return ok({ fields: { client_secret: secret }, advice: 'check that the client secret has not expired' });
+    return ok({
+      tokenRequestParams: { client_secret: secret },
+      advice: 'check that the client secret has not expired',
+    });
   }
   const file = readClientVariable('AZURE_FEDERATED_TOKEN_FILE');
   const loginAudience = asString(readJwtClaims(asString(entry['client_assertion']) ?? '')['aud']);
@@ -84,7 +87,7 @@ const getAzureClientCredential = async (
       : readOidcTokenFile(deps, file, 'AZURE_FEDERATED_TOKEN_FILE');
   if (!token.ok) return token;
   return ok({
-    fields: {
+    tokenRequestParams: {
       client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
       client_assertion: token.value,
     },
@@ -93,8 +96,8 @@ const getAzureClientCredential = async (
   });
 };
 
-const getAzureAuthorityUrl = ({ endpoint, resource }: AzureAuth, deps: AuthDependencies): string => {
-  const configuredHost = endpoint ?? readEnvVariable(deps, 'AZURE_AUTHORITY_HOST');
+const getAzureAuthorityUrl = ({ tokenServiceOrigin, resource }: AzureAuth, deps: AuthDependencies): string => {
+  const configuredHost = tokenServiceOrigin ?? readEnvVariable(deps, 'AZURE_AUTHORITY_HOST');
   if (configuredHost !== null)
     return `${configuredHost.includes('://') ? '' : 'https://'}${configuredHost.replace(/\/+$/, '')}`;
   if (resource.endsWith('.cn')) return 'https://login.chinacloudapi.cn';
@@ -141,7 +144,7 @@ const fetchAzureAccessToken = async (
       grant_type: 'client_credentials',
       client_id: identity.clientId,
       scope: `${auth.resource.replace(/\/(?:\.default)?$/, '')}/.default`,
-      ...credential.fields,
+      ...credential.tokenRequestParams,
     },
   );
   const result = await fetchAccessToken(deps, request, credential.advice);

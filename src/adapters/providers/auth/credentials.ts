@@ -32,7 +32,7 @@ export interface CloudCredentials {
    */
   readonly lifetimeMs: Ms;
   /** The expiry of credentials that cannot be refreshed. Unset if they can be refreshed, or never expire. */
-  readonly expiry?: Omit<CredentialExpiry, 'where' | 'origin'>;
+  readonly expiry?: Omit<CredentialExpiry, 'inputOrHost' | 'origin'>;
 }
 
 /** The result of a cloud login: the credentials, or an error message that includes the fix. */

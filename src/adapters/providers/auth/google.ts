@@ -31,10 +31,10 @@ const MONITORING_READ_SCOPE = 'https://www.googleapis.com/auth/monitoring.read';
  * Endpoint URLs are never taken from the credentials file, because the file is in the workspace and a pull request
  * could have supplied it.
  */
-const getGoogleApiOrigin = ({ endpoint }: GoogleAuth, service: string): string =>
-  endpoint ?? `https://${service}.googleapis.com`;
+const getGoogleApiOrigin = ({ tokenServiceOrigin }: GoogleAuth, service: string): string =>
+  tokenServiceOrigin ?? `https://${service}.googleapis.com`;
 
-const exchangeOidcForGoogleToken = async (
+const exchangeOidc = async (
   auth: GoogleAuth,
   deps: AuthDependencies,
   audience: string,
@@ -92,19 +92,14 @@ const fetchTokenForExternalAccount = async (
   const authWithAccount = { ...auth, serviceAccount: serviceAccountMatch?.[1] ?? null };
   const path = asString(source['file']);
   if (path !== null)
-    return exchangeOidcForGoogleToken(
-      authWithAccount,
-      deps,
-      audience,
-      readOidcTokenFile(deps, path, '`credential_source`'),
-    );
+    return exchangeOidc(authWithAccount, deps, audience, readOidcTokenFile(deps, path, '`credential_source`'));
   const url = URL.parse(asString(source['url']) ?? '');
   if (url === null || url.origin !== getJobOidcTokenUrl(deps)?.origin)
     return problem(
       `the file in ${CREDENTIALS_FILE_VARIABLE} gets its token from an executable or an external service, which is not supported. Add \`provider=NAME\``,
     );
   const token = await fetchJobOidcToken(deps, auth.audience ?? url.searchParams.get('audience') ?? `https:${audience}`);
-  return exchangeOidcForGoogleToken(authWithAccount, deps, audience, token);
+  return exchangeOidc(authWithAccount, deps, audience, token);
 };
 
 const signWithRsaSha256 = (text: string, key: string): string | null => {
@@ -149,14 +144,9 @@ const fetchTokenWithServiceAccountKey = async (
 };
 
 const fetchGoogleAccessToken = async (auth: GoogleAuth, deps: AuthDependencies): Promise<TokenResult> => {
-  if (auth.provider !== null) {
-    const audience = `//iam.googleapis.com/${auth.provider}`;
-    return exchangeOidcForGoogleToken(
-      auth,
-      deps,
-      audience,
-      await fetchJobOidcToken(deps, auth.audience ?? `https:${audience}`),
-    );
+  if (auth.identityProvider !== null) {
+    const audience = `//iam.googleapis.com/${auth.identityProvider}`;
+    return exchangeOidc(auth, deps, audience, await fetchJobOidcToken(deps, auth.audience ?? `https:${audience}`));
   }
   const path = readEnvVariable(deps, CREDENTIALS_FILE_VARIABLE);
   if (path === null)

@@ -62,14 +62,14 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
     const loginAndRecordExpiry = async (): Promise<LoginResult> => {
       const result = await login();
       if (result.ok && result.value.expiry !== undefined)
-        expiries.set(spec.input, { ...result.value.expiry, where: spec.input, origin: 'login' });
+        expiries.set(spec.input, { ...result.value.expiry, inputOrHost: spec.input, origin: 'login' });
       return result;
     };
     return createAuthenticatedHttp(spec, deps, createCredentialCache(loginAndRecordExpiry, deps.clock), redact);
   };
   return {
     logIn,
-    http: withTokenExpiryTracking(deps, (expiry) => expiries.set(expiry.where, expiry)),
+    http: withTokenExpiryTracking(deps, (expiry) => expiries.set(expiry.inputOrHost, expiry)),
     listCredentialExpiries: () => [...expiries.values()],
   };
 };
@@ -94,7 +94,7 @@ const withTokenExpiryTracking = (
     // reported anyway, or ignores it.
     if (expiresAt > startedAt)
       onExpiry({
-        where: URL.parse(url)?.host ?? '',
+        inputOrHost: URL.parse(url)?.host ?? '',
         expiresAt,
         isKnown: jwtExpiry !== null,
         origin: 'header',

@@ -20,7 +20,7 @@ export const consulPreset: Preset = {
     buildEnvoyClusterQueries(buildConsulClusterMatchers('{{namespace}}')),
     buildEnvoyClusterQueries(buildConsulClusterMatchers('default')),
   ],
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice:
     "Prometheus must scrape the callers' proxies. Enable their metrics with the annotation `consul.hashicorp.com/enable-metrics`.",
 };

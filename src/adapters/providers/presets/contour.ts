@@ -12,6 +12,6 @@ export const contourPreset: Preset = {
   title: 'Contour',
   kind: 'router',
   variants: [buildEnvoyClusterQueries(CLUSTER_MATCHER)],
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice: "Prometheus must scrape Contour's Envoy pods (`/stats/prometheus`).",
 };

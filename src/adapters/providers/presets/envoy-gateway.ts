@@ -51,7 +51,7 @@ export const envoyGatewayPreset: Preset = {
   kind: 'router',
   variants: [buildEnvoyClusterQueries(SERVICE_CLUSTER_MATCHER)],
   listRouteVariants: listBackendIndexVariants,
-  blendedSeries: {
+  bothVersionsSeries: {
     requests: `envoy_cluster_upstream_rq{${ROUTE_RULE_CLUSTER_MATCHER}}`,
     why: 'Envoy Gateway reports all backends of a rule as one cluster',
   },

@@ -43,7 +43,7 @@ export const httpPreset: Preset = {
       unit: 's',
     },
   ],
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice:
     'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };
@@ -85,7 +85,7 @@ export const frameworksPreset: Preset = {
       failures: `http_requests_total{${POD_MATCHERS}, status_class!="", status_class!~"informational|success|redirection|client.error|[1-4].."}`,
     },
   ],
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice:
     'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };

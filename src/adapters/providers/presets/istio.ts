@@ -46,6 +46,6 @@ export const istioPreset: Preset = {
   title: 'Istio: gateways, sidecars and waypoints',
   kind: 'router',
   variants: [...listIstioQueryAlternatives('http'), ...listIstioQueryAlternatives('grpc')],
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice: 'The gateway, the clients or the pods must run an Istio proxy that Prometheus scrapes.',
 };

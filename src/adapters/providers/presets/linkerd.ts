@@ -37,7 +37,7 @@ export const linkerdPreset: Preset = {
       unit: 'ms',
     },
   ],
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice:
     "The clients or the pods must be meshed, and their proxies scraped with Linkerd's scrape config, which adds the label `deployment`.",
 };

@@ -55,7 +55,7 @@ export const nginxPreset: Preset = {
   // This selector detects an ingress-nginx that is too old to label the canary's requests reliably. It is not limited
   // to the rollout's Service, because the names of the Service labels vary. The controller's version is the same for
   // all Services anyway.
-  blendedSeries: {
+  bothVersionsSeries: {
     requests: 'nginx_ingress_controller_requests{method=""}',
     why: 'these series have no `method` label, which indicates ingress-nginx before 1.1.2. It may count both versions as stable',
   },

@@ -52,7 +52,7 @@ export const otelPreset: Preset = {
       `rpc_grpc_status_code=~"${GRPC_ERROR_PATTERNS.numbers}"`,
     ),
   ],
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice:
     'The series need the labels `namespace` and `pod`, or `k8s_namespace_name` and `k8s_pod_name`. Configure the collector to convert these resource attributes to labels.',
 };

@@ -41,7 +41,7 @@ export const skipperPreset: Preset = {
   kind: 'router',
   variants: [],
   listRouteVariants: listSkipperVariants,
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice:
     'Prometheus must scrape Skipper, which needs the flags `-metrics-flavour=prometheus` and `-serve-route-metrics`.',
 };

@@ -88,7 +88,7 @@ export const traefikPreset: Preset = {
     buildTraefikPresetQueries(CRD_SERVICE_NAME_PATTERN),
   ],
   listRouteVariants: buildIngressRoutePresetQueries,
-  blendedSeries: null,
+  bothVersionsSeries: null,
   advice:
     'Prometheus must scrape Traefik, with `metrics.prometheus.addServicesLabels` enabled (the default). The names of `providers.kubernetesCRD.safeNaming` are not supported.',
 };

@@ -70,16 +70,20 @@ export const createCounterReaderOpener = (runQuery: RunQuery, maxRawSeries: numb
     return ok({
       isAggregated: true,
       poll: (source, { from, to }) => {
-        const range = { from: Math.min(from - plan.scrapeMs, to - SHORT_LOOKBACK_MS), to };
+        const range = { from: Math.min(from - plan.scrapeIntervalMs, to - SHORT_LOOKBACK_MS), to };
         const key = JSON.stringify([query.metric, query.version, source.role]);
         const localPods = localPodsBySource.get(key) ?? new Map();
         localPodsBySource.set(key, localPods);
-        return fetchSummedCounters(runQuery, { query, source, plan, grouping: plan.poll, range, localPods }, signal);
+        return fetchSummedCounters(
+          runQuery,
+          { query, source, plan, grouping: plan.pollGrouping, range, localPods },
+          signal,
+        );
       },
       readHistory: (source, range) =>
         fetchSummedCounters(
           runQuery,
-          { query, source, plan, grouping: plan.history, range, localPods: new Map() },
+          { query, source, plan, grouping: plan.historyGrouping, range, localPods: new Map() },
           signal,
         ),
     });
@@ -92,12 +96,12 @@ const planSupportedAggregation: typeof planAggregation = async (runQuery, query,
   if (!planResult.ok) return planResult.problem.code === 'metric-invalid' ? ok(null) : planResult;
   const plan = planResult.value;
   if (plan === null) return planResult;
-  const source = narrowCounterSource(getRequestCounterSource(query), [plan.largestPod]);
-  const subquery = buildSumSubquery(source, plan, plan.poll);
+  const source = narrowCounterSource(getRequestCounterSource(query), [plan.largestPodMatcher]);
+  const subquery = buildSumSubquery(source, plan, plan.pollGrouping);
   const trial = await fetchAtScrapeTimes(
     runQuery,
     subquery,
-    { from: options.at - 4 * plan.scrapeMs, to: options.at },
+    { from: options.at - 4 * plan.scrapeIntervalMs, to: options.at },
     signal,
   );
   if (!trial.ok) return trial.problem.code === 'metric-invalid' ? ok(null) : trial;

@@ -84,7 +84,7 @@ export const fetchCounterSeries = async (
     return runQuery(buildRangeQuery(selector, `${Math.round(range.to - range.from)}ms`), range.to, signal);
   const buildExpressions = (step: SubqueryStep): readonly string[] => [selectCountersInStep(source, step)];
   const targetLabels = listScrapeTargetLabels(replicaLabels);
-  const subquery = { buildExpressions, selector, timeSelector: selector, targetLabels, stepMs: NATIVE_STEP_MS };
+  const subquery = { buildExpressions, selector, timestampSelector: selector, targetLabels, stepMs: NATIVE_STEP_MS };
   const response = await fetchAtScrapeTimes(runQuery, subquery, range, signal);
   return response.ok ? ok({ type: 'matrix', series: response.value.series }) : response;
 };

@@ -42,7 +42,7 @@ export interface EmptySelectorExplanation {
   readonly text: string;
   readonly advice: string;
   /** True if the selector would stay empty even when new series appear, so that retrying cannot help. */
-  readonly isLasting?: boolean;
+  readonly isPermanent?: boolean;
 }
 
 export const aboutMissingData = (
@@ -53,7 +53,7 @@ export const aboutMissingData = (
   where: formatMetricFindingLocation(query),
   message: [message, ...explanations.map(({ text }) => text)].join(' '),
   advice: [...new Set(explanations.map(({ advice }) => advice))].join(' ') || null,
-  ...(explanations.some(({ isLasting }) => isLasting) ? {} : { clearsUp: 'perhaps' }),
+  ...(explanations.some(({ isPermanent }) => isPermanent) ? {} : { expectedRecovery: 'perhaps' }),
 });
 
 /**
@@ -93,7 +93,7 @@ export const explainEmptySelector = async (
       return {
         text: `${text} matches no series, but the metric exists. ${wrongMatcher.text}`,
         advice: correction === null ? buildLabelValueAdvice(query, text) : `Use ${correction}.`,
-        isLasting: correction !== null,
+        isPermanent: correction !== null,
       };
     }
   }
@@ -104,7 +104,7 @@ export const explainEmptySelector = async (
   return {
     text: `${text} matches no series, but the metric exists.${unknownLabelsText} Example series: ${exampleTexts.join('; ')}.`,
     advice: unknownLabels.length > 0 ? 'Use labels that exist on the metric.' : buildLabelValueAdvice(query, text),
-    isLasting: unknownLabels.length > 0,
+    isPermanent: unknownLabels.length > 0,
   };
 };
 
@@ -165,7 +165,7 @@ const explainBucketBoundSpelling = async (
   return {
     text: `${text} matches no series. This Prometheus has ${otherSpelling}.`,
     advice: `Use ${portableMatcher}, which works in every Prometheus version.`,
-    isLasting: true,
+    isPermanent: true,
   };
 };
 

@@ -5,7 +5,7 @@ import type { Http } from '../../../base/ports/http.ts';
 import { decodePercentEncoding } from '../../../base/util/percent-encoding.ts';
 import { createSecretRedactor } from '../../../base/util/redact.ts';
 import { type Ms, problem } from '../../../base/util/units.ts';
-import { createUnreachable, type PrometheusQueryResult, parsePrometheusResponse, type RunQuery } from './response.ts';
+import { createUnreachable, type PrometheusQueryResult, parseQueryReply, type RunQuery } from './response.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -86,7 +86,7 @@ const createDirectQuerySender =
     if (response.kind === 'unreachable')
       return buildPrometheusUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
     return {
-      result: parsePrometheusResponse(response.status, response.body, response.retryAfterMs),
+      result: parseQueryReply(response.status, response.body, response.retryAfterMs),
       body: response.body,
     };
   };
@@ -102,7 +102,7 @@ const createProxiedQuerySender =
       return buildPrometheusUnreachableResult(`API server proxy: ${response.message}${serviceHint}`, retryAfterMs);
     }
     const { status, body, retryAfterMs = null } = response.value;
-    return { result: parsePrometheusResponse(status, body, retryAfterMs), body };
+    return { result: parseQueryReply(status, body, retryAfterMs), body };
   };
 
 /**

@@ -27,11 +27,7 @@ export const RANGE_VECTOR_MESSAGE = 'the query returns a range vector instead of
 const MAX_MESSAGE_LENGTH = 500;
 
 /** Parses the response of Prometheus, or of a compatible API, to /api/v1/query. */
-export const parsePrometheusResponse = (
-  status: number,
-  body: string,
-  retryAfterMs: Ms | null,
-): PrometheusQueryResult => {
+export const parseQueryReply = (status: number, body: string, retryAfterMs: Ms | null): PrometheusQueryResult => {
   if (status >= 200 && status < 300) return parseSuccessfulPrometheusResponse(body);
   const message = findPrometheusErrorMessage(body);
   const errorText = extractResponseErrorText(body);

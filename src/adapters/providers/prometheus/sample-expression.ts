@@ -24,17 +24,25 @@ export const sampleFullAndShortenedRange = async (
   signal: AbortSignal,
 ): Promise<Sample> => {
   const { shortened } = query;
-  if (query.needsTarget === true && (await areTargetsUnscraped(runQuery, query.scrapeTargets ?? [], to, signal)))
+  if (
+    query.needsScrapedTarget === true &&
+    (await areTargetsUnscraped(runQuery, query.scrapeTimeSelectors ?? [], to, signal))
+  )
     return createNoDataSample(query, 'empty');
   const sample = await sampleExpressionWithZeroFill(runQuery, query, to, signal);
   if (shortened === undefined || sample.kind !== 'value') return sample;
-  const counts = shortened.earlier.map((range) => `count(count_over_time(${range}))`);
-  const earlierPoints = await runQuery(counts.join(' or '), shortened.at, signal);
-  if (!earlierPoints.ok) return { ...sample, shortened: createErrorSample(query, earlierPoints.problem) };
+  const counts = shortened.cutOffSelectors.map((range) => `count(count_over_time(${range}))`);
+  const earlierPoints = await runQuery(counts.join(' or '), shortened.periodStart, signal);
+  if (!earlierPoints.ok) return { ...sample, shortenedRangeSample: createErrorSample(query, earlierPoints.problem) };
   if (earlierPoints.value.series.length === 0) return sample;
   return {
     ...sample,
-    shortened: await sampleExpressionWithZeroFill(runQuery, { ...query, query: shortened.query }, to, signal),
+    shortenedRangeSample: await sampleExpressionWithZeroFill(
+      runQuery,
+      { ...query, query: shortened.query },
+      to,
+      signal,
+    ),
   };
 };
 
@@ -103,7 +111,7 @@ export const sampleZeroSuccessRatio = async (
   to: Ms | null,
   signal: AbortSignal,
 ): Promise<Sample | null> => {
-  const ratio = query.failsAtZero === true ? parseSuccessRatioQuery(query.query) : null;
+  const ratio = query.hasPositiveMin === true ? parseSuccessRatioQuery(query.query) : null;
   if (ratio === null) return null;
   const [totalSample, successes] = await Promise.all([
     evaluateExpressionOnce(
@@ -162,7 +170,7 @@ export const sampleExpressionCounters = async (
     query,
     replicaLabels,
     readsScrapeTimes,
-    scrapeTargets = [],
+    scrapeTimeSelectors = [],
   }: BoundQuery & { readonly kind: 'measured' },
   { from, to, signal }: { readonly from: Ms; readonly to: Ms; readonly signal: AbortSignal },
 ): Promise<Sample> => {
@@ -177,9 +185,9 @@ export const sampleExpressionCounters = async (
     return createNoDataSample({ metric, version }, 'empty');
   const requests = responses.flatMap(({ value }) => toCounterSeries(value.series, replicaLabels));
   // A query that selects only errors has no series for pods that never failed. Broader selectors for the same pods
-  // (`scrapeTargets`) are then tried instead.
+  // (`scrapeTimeSelectors`) are then tried instead.
   const fallbackTargets =
-    requests.length > 0 ? [] : scrapeTargets.filter((target) => listQuerySelectors(target).some(shouldRead));
+    requests.length > 0 ? [] : scrapeTimeSelectors.filter((target) => listQuerySelectors(target).some(shouldRead));
   const fallbackSeries =
     (await fetchFirstNonEmptyResult(
       runQuery,

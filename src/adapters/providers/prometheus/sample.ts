@@ -25,7 +25,7 @@ export const sampleExpressionQuery = (
   { from, to }: TimeRange,
   signal: AbortSignal,
 ): Promise<Sample> =>
-  query.isCounter === true || query.readsScrapeTimes === true
+  query.readsRawCounters === true || query.readsScrapeTimes === true
     ? sampleExpressionCounters(runQuery, query, { from, to, signal })
     : sampleFullAndShortenedRange(runQuery, query, to, signal);
 

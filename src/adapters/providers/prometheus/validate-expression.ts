@@ -88,7 +88,7 @@ export const checkExpressionQuery = async (
   checkFailureOnlySelectors(query, selectorResults, report);
 
   const where = formatMetricFindingLocation(query);
-  const isAboveMax = value > (query.limits?.max ?? value);
+  const isAboveMax = value > (query.thresholds?.max ?? value);
   for (const { selector, matchedSeries } of selectorResults) {
     checkMatcherExcludesFailures(where, selector.text, matchedSeries, report);
     if (isAboveMax) checkMatcherExcludesSuccesses(where, selector.text, matchedSeries, report);
@@ -123,7 +123,7 @@ const explainMissingQueryValue = async (
       where,
       message: `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
       advice: 'Retry after a few scrape intervals.',
-      clearsUp: 'soon',
+      expectedRecovery: 'soon',
     });
   } else if (interval !== null && range !== null && range.ms < 2 * interval) {
     // A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data.
@@ -151,8 +151,9 @@ const explainMissingSuccessSeries = async (
   details: FindingDetails,
   signal: AbortSignal,
 ): Promise<FindingDetails> => {
-  if ((query.limits?.min ?? 0) <= 0) return details;
-  if ((await sampleZeroSuccessRatio(runQuery, { ...query, failsAtZero: true }, null, signal)) === null) return details;
+  if ((query.thresholds?.min ?? 0) <= 0) return details;
+  if ((await sampleZeroSuccessRatio(runQuery, { ...query, hasPositiveMin: true }, null, signal)) === null)
+    return details;
   return {
     ...details,
     message: `${details.message} Either stable fails every request, or the selector does not match its successful requests.`,
@@ -195,7 +196,7 @@ const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string
  * may be the fix.
  */
 const checkStableWithinThreshold = (query: MeasuredQuery, value: number, report: ReportFinding): void => {
-  const { min = null, max = null } = query.limits ?? {};
+  const { min = null, max = null } = query.thresholds ?? {};
   const maxViolation = max !== null && value > max ? `above \`max: ${max}\`` : null;
   const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
   if (violation === null) return;
@@ -211,7 +212,7 @@ const checkStableWithinThreshold = (query: MeasuredQuery, value: number, report:
  * failing canary would keep its traffic until `no-data-timeout`.
  */
 const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number, report: ReportFinding): void => {
-  const { max = null, maxIncrease = null } = query.limits ?? {};
+  const { max = null, maxIncrease = null } = query.thresholds ?? {};
   if (value !== 0 || max !== null || maxIncrease === null) return;
   report('query-stable-zero', {
     where: formatMetricFindingLocation(query),
@@ -270,7 +271,7 @@ const checkEmptySelectorsMaskedByQuery = async (
   signal: AbortSignal,
 ): Promise<SelectorDiagnosis> => {
   const texts = emptySelectors.map(({ text }) => text);
-  const others = listQuerySelectors(query.query)
+  const otherSelectors = listQuerySelectors(query.query)
     .filter(({ text }) => !texts.includes(text))
     .map(({ text }) => tryCompileSelector(text))
     .filter((selector) => selector !== null);
@@ -281,10 +282,10 @@ const checkEmptySelectorsMaskedByQuery = async (
     const subject = `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query`;
     return checkEmptySelector(seriesIndex, {
       metric: query.metric,
-      description: subject,
+      selectorName: subject,
       effect: 'the query is evaluated without it',
       selector,
-      others,
+      otherSelectors,
     });
   });
   const results = await Promise.all(diagnoses);

@@ -66,7 +66,7 @@ const checkPrometheusQuery = async (
   const findings: Finding[] = [];
   const result = await checkQueryByKind(runQuery, query, signal, reportTo(findings));
   if (query.kind === 'measured') {
-    const fallbackTargets = result.rawSeries.length === 0 ? (query.scrapeTargets ?? []) : [];
+    const fallbackTargets = result.rawSeries.length === 0 ? (query.scrapeTimeSelectors ?? []) : [];
     const targetSeries = await fetchFirstNonEmptyResult(
       runQuery,
       fallbackTargets.map((selector) => buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE)),

@@ -13,7 +13,7 @@ export const describeUnresponsivePods = (failedPods: CompletedRound['failedPods'
 };
 
 interface ScrapeSourceInfo {
-  readonly name: 'scrape' | 'scrape-router';
+  readonly inputName: 'scrape' | 'scrape-router';
   readonly podsDescription: string;
   readonly bytesPerSecond: number;
 }
@@ -24,7 +24,7 @@ export const checkPodScrapeResults = (source: ScrapeSourceInfo, round: ScrapeRou
     reportPodListFailed(source, round, report);
   } else if (round.podCount === 0) {
     report('scrape-unreachable', {
-      where: source.name,
+      where: source.inputName,
       message: round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
     });
   } else if (round.readings.length === 0) {
@@ -44,9 +44,9 @@ const reportPodListFailed = (
   const message = `Could not find ${source.podsDescription}: ${problem.message}.`;
   if (problem.kind === 'forbidden' || problem.kind === 'unauthorised') {
     const advice = 'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.';
-    report('scrape-forbidden', { where: source.name, message, advice });
+    report('scrape-forbidden', { where: source.inputName, message, advice });
   } else {
-    report('scrape-unreachable', { where: source.name, message });
+    report('scrape-unreachable', { where: source.inputName, message });
   }
 };
 
@@ -58,7 +58,7 @@ const reportNoPodResponded = (
   const forbiddenPod = failedPods.find(({ problem }) => problem.kind === 'forbidden');
   if (forbiddenPod !== undefined) {
     report('scrape-forbidden', {
-      where: source.name,
+      where: source.inputName,
       message: `Pod ${forbiddenPod.pod} is unreachable at its IP, and the API server denied proxy access: ${forbiddenPod.problem.message}.`,
       advice: 'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
     });
@@ -68,7 +68,7 @@ const reportNoPodResponded = (
     failedPods.length === 0
       ? `${postponedCount} pods have not been scraped yet.`
       : `Got ${describeUnresponsivePods(failedPods)}.`;
-  report('scrape-unreachable', { where: source.name, message, advice: 'Check the metrics port and path.' });
+  report('scrape-unreachable', { where: source.inputName, message, advice: 'Check the metrics port and path.' });
 };
 
 const checkPodsHaveMetricsEndpoint = (
@@ -79,7 +79,7 @@ const checkPodsHaveMetricsEndpoint = (
   const [firstError] = endpointErrors;
   if (firstError === undefined) return;
   const message = `${endpointErrors.length} of ${endpointErrors.length + podCount} pods cannot be scraped. ${firstError}`;
-  report('scrape-partial', { where: source.name, message });
+  report('scrape-partial', { where: source.inputName, message });
 };
 
 const checkAllPodsResponded = (
@@ -90,7 +90,11 @@ const checkAllPodsResponded = (
   const [first] = failedPods;
   if (first === undefined) return;
   const message = `${failedPods.length} of ${failedPods.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
-  report('scrape-partial', { where: source.name, message, advice: 'Their requests are not included in the analysis.' });
+  report('scrape-partial', {
+    where: source.inputName,
+    message,
+    advice: 'Their requests are not included in the analysis.',
+  });
 };
 
 /**
@@ -107,7 +111,7 @@ const checkResponsesFitByteBudget = (
   if (meanBytes * podsPerRound <= source.bytesPerSecond) return;
   const podsWithinBudget = Math.max(1, Math.floor(source.bytesPerSecond / meanBytes));
   report('scrape-large-response', {
-    where: source.name,
+    where: source.inputName,
     message: `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${podCount} pods are scraped each second, in rotation.`,
     advice: 'Use a metrics path with fewer series to scrape faster.',
   });

@@ -160,7 +160,7 @@ const extractLatestPoints = <Kind extends Series>(
   selector: CompiledSelector,
   { endpoint, at, series }: PodScrape,
 ): readonly Kind[] => {
-  const podKey = `${key}|${endpoint.id}`;
+  const podKey = `${key}|${endpoint.podUid}`;
   const previousScrape = memory.get(podKey);
   const ids = previousScrape?.ids ?? new Set<string>();
   const seriesByKey = new Map<string, Kind>();

@@ -11,7 +11,7 @@ import { ok, problem, type Result } from '../../../base/util/units.ts';
 /** The address of a pod's metrics endpoint. */
 export interface PodMetricsEndpoint {
   /** The pod's UID. The name is not enough, because a later pod may reuse it. */
-  readonly id: string;
+  readonly podUid: string;
   readonly namespace: string;
   readonly pod: string;
   /** The container that declares the port, or else the first container. Empty if unknown. */
@@ -63,7 +63,7 @@ export const resolvePodMetricsEndpoint = (
   const { container = getFirstContainerName(pod) } = ports.find(({ port }) => port === portNumber) ?? {};
   const { uid = metadata.name, namespace = '' } = metadata;
   return ok({
-    id: uid,
+    podUid: uid,
     namespace,
     pod: metadata.name,
     container,

@@ -30,7 +30,7 @@ import {
   type ScrapeScheduler,
 } from './rounds.ts';
 
-export type ScrapeOptions = Pick<PodSourceOptions, 'http' | 'clock' | 'roundMs'> & {
+export type ScrapeOptions = Pick<PodSourceOptions, 'http' | 'clock' | 'minRoundIntervalMs'> & {
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy'>;
   /** This scraper's share of the bytes that may be read from pods each second. Defaults to the whole limit. */
   readonly bytesPerSecond?: number;
@@ -41,7 +41,7 @@ export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: Sc
   const { cluster, bytesPerSecond = MAX_SCRAPE_BYTES_PER_SECOND } = options;
   return createPodScraper({
     ...options,
-    name: 'scrape',
+    inputName: 'scrape',
     podsDescription: 'the stable pods',
     getPodSet: ({ pods }) => ({ key: toCacheKey(pods), listPods: (signal) => cluster.list(pods, signal) }),
     bytesPerSecond: bytesPerSecond / 2,
@@ -59,7 +59,7 @@ export const createRouterPodScraper = (options: ScrapeOptions & { readonly spec:
   return createPodScraper({
     ...options,
     spec: { kind: 'port', port: spec.port, path: spec.path },
-    name: 'scrape-router',
+    inputName: 'scrape-router',
     podsDescription: `the pods behind Service ${spec.namespace}/${spec.service}`,
     getPodSet: () => pods,
     bytesPerSecond,
@@ -97,7 +97,7 @@ const formatServiceSelector = (service: KubeObject): string | null => {
 
 interface PodSourceOptions {
   /** The name of the input that configured this scraper, as findings show it. */
-  readonly name: 'scrape' | 'scrape-router';
+  readonly inputName: 'scrape' | 'scrape-router';
   /** Describes the scraped pods in messages, such as `the stable pods`. */
   readonly podsDescription: string;
   readonly spec: ScrapeEndpointSpec;
@@ -109,7 +109,7 @@ interface PodSourceOptions {
   /** The bandwidth limit for each set of pods. */
   readonly bytesPerSecond: number;
   /** The minimum time between two batches of pod scrapes. Defaults to just under a second. */
-  readonly roundMs?: Ms;
+  readonly minRoundIntervalMs?: Ms;
   readonly http: Pick<Http, 'get'> | null;
   readonly cluster: Pick<Cluster, 'podProxy'>;
   readonly clock: Pick<Clock, 'now'>;

@@ -60,7 +60,7 @@ export interface ScrapeSchedulerOptions {
   readonly listPods: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
   readonly spec: ScrapeEndpointSpec;
   /** Polls closer together than this reuse the same pod scrapes. Defaults to just under a second. */
-  readonly roundMs?: Ms;
+  readonly minRoundIntervalMs?: Ms;
   readonly reader: PodReader;
   readonly budget: ScrapeByteBudget;
   readonly clock: Pick<Clock, 'now'>;
@@ -70,12 +70,12 @@ interface PodScrapeState {
   /**
    * The pod's position in the scrape order, where higher means more recent. It is 0 if the pod has never been scraped.
    */
-  readonly sequence: number;
+  readonly lastScrapeOrder: number;
   readonly readAt: Ms;
   readonly bytes: number;
 }
 
-const NEVER_SCRAPED: PodScrapeState = { sequence: 0, readAt: 0, bytes: DEFAULT_RESPONSE_BYTES };
+const NEVER_SCRAPED: PodScrapeState = { lastScrapeOrder: 0, readAt: 0, bytes: DEFAULT_RESPONSE_BYTES };
 
 export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeScheduler => {
   const stateByPod = new Map<string, PodScrapeState>();
@@ -103,7 +103,9 @@ export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeSc
     next: (signal) => {
       const now = options.clock.now();
       const isDue =
-        startedAt === null || now - startedAt >= (options.roundMs ?? MIN_ROUND_INTERVAL_MS) || now < startedAt;
+        startedAt === null ||
+        now - startedAt >= (options.minRoundIntervalMs ?? MIN_ROUND_INTERVAL_MS) ||
+        now < startedAt;
       // Only one batch of pod scrapes runs at a time, because concurrent batches could report a pod's counters out of
       // order.
       if (currentRound === null || (isDue && !isRunning)) {
@@ -138,7 +140,7 @@ const createCachedPodLister = ({ listPods, clock }: ScrapeSchedulerOptions): Scr
 };
 
 const forgetRemovedPods = (stateByPod: Map<string, PodScrapeState>, endpoints: readonly PodMetricsEndpoint[]): void => {
-  const ids = new Set(endpoints.map(({ id }) => id));
+  const ids = new Set(endpoints.map(({ podUid }) => podUid));
   for (const id of stateByPod.keys()) if (!ids.has(id)) stateByPod.delete(id);
 };
 
@@ -149,23 +151,23 @@ const scrapeLongestWaitingPods = async (
   endpoints: readonly PodMetricsEndpoint[],
   signal: AbortSignal,
 ): Promise<Pick<ScrapeRound & { kind: 'read' }, 'readings' | 'failedPods' | 'postponedCount'>> => {
-  const getState = ({ id }: PodMetricsEndpoint): PodScrapeState => stateByPod.get(id) ?? NEVER_SCRAPED;
+  const getState = ({ podUid }: PodMetricsEndpoint): PodScrapeState => stateByPod.get(podUid) ?? NEVER_SCRAPED;
   const waiting = endpoints
-    .toSorted((a, b) => getState(a).sequence - getState(b).sequence)
+    .toSorted((a, b) => getState(a).lastScrapeOrder - getState(b).lastScrapeOrder)
     .slice(0, MAX_PODS_PER_ROUND);
   const withinBudget = waiting.filter((endpoint) => budget.take(getState(endpoint).bytes));
   const scrapePod = async (endpoint: PodMetricsEndpoint): Promise<Result<PodScrape, FailedPodScrape>> => {
     const previousState = getState(endpoint);
-    const sequence = Math.max(0, ...[...stateByPod.values()].map((state) => state.sequence)) + 1;
-    stateByPod.set(endpoint.id, { ...previousState, sequence });
+    const lastScrapeOrder = Math.max(0, ...[...stateByPod.values()].map((state) => state.lastScrapeOrder)) + 1;
+    stateByPod.set(endpoint.podUid, { ...previousState, lastScrapeOrder });
     const result = await reader.read(endpoint, signal);
     budget.settle(previousState.bytes, result.bytes);
-    if (result.bytes > 0) stateByPod.set(endpoint.id, { ...previousState, sequence, bytes: result.bytes });
+    if (result.bytes > 0) stateByPod.set(endpoint.podUid, { ...previousState, lastScrapeOrder, bytes: result.bytes });
     if (result.kind === 'problem') return problem({ pod: endpoint.pod, problem: result.problem });
     // Each scrape of a pod gets a later timestamp than the previous one, even if the clock stalls or goes backwards.
     // This keeps its counters' points in order.
     const at = Math.max(clock.now(), previousState.readAt + 1);
-    stateByPod.set(endpoint.id, { sequence, readAt: at, bytes: result.bytes });
+    stateByPod.set(endpoint.podUid, { lastScrapeOrder, readAt: at, bytes: result.bytes });
     return ok({ endpoint, at, bytes: result.bytes, series: result.series });
   };
   // A single pod is scraped first, to choose between pod IPs and the API server's proxy. Trying both on every pod would

@@ -58,8 +58,8 @@ export const azureMonitorVendor: CountProvider = {
   delayMs: 120_000,
   language: {
     quotes: QUOTES,
-    pattern: {
-      patternContext: /\bmatches\s+regex\s+@?["']([^"']*)$/,
+    regexSyntax: {
+      regexContext: /\bmatches\s+regex\s+@?["']([^"']*)$/,
       isAnchored: false,
       example: 'AppRoleInstance matches regex "{{pods}}"',
     },

@@ -111,7 +111,7 @@ const parseCloudWatchQuery = ({ text }: ProviderQuery) => {
 interface MetricTerm {
   readonly Id: string;
   readonly role: 'added' | 'subtracted' | 'latency';
-  readonly request: object;
+  readonly dataQuery: object;
 }
 
 /**
@@ -120,7 +120,8 @@ interface MetricTerm {
  */
 const buildMetricDataQueries = (query: ProviderQuery, index: number, bucketMs: Ms): readonly MetricTerm[] => {
   const [label, Period] = [formatQueryId(index), bucketMs / 1000];
-  if (isMetricsInsightsQuery(query)) return [{ Id: label, role: 'added', request: { Expression: query.text, Period } }];
+  if (isMetricsInsightsQuery(query))
+    return [{ Id: label, role: 'added', dataQuery: { Expression: query.text, Period } }];
   const { Stat, Namespace, names, dimensions, isDifference } = parseCloudWatchQuery(query);
   const Dimensions = [...dimensions.matchAll(/([^\s=]+)=(?:"([^"]*)"|(\S+))/g)].map(([, Name, quoted, bare]) => ({
     Name,
@@ -134,7 +135,7 @@ const buildMetricDataQueries = (query: ProviderQuery, index: number, bucketMs: M
   ): MetricTerm => ({
     Id: `${label}_${suffix}`,
     role,
-    request: { MetricStat: { Metric: { Namespace, MetricName, Dimensions }, Period, Stat: stat } },
+    dataQuery: { MetricStat: { Metric: { Namespace, MetricName, Dimensions }, Period, Stat: stat } },
   });
   const terms = names
     .split(isDifference ? MINUS_OPERATOR : '+')
@@ -208,7 +209,7 @@ export const cloudWatchVendor: CountProvider = {
   bucketMs: 60_000,
   minBucketMs: 10_000,
   // These are the periods under a minute that CloudWatch accepts (`Period` of `MetricStat` in botocore 1.45.8).
-  shortBucketsMs: [10_000, 20_000, 30_000],
+  subMinuteBucketsMs: [10_000, 20_000, 30_000],
   delayMs: 180_000,
   language: { quotes: `"'`, formatUnquoted: keepNameUnescaped, hasTargetGroups: true },
   settings: { region: { example: 'eu-west-1', pattern: /^[a-z]+(?:-[a-z]+)+-\d+$/ } },
@@ -233,7 +234,7 @@ export const cloudWatchVendor: CountProvider = {
         EndTime: range.to / 1000,
         ScanBy: 'TimestampAscending',
         MetricDataQueries: range.queries.flatMap((query, index) =>
-          buildMetricDataQueries(query, index, range.bucketMs).map(({ Id, request }) => ({ Id, ...request })),
+          buildMetricDataQueries(query, index, range.bucketMs).map(({ Id, dataQuery }) => ({ Id, ...dataQuery })),
         ),
       },
       'application/x-amz-json-1.0',

@@ -100,7 +100,7 @@ export const elasticsearchVendor: CountProvider = {
   language: {
     quotes: '"',
     formatUnquoted: (name) => name.replace(/[-/]/g, '\\$&'),
-    pattern: { patternContext: /:\s*\/([^/\s"]*)$/, isAnchored: true, example: 'kubernetes.pod.name:/{{pods}}/' },
+    regexSyntax: { regexContext: /:\s*\/([^/\s"]*)$/, isAnchored: true, example: 'kubernetes.pod.name:/{{pods}}/' },
     substringContext: /(?:^|[^:\s]\s+)\(*"?$/,
   },
   settings: {

@@ -40,8 +40,8 @@ export const googleMonitoringVendor: CountProvider = {
   delayMs: 240_000,
   language: {
     quotes: '"',
-    pattern: {
-      patternContext: /\bfull_match\(\s*"([^"]*)$/,
+    regexSyntax: {
+      regexContext: /\bfull_match\(\s*"([^"]*)$/,
       isAnchored: true,
       example: 'resource.labels.pod_name = monitoring.regex.full_match("{{pods}}")',
     },

@@ -44,8 +44,8 @@ export const graphiteVendor: CountProvider = {
     quotes: `"'`,
     formatUnquoted: (name) => name.replaceAll('.', '_'),
     formatUnquotedPods: convertRegexToGraphiteGlob,
-    pattern: {
-      patternContext: /=~([^"']*)$/,
+    regexSyntax: {
+      regexContext: /=~([^"']*)$/,
       isAnchored: false,
       example: "seriesByTag('name=requests','pod=~{{pods}}')",
     },

@@ -54,7 +54,7 @@ export const influxDbVendor: CountProvider = {
   delayMs: 20_000,
   language: {
     quotes: QUOTES,
-    pattern: { patternContext: /[=!]~\s*\/((?:\\.|[^/\\])*)$/, isAnchored: false, example: 'pod =~ /{{pods}}/' },
+    regexSyntax: { regexContext: /[=!]~\s*\/((?:\\.|[^/\\])*)$/, isAnchored: false, example: 'pod =~ /{{pods}}/' },
   },
   settings: { database: { example: 'telegraf', pattern: /^[\w ./-]+$/ }, pod: definePodNameFieldSetting('pod_name') },
   supportsServiceProxy: true,

@@ -43,7 +43,7 @@ export const lokiVendor: CountProvider = {
     quotes: '"`',
     // In LogQL, a label matcher's regex is anchored, but a line filter's is not (grafana/loki at 4f27c75,
     // docs/sources/logql/_index.md).
-    pattern: { patternContext: /\w\s*[=!]~\s*["`]([^"`]*)$/, isAnchored: true, example: '{pod=~"{{pods}}"}' },
+    regexSyntax: { regexContext: /\w\s*[=!]~\s*["`]([^"`]*)$/, isAnchored: true, example: '{pod=~"{{pods}}"}' },
     substringContext: /\|[=~]\s*["`][^"`]*$/,
     templateContext: /\|\s*(?:line|label)_format\b[^|]*$/,
   },

@@ -61,7 +61,7 @@ export const newRelicVendor: CountProvider = {
   delayMs: 120_000,
   language: {
     quotes: QUOTES,
-    pattern: { patternContext: /\bRLIKE\s+r?['"]([^'"]*)$/i, isAnchored: true, example: "host RLIKE '{{pods}}'" },
+    regexSyntax: { regexContext: /\bRLIKE\s+r?['"]([^'"]*)$/i, isAnchored: true, example: "host RLIKE '{{pods}}'" },
   },
   settings: {
     account: { example: '1234567', pattern: /^\d+$/ },

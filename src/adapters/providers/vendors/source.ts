@@ -36,7 +36,7 @@ const getQueryCacheKey = ({ metric, version, provider }: BoundQuery): string =>
 
 /** True if the query requests the raw series behind a value, which only Prometheus supports. */
 const isRawSeriesQuery = (query: BoundQuery): boolean =>
-  query.kind === 'measured' && (query.isCounter ?? query.readsScrapeTimes) === true;
+  query.kind === 'measured' && (query.readsRawCounters ?? query.readsScrapeTimes) === true;
 
 /**
  * Creates a sampler that queries the metrics vendor only once per time bucket, however often it is called. It backs off
@@ -55,7 +55,8 @@ const createVendorSampler = (options: VendorProviderOptions): MetricsProvider['s
       (query) => !isRawSeriesQuery(query) && cache.get(getQueryCacheKey(query))?.queriedUntil !== to,
     );
     const totalEnds = dueQueries.map(
-      (query) => cache.get(getQueryCacheKey(query))?.totals.until ?? getLastCompleteBucketEnd(spec, since),
+      (query) =>
+        cache.get(getQueryCacheKey(query))?.totals.lastNonZeroBucketEnd ?? getLastCompleteBucketEnd(spec, since),
     );
     const from = Math.min(to, ...totalEnds) - REQUERIED_BUCKETS * spec.bucketMs;
     const results = await pollVendorQueries(options, dueQueries, { from, to }, signal);

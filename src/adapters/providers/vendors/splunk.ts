@@ -54,8 +54,8 @@ export const splunkVendor: CountProvider = {
   language: {
     quotes: '"',
     formatUnquoted: keepNameUnescaped,
-    pattern: {
-      patternContext: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
+    regexSyntax: {
+      regexContext: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
       isAnchored: false,
       example: '| regex k8s.pod.name="{{pods}}"',
     },

@@ -11,7 +11,7 @@ interface RunningTotal {
    * The highest count seen for each time bucket, keyed by its start time. A lower count from a later poll is ignored,
    * because a falling total would look like a counter reset.
    */
-  readonly counts: ReadonlyMap<Ms, number>;
+  readonly countsByBucket: ReadonlyMap<Ms, number>;
   /** The cumulative points. A point never changes once it has been reported. */
   readonly points: Series['points'];
 }
@@ -21,12 +21,12 @@ type TotalsByPod = ReadonlyMap<string | null, RunningTotal>;
 /** The running totals of one metric for canary or stable, accumulated from counts per time bucket. */
 export interface CumulativeTotals {
   /** The end of the newest time bucket with a non-zero count. Null if there is none. */
-  readonly until: Ms | null;
+  readonly lastNonZeroBucketEnd: Ms | null;
   readonly requests: TotalsByPod;
   readonly failures: TotalsByPod;
 }
 
-export const EMPTY_TOTALS: CumulativeTotals = { until: null, requests: new Map(), failures: new Map() };
+export const EMPTY_TOTALS: CumulativeTotals = { lastNonZeroBucketEnd: null, requests: new Map(), failures: new Map() };
 
 export const sumPointsByBucket = (points: readonly VendorPoint[], bucketMs: Ms): ReadonlyMap<Ms, number> => {
   const sums = new Map<Ms, number>();
@@ -55,36 +55,46 @@ export const accumulateBucketCounts = (
     ...sumPointsByBucket(keepPositive([...pointsByRole.requests, ...pointsByRole.failures]), bucketMs).keys(),
   ];
   if (starts.length === 0) return previousTotals;
-  const until = Math.max(previousTotals.until ?? 0, Math.max(...starts) + bucketMs);
+  const lastNonZeroBucketEnd = Math.max(previousTotals.lastNonZeroBucketEnd ?? 0, Math.max(...starts) + bucketMs);
   const accumulate = (previousByPod: TotalsByPod, newPoints: readonly VendorPoint[]): TotalsByPod => {
     const byPod = Map.groupBy(keepPositive(newPoints), ({ pod }) => pod);
     return new Map(
       [...new Set([...previousByPod.keys(), ...byPod.keys()])].map((pod) => {
-        const counts = new Map(previousByPod.get(pod)?.counts);
+        const countsByBucket = new Map(previousByPod.get(pod)?.countsByBucket);
         for (const [start, sum] of sumPointsByBucket(byPod.get(pod) ?? [], bucketMs))
-          counts.set(start, Math.max(sum, counts.get(start) ?? 0));
+          countsByBucket.set(start, Math.max(sum, countsByBucket.get(start) ?? 0));
         // A new series starts with a zero point. Otherwise its first time bucket would only set the baseline, and not
         // be counted.
         const points = previousByPod.get(pod)?.points ?? [
-          [Math.max(previousTotals.until ?? 0, Math.min(...counts.keys())), 0],
+          [Math.max(previousTotals.lastNonZeroBucketEnd ?? 0, Math.min(...countsByBucket.keys())), 0],
         ];
-        return [pod, { counts, points: extendCumulativePoints({ counts, points }, until, bucketMs) }];
+        return [
+          pod,
+          {
+            countsByBucket,
+            points: extendCumulativePoints({ countsByBucket, points }, lastNonZeroBucketEnd, bucketMs),
+          },
+        ];
       }),
     );
   };
   return {
-    until,
+    lastNonZeroBucketEnd,
     requests: accumulate(previousTotals.requests, pointsByRole.requests),
     failures: accumulate(previousTotals.failures, pointsByRole.failures),
   };
 };
 
-const extendCumulativePoints = ({ counts, points }: RunningTotal, until: Ms, bucketMs: Ms): Series['points'] => {
+const extendCumulativePoints = (
+  { countsByBucket, points }: RunningTotal,
+  until: Ms,
+  bucketMs: Ms,
+): Series['points'] => {
   const last = points.at(-1)?.[0] ?? until;
-  let total = [...counts].reduce((sum, [start, count]) => (start < last ? sum + count : sum), 0);
+  let total = [...countsByBucket].reduce((sum, [start, count]) => (start < last ? sum + count : sum), 0);
   const newPoints: (readonly [Ms, number])[] = [];
   for (let start = last; start < until; start += bucketMs) {
-    total += counts.get(start) ?? 0;
+    total += countsByBucket.get(start) ?? 0;
     newPoints.push([start + bucketMs, Math.round(total)]);
   }
   return [...points, ...newPoints];

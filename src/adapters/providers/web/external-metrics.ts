@@ -11,10 +11,10 @@ import { COUNTER_LOOKBACK_MS } from '../prometheus/counter-reader.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';
 import {
   createInvalidEndpointProblem,
-  createUnreachableEndpointProblem,
   ENDPOINT_TIMEOUT_MS,
   requireSingleNumber,
   type SampleResult,
+  toUnreachableProblem,
 } from './sample-result.ts';
 
 export const EXTERNAL_METRICS_GROUP = 'external.metrics.k8s.io';
@@ -47,10 +47,10 @@ const classifyExternalMetricError = (name: string, failure: CallProblem): Sample
   if (failure.kind === 'invalid')
     return createInvalidEndpointProblem(`the External Metrics API rejected the request: ${errorText}`);
   if (failure.kind === 'forbidden' || failure.kind === 'unauthorised')
-    return createUnreachableEndpointProblem(
+    return toUnreachableProblem(
       `the API server rejected the credentials, which need \`list\` on \`${name}\` in the API group ${EXTERNAL_METRICS_GROUP}: ${errorText}`,
     );
-  return createUnreachableEndpointProblem(
+  return toUnreachableProblem(
     `the External Metrics API did not respond: ${errorText}`,
     failure.kind === 'throttled' ? failure.retryAfterMs : null,
   );
@@ -66,13 +66,13 @@ export const readExternalMetric = async (
   now: Ms,
   signal: AbortSignal,
 ): Promise<SampleResult> => {
-  if (query.kind !== 'measured' || query.endpoint?.kind !== 'external')
+  if (query.kind !== 'measured' || query.directSource?.kind !== 'external')
     return createInvalidEndpointProblem('an external metric is a single value');
-  const { metric, version, query: name, endpoint, pods } = query;
-  const ref = createListRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, endpoint.labels);
+  const { metric, version, query: name, directSource, pods } = query;
+  const ref = createListRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, directSource.labels);
   const response = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   if (response.kind !== 'ok') return classifyExternalMetricError(name, response);
-  const subject = `the external metric \`${name}\`${endpoint.labels === '' ? '' : ` with \`${endpoint.labels}\``}`;
+  const subject = `the external metric \`${name}\`${directSource.labels === '' ? '' : ` with \`${directSource.labels}\``}`;
   const numbers = response.value.map(({ value }) => parseResourceQuantity(value) ?? Number.NaN);
   const parsed = requireSingleNumber(numbers, subject, 'Check that `labels` selects one series per version.');
   if (!parsed.ok) return parsed;

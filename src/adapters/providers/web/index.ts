@@ -8,7 +8,8 @@ import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/m
 import { EXTERNAL_METRICS_GROUP } from './external-metrics.ts';
 import { createEndpointMetricsProvider, type EndpointOptions } from './provider.ts';
 
-const isWebOrExternalMetricQuery = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean => endpoint !== undefined;
+const isWebOrExternalMetricQuery = ({ directSource }: Pick<BoundQuery, 'directSource'>): boolean =>
+  directSource !== undefined;
 const excludeWebAndExternalQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>
   queries.filter((query) => !isWebOrExternalMetricQuery(query));
 
@@ -74,7 +75,7 @@ export const withWebAndExternalMetrics = (
     describeMissingInputs: (metrics) => {
       if (baseProvider === null && !metrics.every(isWebOrExternalMetricQuery)) return '`prometheus` or `scrape`';
       const needsWebInput = metrics.some(
-        ({ endpoint }) => endpoint?.kind === 'web' && resolveWebUrl(endpoint.url, options.web) === null,
+        ({ directSource }) => directSource?.kind === 'web' && resolveWebUrl(directSource.url, options.web) === null,
       );
       return needsWebInput ? '`web`' : null;
     },
@@ -91,12 +92,12 @@ export const listEndpointPermissions = (
 ): readonly Permission[] => {
   const permissions: Permission[] = [];
   for (const metric of metrics) {
-    const { endpoint } = metric;
-    if (endpoint?.kind === 'external' && metric.kind === 'measured') {
+    const { directSource } = metric;
+    if (directSource?.kind === 'external' && metric.kind === 'measured') {
       const resource = metric.query.includes('{{') ? '*' : metric.query;
       permissions.push({ group: EXTERNAL_METRICS_GROUP, resource, verbs: ['list'], why: 'read external metrics' });
-    } else if (endpoint?.kind === 'web') {
-      const url = resolveWebUrl(bindUrlPlaceholders(endpoint.url, { namespace }), providers.web);
+    } else if (directSource?.kind === 'web') {
+      const url = resolveWebUrl(bindUrlPlaceholders(directSource.url, { namespace }), providers.web);
       const permission = url === null ? null : buildWebEndpointPermission(url, namespace);
       if (permission !== null) permissions.push(permission);
     }
@@ -110,7 +111,7 @@ const buildWebEndpointPermission = (url: string, namespace: string): Permission 
   if (service === null) return null;
   const namespaceField = service.namespace !== namespace && { namespace: service.namespace };
   const namedPermission = buildServiceProxyPermission(service, 'query a web endpoint through the API server');
-  const { name: _unknown, ...anyServicePermission } = namedPermission;
+  const { resourceName: _unknown, ...anyServicePermission } = namedPermission;
   const isServiceNameKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url);
   return { ...(isServiceNameKnown ? namedPermission : anyServicePermission), ...namespaceField };
 };

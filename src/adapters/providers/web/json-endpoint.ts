@@ -14,11 +14,11 @@ import { parseJsonPath, readNumbersAtJsonPath, suggestJsonKey } from '../../../b
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import {
   createInvalidEndpointProblem,
-  createUnreachableEndpointProblem,
   ENDPOINT_TIMEOUT_MS,
   type MissingValue,
   requireSingleNumber,
   type SampleResult,
+  toUnreachableProblem,
 } from './sample-result.ts';
 
 export interface WebRequestOptions {
@@ -83,17 +83,13 @@ export const fetchEndpointJson = async (
   // saved state, which is untrusted.
   if (hasPathTraversal(url)) return createInvalidEndpointProblem('`url` has `..` in its path');
   const response = await sendWebRequest(options, url, signal);
-  if (response.kind === 'unreachable')
-    return createUnreachableEndpointProblem(`the endpoint did not respond: ${response.message}`);
+  if (response.kind === 'unreachable') return toUnreachableProblem(`the endpoint did not respond: ${response.message}`);
   if (response.status !== 200)
-    return createUnreachableEndpointProblem(
-      `the endpoint ${describeHttpErrorStatus(response.status)}`,
-      response.retryAfterMs,
-    );
+    return toUnreachableProblem(`the endpoint ${describeHttpErrorStatus(response.status)}`, response.retryAfterMs);
   try {
     return ok(JSON.parse(response.body.trim()));
   } catch {
-    return createUnreachableEndpointProblem("the endpoint's response is not JSON");
+    return toUnreachableProblem("the endpoint's response is not JSON");
   }
 };
 

@@ -45,10 +45,10 @@ const createEndpointPoller =
   (queries, at, counts, signal) => {
     const responseByUrl = new Map<string, Promise<JsonResult>>();
     const readQuery = async (query: BoundQuery): Promise<SampleResult> => {
-      if (query.kind === 'measured' && (query.isCounter || query.readsScrapeTimes))
+      if (query.kind === 'measured' && (query.readsRawCounters || query.readsScrapeTimes))
         return problem({ kind: 'no-data', why: 'empty', message: 'the underlying request counts are not available' });
-      if (query.endpoint?.kind !== 'web') return readExternalMetric(options, query, at, signal);
-      const { url } = query.endpoint;
+      if (query.directSource?.kind !== 'web') return readExternalMetric(options, query, at, signal);
+      const { url } = query.directSource;
       const pendingResponse = responseByUrl.get(url) ?? fetchEndpointJson(options, url, signal);
       responseByUrl.set(url, pendingResponse);
       const response = await pendingResponse;
@@ -69,7 +69,7 @@ const checkCountersNeverDecrease = ([query, result]: QueryWithResult, report: Re
 
 /** Estimates the delay between a weight change and the first value that can reflect it. */
 const estimateMetricDelay = ([query, result]: QueryWithResult, now: Ms): Ms => {
-  if (query.endpoint?.kind === 'web') return WEB_POLL_INTERVAL_MS;
+  if (query.directSource?.kind === 'web') return WEB_POLL_INTERVAL_MS;
   return Math.max(MIN_EXTERNAL_METRIC_DELAY_MS, result.ok && result.value.kind === 'value' ? now - result.value.at : 0);
 };
 

@@ -14,10 +14,8 @@ export type MissingValue = (
   | { readonly kind: 'no-data'; readonly why: NoDataReason; readonly message: string }
 ) & { readonly advice?: string };
 
-export const createUnreachableEndpointProblem = (
-  message: string,
-  retryAfterMs: Ms | null = null,
-): Result<never, MissingValue> => problem({ kind: 'error', code: 'metrics-unreachable', message, retryAfterMs });
+export const toUnreachableProblem = (message: string, retryAfterMs: Ms | null = null): Result<never, MissingValue> =>
+  problem({ kind: 'error', code: 'metrics-unreachable', message, retryAfterMs });
 
 export const createInvalidEndpointProblem = (message: string): Result<never, MissingValue> =>
   problem({ kind: 'error', code: 'metric-invalid', message, retryAfterMs: null });

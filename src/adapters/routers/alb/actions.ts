@@ -38,7 +38,7 @@ export interface AlbIngressBackend {
   readonly port: number | string | null;
   /** True if the port is `use-annotation`, which means that the Service name refers to an action annotation. */
   readonly isAction: boolean;
-  readonly signature: string;
+  readonly matchKey: string;
   /** The Ingress path of this backend. Undefined for the default backend. */
   readonly path: IngressPathEntry | undefined;
 }
@@ -51,8 +51,8 @@ const parseIngressBackend = (
 ): readonly AlbIngressBackend[] => {
   if (backend?.service === undefined) return [];
   const { name: service, port: { name, number } = {} } = backend.service;
-  const signature = toCanonicalJson([...match, service]);
-  return [{ text, service, port: name ?? number ?? null, isAction: name === USE_ANNOTATION, signature, path }];
+  const matchKey = toCanonicalJson([...match, service]);
+  return [{ text, service, port: name ?? number ?? null, isAction: name === USE_ANNOTATION, matchKey, path }];
 };
 
 /** The name prefix of the ALB actions that route preview requests. */
@@ -62,7 +62,12 @@ export const PREVIEW_ACTION_PREFIX = 'canary-rollout-preview-';
 export const listAlbIngressBackends = (object: KubeObject): readonly AlbIngressBackend[] =>
   [
     ...listIngressPaths(object).flatMap((path) =>
-      parseIngressBackend(path.text, path.fields.backend, [path.host, path.fields.path, path.fields.pathType], path),
+      parseIngressBackend(
+        path.fieldPath,
+        path.rawPath.backend,
+        [path.host, path.rawPath.path, path.rawPath.pathType],
+        path,
+      ),
     ),
     ...parseIngressBackend('spec.defaultBackend', getIngressSpec(object).defaultBackend, []),
   ].filter(({ service }) => !service.startsWith(PREVIEW_ACTION_PREFIX));
@@ -128,7 +133,7 @@ const createTargetGroupParser =
       key: toCanonicalJson([service, group, servicePort === undefined ? null : String(servicePort)]),
       // The JSON Patch need not test that this target group is still at its index, because it already tests the whole
       // text of the action annotation.
-      identityTests: [],
+      identityPointers: [],
     };
   };
 
@@ -199,5 +204,5 @@ export const parseAlbActionRule = (
   );
   if (backends === null)
     return problem(`${title}: forwardConfig.targetGroups is not a list of target groups with integer weights`);
-  return ok({ index, text: title, signature: toCanonicalJson(['action', name]), backends, form: { key, text } });
+  return ok({ index, text: title, matchKey: toCanonicalJson(['action', name]), backends, form: { key, text } });
 };

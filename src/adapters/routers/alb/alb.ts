@@ -16,8 +16,8 @@ import {
   DECODED_POINTER_PREFIX,
   encodeAnnotationOperations,
 } from '../base/weighted/annotation.ts';
-import { buildBackendRemoval, cloneWith, insertAfterBackend } from '../base/weighted/entries.ts';
 import { createWeightedRouter } from '../base/weighted/router.ts';
+import { buildBackendRemoval, cloneWith, insertAfterBackend } from '../base/weighted/write-backends.ts';
 import { ALB_DATA_PLANE } from '../data-planes/others.ts';
 import {
   ALB_ACTIONS_PREFIX,
@@ -37,20 +37,16 @@ import {
   listAlbRulesLosingAuthWithCanary,
 } from './check.ts';
 import { albPreviewAdapter } from './preview.ts';
-import {
-  collectAnnotationsForCanary,
-  copyServiceAnnotationsToIngress,
-  removeCopiedAnnotations,
-} from './service-annotations.ts';
+import { collectAnnotationsForCanary, copyAnnotations, removeCopiedAnnotations } from './service-annotations.ts';
 
 /**
  * Builds the route rule for an Ingress path that routes directly to stable, without an ALB action annotation. That path
  * cannot hold a weight, so pre-flight rejects it.
  */
-const toDirectBackendRule = ({ text, signature, service }: AlbIngressBackend, index: number): RouteRule => ({
+const toDirectBackendRule = ({ text, matchKey, service }: AlbIngressBackend, index: number): RouteRule => ({
   index,
   text,
-  signature,
+  matchKey,
   backends: [
     {
       role: 'stable',
@@ -58,7 +54,7 @@ const toDirectBackendRule = ({ text, signature, service }: AlbIngressBackend, in
       pointer: `${DECODED_POINTER_PREFIX}/path`,
       weightPointer: `${DECODED_POINTER_PREFIX}/path`,
       weight: 1,
-      writtenWeight: null,
+      explicitWeight: null,
       key: text,
       pairKey: 'path',
       identityTests: [],
@@ -156,7 +152,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   missingWeightIsZero: true,
   parseRules: parseAlbIngressRules,
   handlesObject: isAlbIngress,
-  insert: (_rule, stable, { canary }, { canaryService }) => {
+  insertCanaryBackend: (_rule, stable, { canary }, { canaryService }) => {
     const name = findKeyIgnoringCase(stable.fields, 'serviceName');
     if (name === null) return [];
     const weight = findKeyIgnoringCase(stable.fields, 'weight') ?? 'weight';
@@ -164,13 +160,13 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   },
   remove: buildBackendRemoval,
   restoreForm: restoreAlbActionAnnotation,
-  rename: ({ pointer, fields }, { service }) => {
+  pointBackendAtStable: ({ pointer, fields }, { service }) => {
     const name = findKeyIgnoringCase(fields, 'serviceName');
     return service === null || name === null ? [] : [JsonPatch.add(`${pointer}/${name}`, service)];
   },
-  addDefinitions: (route, serviceNames) => copyServiceAnnotationsToIngress(route, service, serviceNames),
+  addDefinitions: (route, serviceNames) => copyAnnotations(route, service, serviceNames),
   removeDefinitions: removeCopiedAnnotations,
-  encode: encodeAlbActionPatchOperations,
+  translatePatch: encodeAlbActionPatchOperations,
   check: checkAlbIngress,
   listWrittenFields: ({ form }: RouteRule) => {
     const key = parseSavedAlbActionAnnotation(form)?.key;

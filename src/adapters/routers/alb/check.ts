@@ -68,11 +68,7 @@ const formatForwardActionAdvice = (
   ].join('\n');
 };
 
-const checkIngressPathsWithoutAlbAction = (
-  route: WeightedRoute,
-  { service }: ServiceNames,
-  report: ReportFinding,
-): void => {
+const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames, report: ReportFinding): void => {
   const isDirectStableRule = (rule: RouteRule): boolean =>
     parseSavedAlbActionAnnotation(rule.form) === null && hasStableBackend(rule);
   const directRules = route.rules.filter(isDirectStableRule);
@@ -146,7 +142,7 @@ export const checkAlbIngress: RouteCheck = (route, serviceNames, isRolloutStarte
 
   const stableRules = route.rules.filter(hasStableBackend);
   if (stableRules.length === 0) checkAlbActionAnnotationPrefix(route, report);
-  checkIngressPathsWithoutAlbAction(route, serviceNames, report);
+  checkPathsWithoutAction(route, serviceNames, report);
   for (const rule of stableRules) checkTargetGroupStickiness(route, rule, report);
   checkIngressGroup(route, report);
 };

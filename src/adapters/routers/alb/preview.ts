@@ -12,7 +12,7 @@ import {
   toPreviewServiceNames,
 } from '../base/preview/adapter.ts';
 import { parseAnnotationList, parseAnnotationObject } from '../base/weighted/annotation.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import {
   ALB_ACTIONS_PREFIX,
   ALB_ANNOTATION_PREFIX,
@@ -34,7 +34,7 @@ const MAX_MATCH_EVALUATIONS = 5;
  * Builds the path patterns that the AWS Load Balancer Controller derives from an Ingress path
  * (model_build_listener_rules.go, buildPathPatterns).
  */
-const buildAlbPathPatterns = ({ path: text = '', pathType }: IngressPathEntry['fields']): readonly string[] => {
+const buildAlbPathPatterns = ({ path: text = '', pathType }: IngressPathEntry['rawPath']): readonly string[] => {
   if (text === '') return [];
   if (pathType !== 'Prefix') return [text];
   const trimmedPath = text.replace(/\/$/, '');
@@ -50,10 +50,10 @@ const listAlbConditionValues = (condition: UnknownRecord): readonly string[] =>
 
 /** Counts a listener rule's match values and its wildcards, and returns the larger count. */
 const countAlbRuleMatchEvaluations = (
-  { host, fields }: IngressPathEntry,
+  { host, rawPath }: IngressPathEntry,
   conditions: readonly UnknownRecord[],
 ): number => {
-  const matchValues = [...buildAlbPathPatterns(fields), ...conditions.flatMap(listAlbConditionValues)];
+  const matchValues = [...buildAlbPathPatterns(rawPath), ...conditions.flatMap(listAlbConditionValues)];
   if (host) matchValues.push(host);
   return Math.max(matchValues.length, matchValues.join('').replace(/[^*?]/g, '').length);
 };
@@ -116,7 +116,7 @@ const findStablePortInAlbAction = (object: KubeObject, name: string, service: st
 
 interface StablePath {
   /** The name of the action annotation that the path uses. */
-  readonly action: string;
+  readonly actionName: string;
   readonly path: IngressPathEntry;
   readonly port: unknown;
   readonly conditions: readonly UnknownRecord[];
@@ -146,7 +146,7 @@ const listPathsForPreview = (
     );
     if (evaluationCounts.some((count) => count > MAX_MATCH_EVALUATIONS))
       return problem(`${backend.text} is at the AWS limit for conditions. One more would block all further changes`);
-    stablePaths.push({ action: backend.service, path, port, conditions });
+    stablePaths.push({ actionName: backend.service, path, port, conditions });
   }
   return stablePaths.length === 0 ? problem(`no action forwards to Service ${service}`) : ok(stablePaths);
 };
@@ -164,7 +164,7 @@ const buildPreviewAnnotationOperations = (
     addAnnotation(ALB_ACTIONS_PREFIX, buildForwardActionJson(targetService, stablePath.port)),
     addAnnotation(CONDITIONS_PREFIX, JSON.stringify([...stablePath.conditions, header])),
   ];
-  const transforms = object.metadata.annotations?.[`${TRANSFORMS_PREFIX}${stablePath.action}`];
+  const transforms = object.metadata.annotations?.[`${TRANSFORMS_PREFIX}${stablePath.actionName}`];
   if (transforms !== undefined) operations.push(addAnnotation(TRANSFORMS_PREFIX, transforms));
   return operations;
 };
@@ -187,7 +187,7 @@ const readPreviewIngressPaths = (object: KubeObject, service: string): readonly 
       service: null,
       identityTests,
       pointAtService: () => [],
-      remove: [...previewPaths].reverse().map(({ pointer }) => JsonPatch.remove(pointer)),
+      removeOperations: [...previewPaths].reverse().map(({ pointer }) => JsonPatch.remove(pointer)),
     },
   ];
 };
@@ -224,7 +224,7 @@ const readPreviewAlbAction = (object: KubeObject, name: string, service: string)
       const actionJson = buildForwardActionJson(targetService, targetGroup?.servicePort);
       return [JsonPatch.add(buildAnnotationPointer(actionKey), actionJson)];
     },
-    remove: [ALB_ACTIONS_PREFIX, CONDITIONS_PREFIX, TRANSFORMS_PREFIX]
+    removeOperations: [ALB_ACTIONS_PREFIX, CONDITIONS_PREFIX, TRANSFORMS_PREFIX]
       .map((prefix) => `${prefix}${name}`)
       .filter((key) => keys.includes(key))
       .map((key) => JsonPatch.remove(buildAnnotationPointer(key))),
@@ -235,9 +235,9 @@ const insertPreviewPaths: PreviewRulesAdapter['addRules'] = (object, service, ta
   const stablePaths = listPathsForPreview(object, service, headerRouting);
   if (!stablePaths.ok) return stablePaths;
   const headers = buildHeaderConditions(headerRouting);
-  const stableActions = [...new Set(stablePaths.value.map(({ action }) => action))];
-  const buildPreviewActionName = ({ action }: StablePath, conditionIndex: number): string =>
-    `${buildPreviewAlbActionBaseName(service)}-${stableActions.indexOf(action) * headers.length + conditionIndex}`;
+  const stableActions = [...new Set(stablePaths.value.map(({ actionName }) => actionName))];
+  const buildPreviewActionName = ({ actionName }: StablePath, conditionIndex: number): string =>
+    `${buildPreviewAlbActionBaseName(service)}-${stableActions.indexOf(actionName) * headers.length + conditionIndex}`;
 
   const operations: PatchOperation[] = [];
   for (const stablePath of stablePaths.value) {
@@ -250,7 +250,7 @@ const insertPreviewPaths: PreviewRulesAdapter['addRules'] = (object, service, ta
   for (const stablePath of stablePaths.value.toReversed()) {
     for (const conditionIndex of headers.keys()) {
       const name = buildPreviewActionName(stablePath, conditionIndex);
-      operations.push(JsonPatch.add(stablePath.path.pointer, withAlbActionAsBackend(stablePath.path.fields, name)));
+      operations.push(JsonPatch.add(stablePath.path.pointer, withAlbActionAsBackend(stablePath.path.rawPath, name)));
     }
   }
   return ok(operations);
@@ -266,13 +266,13 @@ export const albPreviewAdapter: PreviewRulesAdapter = {
   // A prefix uses the wildcard `*`, and ignores case like every ALB value. `regexValues` is not used, because a regex
   // that AWS rejects would block all changes to the load balancer, and a dry run cannot detect that:
   // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_HttpHeaderConditionConfig.html
-  headerPatterns: ['prefix'],
+  supportedPatternTypes: ['prefix'],
   addRules: insertPreviewPaths,
   findAddress: (object, service) => {
     const backend = listAlbIngressBackends(object).find(
       (candidate) => candidate.isAction && findStablePortInAlbAction(object, candidate.service, service) !== null,
     );
-    return backend?.path === undefined ? null : formatPublicAddress(backend.path.host, backend.path.fields.path);
+    return backend?.path === undefined ? null : formatPublicAddress(backend.path.host, backend.path.rawPath.path);
   },
   listRules: (object, service) => {
     const previewActions = Object.keys(object.metadata.annotations ?? {})

@@ -175,7 +175,7 @@ export const collectAnnotationsForCanary = (
  * Builds the operations that add the canary's annotations together with its first backend, and that re-add any that
  * were removed since.
  */
-export const copyServiceAnnotationsToIngress = (
+export const copyAnnotations = (
   { object, rules }: WeightedRoute,
   service: KubeObject | null,
   serviceNames: ServiceNames,

@@ -19,12 +19,12 @@ import type { RouteAdapter, RouteCheck, RouteRule, ServiceNames, WeightedRoute }
 import {
   type BackendDescription,
   classifyBackend,
-  createListWriters,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter, type WeightedRouterDefinition } from '../base/weighted/router.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
+import { createListWriters } from '../base/weighted/write-backends.ts';
 import { APISIX_DATA_PLANE } from '../data-planes/others.ts';
 import { apisixPreviewRoute } from './preview.ts';
 import {
@@ -49,7 +49,7 @@ const APISIX_ROUTE = createRouteKind(API_VERSION, 'ApisixRoute', 'apisixroutes')
 const APISIX_UPSTREAM: ResourceKind = { apiVersion: API_VERSION, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
 
 /** An APISIX backend without a weight has weight 100 (`DefaultWeight` in api/v2/shared_types.go). */
-const BACKEND_LIST_FORMAT = { weight: 'weight', getDefaultWeight: () => 100 };
+const BACKEND_LIST_FORMAT = { weightField: 'weight', getDefaultWeight: () => 100 };
 
 /** An ApisixRoute's backend is always a Service in the route's own namespace. */
 const createApisixBackendParser =
@@ -63,7 +63,7 @@ const createApisixBackendParser =
       name,
       pairKey: toCanonicalJson([port, backend.subset ?? null, backend.resolveGranularity ?? null]),
       key: toCanonicalJson(['Service', name, port, backend.subset ?? null]),
-      identityTests: ['/serviceName', '/servicePort'],
+      identityPointers: ['/serviceName', '/servicePort'],
     };
   };
 
@@ -72,7 +72,13 @@ const parseUpstreamBackend = (upstream: ApisixUpstreamReference): BackendDescrip
   const name = asString(upstream.name);
   return name === null
     ? null
-    : { role: 'foreign', name, pairKey: '', key: toCanonicalJson(['ApisixUpstream', name]), identityTests: ['/name'] };
+    : {
+        role: 'foreign',
+        name,
+        pairKey: '',
+        key: toCanonicalJson(['ApisixUpstream', name]),
+        identityPointers: ['/name'],
+      };
 };
 
 const parseHttpRule = (
@@ -99,8 +105,8 @@ const parseHttpRule = (
   );
   if (backends === null) return `${text}.backends is not a list of Services with integer weights`;
   if (upstreams === null) return `${text}.upstreams is not a list of names with integer weights`;
-  const signature = toCanonicalJson([rule.name, rule.match]);
-  return { index, text: `${text}.backends`, signature, backends: [...backends, ...upstreams], form: null };
+  const matchKey = toCanonicalJson([rule.name, rule.match]);
+  return { index, text: `${text}.backends`, matchKey, backends: [...backends, ...upstreams], form: null };
 };
 
 const parseApisixRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {

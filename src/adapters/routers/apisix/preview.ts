@@ -6,7 +6,7 @@ import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import type { UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { formatPublicAddress, type PreviewRouteAdapter, type ServiceNameField } from '../base/preview/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import {
   type ApisixHttpRule,
   getApisixRouteSpec,
@@ -78,9 +78,9 @@ const findConflictingRuleIndex = (rules: readonly ApisixHttpRule[], service: str
 export const apisixPreviewRoute: PreviewRouteAdapter = {
   // `RegexMatch` becomes the operator `~~`, which searches with PCRE (apisix-ingress-controller d510f665, api/v2;
   // lua-resty-expr, lib/resty/expr/v1.lua).
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'ApisixRoute',
-  copy: (object, service, headerRouting) => {
+  buildPreviewRoute: (object, service, headerRouting) => {
     const rules = listHttpRules(object);
     const stableRules = rules.filter((rule) => hasBackendForService(rule, service));
     if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);

@@ -67,8 +67,8 @@ const listOwnershipAnnotationKeysOnRoute = ({ object }: Pick<RouteObject, 'objec
   Object.keys(object.metadata.annotations ?? {}).filter((key) => key.startsWith(ANNOTATION_PREFIX));
 
 const listRolloutOwnershipAnnotationKeys = (target: Target): readonly string[] => {
-  const { holder, rollbackPatch } = createFencingGuard(target.namespace, target.deployment, '', '');
-  return [holder.key, rollbackPatch.key];
+  const { holder, rollbackToken } = createFencingGuard(target.namespace, target.deployment, '', '');
+  return [holder.key, rollbackToken.key];
 };
 
 /**

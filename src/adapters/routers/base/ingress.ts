@@ -19,25 +19,25 @@ export const hasIngressClass = (ingress: KubeObject, name: string): boolean =>
 
 export interface IngressPathEntry {
   /** The index of the Ingress rule that contains this path. */
-  readonly rule: number;
+  readonly ruleIndex: number;
   /** The JSON Pointer to this path in the Ingress. */
   readonly pointer: string;
   /** The path's location for messages, such as `spec.rules[0].http.paths[1]`. */
-  readonly text: string;
+  readonly fieldPath: string;
   readonly host: string | undefined;
   readonly service: string | undefined;
-  readonly fields: IngressPath;
+  readonly rawPath: IngressPath;
 }
 
 /** Lists the paths of all rules of an Ingress, in order. */
 export const listIngressPaths = (ingress: KubeObject): readonly IngressPathEntry[] =>
-  (getIngressSpec(ingress).rules ?? []).flatMap(({ host, http }, rule) =>
-    (http?.paths ?? []).map((fields, index) => ({
-      rule,
-      pointer: `/spec/rules/${rule}/http/paths/${index}`,
-      text: `spec.rules[${rule}].http.paths[${index}]`,
+  (getIngressSpec(ingress).rules ?? []).flatMap(({ host, http }, ruleIndex) =>
+    (http?.paths ?? []).map((rawPath, index) => ({
+      ruleIndex,
+      pointer: `/spec/rules/${ruleIndex}/http/paths/${index}`,
+      fieldPath: `spec.rules[${ruleIndex}].http.paths[${index}]`,
       host,
-      service: fields.backend.service?.name,
-      fields,
+      service: rawPath.backend.service?.name,
+      rawPath,
     })),
   );

@@ -9,7 +9,7 @@ import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
  * Appends operations to the object's pending JSON Patch, or starts a new patch with the tests in `guards`. A single
  * write ensures that no proxy sees half of a change.
  */
-export const mergeOperationsIntoPatch = (
+export const mergeIntoPatch = (
   requests: readonly WriteRequest[],
   ref: ObjectRef,
   guards: readonly PatchOperation[],
@@ -46,7 +46,7 @@ export const buildFencingTokenTest = (ref: ObjectRef, token: FencingToken): Patc
   JsonPatch.test(buildFencingTokenPath(ref.kind, token), token.value);
 
 /** Builds JSON Patch tests on uid and generation, which fail if the object's spec changed since it was read. */
-export const buildUnchangedSpecTests = ({ metadata: { uid, generation } }: KubeObject): readonly PatchOperation[] => {
+export const buildSpecTests = ({ metadata: { uid, generation } }: KubeObject): readonly PatchOperation[] => {
   const tests: PatchOperation[] = [];
   if (uid !== undefined) tests.push(JsonPatch.test('/metadata/uid', uid));
   if (generation !== undefined) tests.push(JsonPatch.test('/metadata/generation', generation));

@@ -19,7 +19,7 @@ import {
  */
 const ENVOY_DEFAULTS = {
   preset: null,
-  needsReadyStable: null,
+  readyStableRequirement: null,
   hiddenErrors: [RETRIED_ATTEMPTS, GRPC_FAILURES_AS_200, BROKEN_BODY_AS_200],
   uncountedRequests: [ABANDONED_REQUESTS],
 } as const satisfies Partial<DataPlane>;
@@ -127,5 +127,5 @@ export const KUMA_DATA_PLANE: DataPlane = {
 export const APP_MESH_DATA_PLANE: DataPlane = {
   ...ENVOY_MESH_DEFAULTS,
   title: 'App Mesh',
-  needsReadyStable: 'unknown',
+  readyStableRequirement: 'unknown',
 };

@@ -15,7 +15,7 @@ import {
 export const TRAEFIK_GATEWAY_DATA_PLANE: DataPlane = {
   title: 'Traefik (Gateway API)',
   preset: 'traefik',
-  needsReadyStable: null,
+  readyStableRequirement: null,
   hiddenErrors: [],
   uncountedRequests: [
     NO_ENDPOINT_RESPONSES,
@@ -28,7 +28,7 @@ export const TRAEFIK_GATEWAY_DATA_PLANE: DataPlane = {
 export const TRAEFIK_CRD_DATA_PLANE: DataPlane = {
   ...TRAEFIK_GATEWAY_DATA_PLANE,
   title: 'Traefik (its own kinds)',
-  needsReadyStable: {
+  readyStableRequirement: {
     controller: 'Traefik',
     status: 404,
     workaround: '`providers.kubernetesCRD.allowEmptyServices` is enabled',
@@ -42,7 +42,7 @@ export const TRAEFIK_CRD_DATA_PLANE: DataPlane = {
 export const LINKERD_DATA_PLANE: DataPlane = {
   title: 'Linkerd',
   preset: 'linkerd',
-  needsReadyStable: null,
+  readyStableRequirement: null,
   hiddenErrors: [{ ...GRPC_FAILURES_AS_200, summary: 'failed gRPC calls on an HTTPRoute' }, BROKEN_BODY_AS_200],
   uncountedRequests: [ABANDONED_REQUESTS, UNMESHED_CALLERS, { summary: 'opaque ports' }],
 };
@@ -62,7 +62,7 @@ export const LINKERD_SMI_DATA_PLANE: DataPlane = {
 export const SKIPPER_DATA_PLANE: DataPlane = {
   title: 'Skipper',
   preset: 'skipper',
-  needsReadyStable: null,
+  readyStableRequirement: null,
   hiddenErrors: [{ summary: 'a `status()` filter' }, { summary: 'retried connection errors' }, BROKEN_BODY_AS_200],
   uncountedRequests: [{ summary: 'RouteGroups, whose series do not name the Service' }],
 };
@@ -71,7 +71,7 @@ export const SKIPPER_DATA_PLANE: DataPlane = {
 export const APISIX_DATA_PLANE: DataPlane = {
   title: 'APISIX',
   preset: null,
-  needsReadyStable: null,
+  readyStableRequirement: null,
   hiddenErrors: [{ summary: 'the `response-rewrite` plugin' }, { summary: 'retried attempts' }],
   uncountedRequests: [{ summary: 'requests that reach no pod' }],
 };
@@ -80,7 +80,7 @@ export const APISIX_DATA_PLANE: DataPlane = {
 export const F5_DATA_PLANE: DataPlane = {
   title: 'F5 NGINX',
   preset: null,
-  needsReadyStable: null,
+  readyStableRequirement: null,
   hiddenErrors: [{ summary: 'attempts that `next-upstream` retries' }],
   uncountedRequests: [{ summary: 'requests that reach no pod' }],
 };
@@ -89,16 +89,19 @@ export const F5_DATA_PLANE: DataPlane = {
 export const ALB_DATA_PLANE: DataPlane = {
   title: 'AWS ALB',
   preset: null,
-  needsReadyStable: null,
+  readyStableRequirement: null,
   hiddenErrors: [{ summary: "the load balancer's own 460, 502, 503 and 504, in `HTTPCode_Target_5XX_Count`" }],
   uncountedRequests: 'unknown',
 };
 
 /** Describes a proxy that has no preset, and whose metrics were not examined. */
-export const createDataPlaneWithUnknownMetrics = (title: string, needsReadyStable: null | 'unknown'): DataPlane => ({
+export const createDataPlaneWithUnknownMetrics = (
+  title: string,
+  readyStableRequirement: null | 'unknown',
+): DataPlane => ({
   title,
   preset: null,
-  needsReadyStable,
+  readyStableRequirement,
   hiddenErrors: 'unknown',
   uncountedRequests: 'unknown',
 });

@@ -8,12 +8,7 @@ import { formatControllerMessage } from '../base/status.ts';
 import type { RouteAdapter, RouteCheck, RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import { checkNginxSplitsSideEffects } from './split-side-effects.ts';
-import {
-  getCanarySessionCookieName,
-  listUpstreams,
-  listUsedStableUpstreams,
-  toCanaryUpstreamName,
-} from './upstreams.ts';
+import { getCanaryCookieName, listUpstreams, listUsedStableUpstreams, toCanaryUpstreamName } from './upstreams.ts';
 import {
   getBackendAction,
   getVirtualServerSpec,
@@ -67,7 +62,7 @@ const checkStableUpstream = (route: WeightedRoute, upstream: VirtualServerUpstre
     });
     return;
   }
-  const cookie = getCanarySessionCookieName(upstream);
+  const cookie = getCanaryCookieName(upstream);
   if (cookie === null) return;
   const text = `: the sessionCookie of the upstream ${name} pins users to a pod but not to a version. Each request can go to either version. Users keep their stable pod because the canary uses a separate cookie, ${cookie}`;
   report('route-pod-affinity', {

@@ -9,13 +9,12 @@ import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/wei
 import {
   type BackendDescription,
   buildBackendIdentityTests,
-  cloneWith,
-  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter, toServiceNames } from '../base/weighted/router.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { cloneWith, insertAfterBackend } from '../base/weighted/write-backends.ts';
 import { F5_DATA_PLANE } from '../data-planes/others.ts';
 import { checkVirtualServer, verifyVirtualServerStatus } from './check.ts';
 import { f5PreviewAdapter, isPreviewMatch } from './preview.ts';
@@ -56,10 +55,10 @@ const createVirtualServerSplitParser =
         name: 'a direct response',
         pairKey: '',
         key: toCanonicalJson(action),
-        identityTests: [],
+        identityPointers: [],
       };
     const { role, pairKey } = classifyUpstream(upstream.name);
-    return { role, name: upstream.name, pairKey, key: upstream.name, identityTests: [upstream.at] };
+    return { role, name: upstream.name, pairKey, key: upstream.name, identityPointers: [upstream.at] };
   };
 
 /**
@@ -74,7 +73,7 @@ const parseSplitsOrAction = (
   const { splits, action } = routeOrMatch;
   if (Array.isArray(splits) && splits.length > 0)
     return parseBackendList(splits, `${pointer}/splits`, createVirtualServerSplitParser(classifyUpstream), {
-      weight: 'weight',
+      weightField: 'weight',
       getDefaultWeight: () => 0,
     });
   if (!isRecord(action)) return action === undefined ? [] : null;
@@ -82,7 +81,7 @@ const parseSplitsOrAction = (
   if (description === null) return null;
   const { role, name, pairKey, key } = description;
   const fields = asRecord(routeOrMatch);
-  const identityTests = buildBackendIdentityTests(fields, pointer, description.identityTests);
+  const identityTests = buildBackendIdentityTests(fields, pointer, description.identityPointers);
   return [
     {
       role,
@@ -91,7 +90,7 @@ const parseSplitsOrAction = (
       pointer,
       weightPointer: `${pointer}/weight`,
       weight: TOTAL_WEIGHT,
-      writtenWeight: null,
+      explicitWeight: null,
       key,
       identityTests,
       fields,
@@ -102,9 +101,9 @@ const parseSplitsOrAction = (
 /** A VirtualServer route or one of its `matches`, with its location in the object. */
 interface LocatedRouteOrMatch {
   readonly routeOrMatch: ActionOrSplits;
-  readonly text: string;
+  readonly fieldPath: string;
   readonly pointer: string;
-  readonly signature: string;
+  readonly matchKey: string;
 }
 
 /**
@@ -118,16 +117,16 @@ const listVirtualServerRoutesAndMatches = (
   const previewUpstreamNames = listPreviewUpstreamNames(object, serviceNames);
   const routesAndMatches: LocatedRouteOrMatch[] = [];
   for (const [routeIndex, route] of listVirtualServerRoutes(object).entries()) {
-    const text = formatRouteFieldPath(object, routeIndex);
+    const fieldPath = formatRouteFieldPath(object, routeIndex);
     const pointer = buildRoutePointer(object, routeIndex);
-    routesAndMatches.push({ routeOrMatch: route, text, pointer, signature: toCanonicalJson([route.path]) });
+    routesAndMatches.push({ routeOrMatch: route, fieldPath, pointer, matchKey: toCanonicalJson([route.path]) });
     for (const [matchIndex, match] of (route.matches ?? []).entries()) {
       if (isPreviewMatch(match, previewUpstreamNames)) continue;
       routesAndMatches.push({
         routeOrMatch: match,
-        text: `${text}.matches[${matchIndex}]`,
+        fieldPath: `${fieldPath}.matches[${matchIndex}]`,
         pointer: `${pointer}/matches/${matchIndex}`,
-        signature: toCanonicalJson([route.path, match.conditions]),
+        matchKey: toCanonicalJson([route.path, match.conditions]),
       });
     }
   }
@@ -141,15 +140,21 @@ const parseVirtualServerRules: RouteAdapter['parseRules'] = (object, serviceName
   const classifyUpstream = createUpstreamClassifier(object, serviceNames);
   return parseRouteRules(
     listVirtualServerRoutesAndMatches(object, serviceNames),
-    ({ routeOrMatch, text, pointer, signature }, index) => {
+    ({ routeOrMatch, fieldPath, pointer, matchKey }, index) => {
       const backends = parseSplitsOrAction(routeOrMatch, pointer, classifyUpstream);
-      if (backends === null) return `${text} has no action and no splits with integer weights`;
-      return { index, text, signature, backends, form: Array.isArray(routeOrMatch.splits) ? SPLITS_FORM : ACTION_FORM };
+      if (backends === null) return `${fieldPath} has no action and no splits with integer weights`;
+      return {
+        index,
+        text: fieldPath,
+        matchKey,
+        backends,
+        form: Array.isArray(routeOrMatch.splits) ? SPLITS_FORM : ACTION_FORM,
+      };
     },
   );
 };
 
-const insertCanarySplit: RouteAdapter['insert'] = (rule, stable, weights) => {
+const insertCanarySplit: RouteAdapter['insertCanaryBackend'] = (rule, stable, weights) => {
   const action = getBackendAction(stable);
   const entry = { weight: weights.canary, action: withUpstream(action, toCanaryUpstreamName(stable.pairKey)) };
   if (rule.form === SPLITS_FORM) return [insertAfterBackend(stable, entry)];
@@ -219,10 +224,10 @@ const createSplitsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   allowsZeroWeight: true,
   parseRules: parseVirtualServerRules,
   insertSetsStableWeight: ({ form }) => form === ACTION_FORM,
-  insert: insertCanarySplit,
+  insertCanaryBackend: insertCanarySplit,
   remove: (rule, backend) => (backend === listBackendsByRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
   restoreForm: restoreStableOnlyRule,
-  rename: (backend) => {
+  pointBackendAtStable: (backend) => {
     const upstream = findActionUpstream(getBackendAction(backend));
     return upstream === null ? [] : [JsonPatch.add(`${backend.pointer}${upstream.at}`, backend.pairKey)];
   },

@@ -8,7 +8,7 @@ import {
   type PreviewRulesAdapter,
   toPreviewServiceNames,
 } from '../base/preview/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import {
   type ClassifyUpstream,
   copyUpstreamForService,
@@ -129,7 +129,7 @@ const readPreviewMatches = (
   if (removeOperations.length === 0) return null;
   const hasOnlyPreviewMatches = removeOperations.length === matches.length;
   const remove = hasOnlyPreviewMatches ? [JsonPatch.remove(`${pointer}/matches`)] : removeOperations;
-  return { service: null, identityTests, pointAtService: () => [], remove };
+  return { service: null, identityTests, pointAtService: () => [], removeOperations: remove };
 };
 
 const insertPreviewMatches: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
@@ -185,7 +185,7 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object
       pointAtService: (targetService) => [
         JsonPatch.add(`${pointer}/service`, formatUpstreamService(upstream, targetService)),
       ],
-      remove: [JsonPatch.remove(pointer)],
+      removeOperations: [JsonPatch.remove(pointer)],
     });
   }
   return previewRules;
@@ -200,7 +200,7 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object
  * v5.5.4 (internal/configs/virtualserver.go, generateMatchesConfig)
  */
 export const f5PreviewAdapter: PreviewRulesAdapter = {
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   addRules: insertPreviewMatches,
   findAddress: (object, service) => {
     const classifyUpstream = createUpstreamClassifier(object, toPreviewServiceNames(object, service, ''));

@@ -135,7 +135,7 @@ const checkRewritePathWithSplits = (
 
 interface RegexPathPrefix {
   /** The literal prefix of every path that the regex matches. */
-  readonly start: string;
+  readonly literalPrefix: string;
   /** True if the regex matches every path that has this prefix. */
   readonly matchesAllWithPrefix: boolean;
 }
@@ -148,9 +148,11 @@ const parseRegexPathPrefix = (path: string): RegexPathPrefix | null => {
   const [, caseModifier, text = ''] = /^~(\*?)\s*(.*)$/.exec(path) ?? [];
   if (caseModifier === undefined) return null;
   const [, literal, rest = ''] = /^\^((?:[\w/%~@:,=&!'-]|\\[./-])*)(.*)$/.exec(text) ?? [];
-  if (literal === undefined) return { start: '', matchesAllWithPrefix: false };
-  const start = (/^[*?{]/.test(rest) ? literal.replace(/\\?.$/, '') : literal).replaceAll('\\', '').toLowerCase();
-  return { start, matchesAllWithPrefix: /^(\(?\.\*\)?\$?)?$/.test(rest) };
+  if (literal === undefined) return { literalPrefix: '', matchesAllWithPrefix: false };
+  const literalPrefix = (/^[*?{]/.test(rest) ? literal.replace(/\\?.$/, '') : literal)
+    .replaceAll('\\', '')
+    .toLowerCase();
+  return { literalPrefix, matchesAllWithPrefix: /^(\(?\.\*\)?\$?)?$/.test(rest) };
 };
 
 /**
@@ -172,8 +174,8 @@ const checkRegexPathOrder = (
     if (convertedIndexes.has(index) || !isSingleActionRoute(earlierRoute)) continue;
     const earlierPrefix = parseRegexPathPrefix(earlierRoute.path ?? '');
     if (earlierPrefix === null) continue;
-    const isEarlierPathNarrower = earlierPrefix.start.startsWith(pathPrefix.start);
-    if (!isEarlierPathNarrower && !pathPrefix.start.startsWith(earlierPrefix.start)) continue;
+    const isEarlierPathNarrower = earlierPrefix.literalPrefix.startsWith(pathPrefix.literalPrefix);
+    if (!isEarlierPathNarrower && !pathPrefix.literalPrefix.startsWith(earlierPrefix.literalPrefix)) continue;
 
     const takesAllRequests = pathPrefix.matchesAllWithPrefix && isEarlierPathNarrower;
     const text = `: ${formatRouteFieldPath(route.object, index)} is a regex path listed before ${convertedRule.rule.text}. With splits, the later rule takes precedence and gets ${takesAllRequests ? 'all of its requests' : 'the requests that match both'}`;

@@ -3,8 +3,8 @@ import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import type { Json } from '../../../base/util/units.ts';
 import type { BackendRole, RouteAdapter, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { getVirtualServerSpec, type VirtualServerAction, type VirtualServerUpstream } from './virtual-server.ts';
 
 /**
@@ -126,7 +126,7 @@ export const formatUpstreamService = (upstream: VirtualServerUpstream, service: 
  * The name may contain letters, digits and `_`: https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt)
  */
-export const getCanarySessionCookieName = (upstream: VirtualServerUpstream): string | null =>
+export const getCanaryCookieName = (upstream: VirtualServerUpstream): string | null =>
   buildSessionCookieName(upstream, 'canary');
 
 const buildSessionCookieName = (upstream: VirtualServerUpstream, role: string): string | null => {

@@ -79,13 +79,13 @@ const isIstioWaypointMissing = (statuses: readonly RouteParentStatus[]): boolean
 
 /** Warns about a route whose parent is a Service, because only the traffic of callers in the mesh is split. */
 const checkMeshParents = (route: WeightedRoute, report: ReportFinding): void => {
-  for (const { text, statuses, isMesh } of listRouteParents(route)) {
+  for (const { displayName, statuses, isMesh } of listRouteParents(route)) {
     if (!isMesh) continue;
-    const problem = `: its parent is ${text}, so only in-mesh callers are split. Other callers stay on stable`;
+    const problem = `: its parent is ${displayName}, so only in-mesh callers are split. Other callers stay on stable`;
     report('route-partial-split', aboutRoute(route, problem));
     if (isIstioWaypointMissing(statuses))
       report('istio-no-waypoint', {
-        ...aboutRoute(route, `: ${text} has no Istio waypoint, so callers in ambient mode are not split`),
+        ...aboutRoute(route, `: ${displayName} has no Istio waypoint, so callers in ambient mode are not split`),
         advice:
           'Set the label `istio.io/use-waypoint` on the Service or its namespace. Callers with a sidecar do not need a waypoint.',
       });

@@ -8,11 +8,11 @@ import type { RouteAdapter, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackend,
-  createListWriters,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter, doesRouteSendTrafficToStable } from '../base/weighted/router.ts';
+import { createListWriters } from '../base/weighted/write-backends.ts';
 import { checkGatewayApiRoute } from './check.ts';
 import { gatewayMirrorAdapter } from './mirror.ts';
 import { outrankedRoutesCheck } from './outranked-routes.ts';
@@ -46,7 +46,7 @@ const createBackendRefParser =
       name,
       pairKey: String(port),
       key: toCanonicalJson([isService ? 'Service' : [group, kind], namespace, name, port]),
-      identityTests: ['/name', '/port'],
+      identityPointers: ['/name', '/port'],
     };
   };
 
@@ -59,7 +59,7 @@ const parseGatewayRouteRules: RouteAdapter['parseRules'] = (object, serviceNames
     const refs = isRecord(list[index]) ? (backendRefs ?? []) : null;
     const backends = parseBackendList(refs, `/spec/rules/${index}/backendRefs`, parseBackendRef);
     if (backends === null) return `${text}.backendRefs is not a list of backends with integer weights`;
-    return { index, text, signature: toCanonicalJson([name, matches]), backends, form: null };
+    return { index, text, matchKey: toCanonicalJson([name, matches]), backends, form: null };
   });
 };
 
@@ -118,7 +118,7 @@ const UDP_ROUTE: UnsplittableKind = {
  * Describes a backendRef that is not a Service, although it may have the Service's name. Examples are an InferencePool,
  * a ServiceImport and Envoy Gateway's Backend (https://gateway.envoyproxy.io/docs/tasks/traffic/backend).
  */
-const describeNonServiceBackend: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
+const describeNonServiceBackend: NonNullable<TrafficRouter['explainUnusableRoute']> = (object) => {
   const nonServiceRef = listGatewayRouteRules(object)
     .flatMap(listBackendRefs)
     .find((ref) => !isServiceBackendRef(ref));
@@ -154,5 +154,5 @@ export const gatewayApiRouter: TrafficRouter = withBackendPriming({
     createHttpRouteStickyAdapter(parseGatewayRouteRules),
   ),
   neighbourCheck: outrankedRoutesCheck,
-  describeOtherController: describeNonServiceBackend,
+  explainUnusableRoute: describeNonServiceBackend,
 });

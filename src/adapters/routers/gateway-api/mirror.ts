@@ -2,7 +2,7 @@
 import { JsonPatch } from '../../../base/kube/json-patch.ts';
 import { getApiGroup } from '../../../base/kube/objects.ts';
 import type { MirrorAdapter, MirroredRule } from '../base/mirror/router.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { getGatewayProfile } from './profiles.ts';
 import {
   type HttpBackendRef,
@@ -31,14 +31,14 @@ const readRuleMirrorFilter = (
         });
         return [filters.length === 0 ? JsonPatch.add(pointer, [filter]) : JsonPatch.add(`${pointer}/-`, filter)];
       },
-      remove: [],
+      removeOperations: [],
     };
   const filterPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((filters[mirrorIndex]?.requestMirror?.percent ?? 100) * 100),
     identityTests: [JsonPatch.test(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
     setShare: (share) => [JsonPatch.add(`${filterPointer}/requestMirror/percent`, share / 100)],
-    remove: [JsonPatch.remove(filters.length === 1 ? pointer : filterPointer)],
+    removeOperations: [JsonPatch.remove(filters.length === 1 ? pointer : filterPointer)],
   };
 };
 
@@ -52,7 +52,7 @@ export const gatewayMirrorAdapter: MirrorAdapter = {
       return `${object.kind} does not support percentage-based mirroring`;
     const unsupportedProfile = listParentStatuses(object)
       .map(({ controllerName }) => getGatewayProfile(controllerName))
-      .find(({ mirrors }) => mirrors !== true);
+      .find(({ canMirror }) => canMirror !== true);
     return unsupportedProfile === undefined
       ? null
       : `${unsupportedProfile.title} is not known to support percentage-based mirroring`;

@@ -10,7 +10,7 @@ import {
   type PreviewRouteAdapter,
   wouldPreviewOverrideMatch,
 } from '../base/preview/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import {
   addHeaderToMatches,
   getGatewayRouteSpec,
@@ -61,9 +61,9 @@ const buildPreviewRule = (rule: HttpRouteRule, service: string, condition: HttpH
 export const gatewayPreviewAdapter: PreviewRouteAdapter = {
   // The Gateway API has no prefix match for headers, and leaves the regex dialect to the implementation:
   // https://gateway-api.sigs.k8s.io/reference/spec/#httpheadermatch
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   handlesKind: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(getApiGroup(route)),
-  copy: (object, service, headerRouting) => {
+  buildPreviewRoute: (object, service, headerRouting) => {
     const condition = buildPreviewHeaderMatch(headerRouting);
     const allRules = listGatewayRouteRules(object);
     const stableRules = allRules.filter((rule) => listActiveBackendRefs(rule, service).length > 0);

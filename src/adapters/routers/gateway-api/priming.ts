@@ -11,7 +11,7 @@ export const withBackendPriming = (router: TrafficRouter): TrafficRouter => ({
   ...router,
   listPrimingTraffic: (cache, target, desiredTraffic, original) => {
     const profiles = listExistingRoutes(cache, target).flatMap(({ object }) => listRouteGatewayProfiles(object));
-    if (!profiles.some(({ needsPriming }) => needsPriming === true)) return [];
+    if (!profiles.some(({ skipsZeroWeightBackend }) => skipsZeroWeightBackend === true)) return [];
     const current = router.readTraffic(cache, target, original);
     // The cookie of `sticky` replaces both clusters at any weight, and would pin nearly all clients to one version.
     if (!current.ok || current.value.sticky === true || desiredTraffic.sticky === true) return [];

@@ -35,7 +35,7 @@ export interface GatewayProfile {
    * way to the proxies. V0 means that the condition shows nothing about the proxies, so the rollout waits for
    * `settleMs`.
    */
-  readonly acceptedLevel: 'V0' | 'V1';
+  readonly acceptedVerification: 'V0' | 'V1';
   /** A description of when the implementation reports `Accepted`, for the table in the docs. */
   readonly acceptanceNote: string;
   /**
@@ -63,14 +63,14 @@ export interface GatewayProfile {
   /**
    * Set if the controller skips a backend with weight 0 (Envoy Gateway 1.9.1, processHTTPRouteRules). See `priming.ts`.
    */
-  readonly needsPriming?: true;
+  readonly skipsZeroWeightBackend?: true;
   /**
    * Set if the implementation's conformance reports include `RequestMirror` with `percent`
    * (github.com/kubernetes-sigs/gateway-api, conformance/reports v1.5).
    */
-  readonly mirrors?: true;
+  readonly canMirror?: true;
   readonly dataPlane: DataPlane;
-  readonly metrics: string;
+  readonly metricsNote: string;
 }
 
 /**
@@ -84,12 +84,12 @@ export const GATEWAY_API_LIMITS: RelativeLimits = {
 
 const PROFILE_DEFAULTS = {
   settleMs: 5000,
-  acceptedLevel: 'V1',
+  acceptedVerification: 'V1',
   acceptanceNote: 'for this generation',
   appliedConditions: [],
   limits: GATEWAY_API_LIMITS,
   stickinessNote: '`sessionPersistence`, if supported',
-  metrics: 'use application metrics',
+  metricsNote: 'use application metrics',
 } as const satisfies Partial<GatewayProfile>;
 
 /** The fallback profile for unknown Gateway API implementations. */
@@ -114,27 +114,27 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     ...PROFILE_DEFAULTS,
     name: 'envoy-gateway',
     dataPlane: ENVOY_GATEWAY_DATA_PLANE,
-    mirrors: true,
+    canMirror: true,
     title: 'Envoy Gateway',
     controllers: ['gateway.envoyproxy.io'],
     settleMs: 1000,
     stickinessNote: '`sessionPersistence`, or a BackendTrafficPolicy',
     sharesClusterPerRule: true,
-    needsPriming: true,
-    metrics: 'needs `mergeBackends` or a backend filter',
+    skipsZeroWeightBackend: true,
+    metricsNote: 'needs `mergeBackends` or a backend filter',
   },
   {
     ...PROFILE_DEFAULTS,
     name: 'istio',
     dataPlane: ISTIO_DATA_PLANE,
-    mirrors: true,
+    canMirror: true,
     title: 'Istio: gateways, sidecars and waypoints',
     // OpenShift's built-in Gateway API implementation is Istio:
     // https://docs.openshift.com/container-platform/4.19/networking/
     controllers: ['istio.io', 'openshift.io'],
     settleMs: 1000,
     stickinessNote: 'DestinationRule hashing only',
-    metrics: 'by destination Service, from the waypoint in ambient mode',
+    metricsNote: 'by destination Service, from the waypoint in ambient mode',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -146,21 +146,21 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     settleMs: 10_000,
     // Linkerd does not set `observedGeneration`:
     // https://github.com/linkerd/linkerd2/blob/main/policy-controller/k8s/status/src/index.rs
-    acceptedLevel: 'V0',
+    acceptedVerification: 'V0',
     acceptanceNote: 'for any generation (no `observedGeneration`)',
-    metrics: "by backend, from the callers' proxies",
+    metricsNote: "by backend, from the callers' proxies",
   },
   {
     ...PROFILE_DEFAULTS,
     name: 'cilium',
     dataPlane: CILIUM_DATA_PLANE,
-    mirrors: true,
+    canMirror: true,
     title: 'Cilium',
     controllers: ['io.cilium'],
     settleMs: 15_000,
-    acceptedLevel: 'V0',
+    acceptedVerification: 'V0',
     acceptanceNote: "by the operator, before each node's Envoy is updated",
-    metrics: 'metrics: `envoy_cluster_upstream_rq`, Hubble',
+    metricsNote: 'metrics: `envoy_cluster_upstream_rq`, Hubble',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -169,14 +169,14 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'GKE Gateway',
     controllers: ['networking.gke.io'],
     settleMs: 120_000,
-    acceptedLevel: 'V0',
+    acceptedVerification: 'V0',
     acceptanceNote: 'about a minute before the load balancer adds the backends',
     appliedConditions: ['Reconciled'],
     // Google Cloud load balancers accept backend weights from 0 to 1000:
     // https://cloud.google.com/load-balancing/docs/url-map-concepts
     limits: { ...GATEWAY_API_LIMITS, relative: { maxWeight: 1000, weightTotal: 1000, fallbackTotal: 100 } },
     stickinessNote: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
-    metrics: 'metrics: Cloud Monitoring by backend service',
+    metricsNote: 'metrics: Cloud Monitoring by backend service',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -185,13 +185,13 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'AWS Load Balancer Controller',
     controllers: ['gateway.k8s.aws'],
     settleMs: 60_000,
-    acceptedLevel: 'V0',
+    acceptedVerification: 'V0',
     acceptanceNote: 'before it calls AWS',
     // An ALB accepts weights from 0 to 999, and has a quota of 5 target groups for each action:
     // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html
     limits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 5 },
     stickinessNote: 'target group stickiness (up to 7 days)',
-    metrics: 'metrics: CloudWatch by target group',
+    metricsNote: 'metrics: CloudWatch by target group',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -200,13 +200,13 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'AWS Gateway API Controller (VPC Lattice)',
     controllers: ['application-networking.k8s.aws'],
     settleMs: 60_000,
-    acceptedLevel: 'V0',
+    acceptedVerification: 'V0',
     acceptanceNote: 'before VPC Lattice has propagated it',
     // VPC Lattice accepts weights from 0 to 999
     // (https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html) and 10 target groups
     // (API_ForwardAction).
     limits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 10 },
-    metrics: 'metrics: CloudWatch by target group',
+    metricsNote: 'metrics: CloudWatch by target group',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -215,7 +215,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'Traefik',
     controllers: ['traefik.io'],
     settleMs: 2000,
-    metrics: 'by backend',
+    metricsNote: 'by backend',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -225,17 +225,17 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     controllers: ['konghq.com'],
     appliedConditions: ['Programmed'],
     stickinessNote: 'a KongUpstreamPolicy',
-    metrics: 'its metrics count both backends as one service',
+    metricsNote: 'its metrics count both backends as one service',
   },
   {
     ...PROFILE_DEFAULTS,
     name: 'nginx-gateway-fabric',
     dataPlane: NGINX_FABRIC_DATA_PLANE,
-    mirrors: true,
+    canMirror: true,
     title: 'NGINX Gateway Fabric',
     controllers: ['gateway.nginx.org'],
     acceptanceNote: 'for this generation; weights are rounded down to 0.01%',
-    metrics: 'per-upstream metrics need NGINX Plus',
+    metricsNote: 'per-upstream metrics need NGINX Plus',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -247,7 +247,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     appliedConditions: ['Programmed'],
     acceptanceNote: 'for this generation, and `Programmed`',
     stickinessNote: 'a RoutePolicy (up to a day)',
-    metrics: 'metrics: Azure Monitor',
+    metricsNote: 'metrics: Azure Monitor',
   },
   {
     // HAProxy Unified Gateway batches changes for 5s, and reports the status before HAProxy has them. It applies
@@ -261,11 +261,11 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'HAProxy Unified Gateway',
     controllers: ['gate.haproxy.org'],
     settleMs: 10_000,
-    acceptedLevel: 'V0',
+    acceptedVerification: 'V0',
     acceptanceNote: 'before HAProxy is updated (changes are batched for 5s)',
     stickinessNote: '`sessionPersistence` (pins a pod, not a version)',
     pinsPodOnly: true,
-    metrics: 'metrics: `haproxy_backend_http_responses_total`',
+    metricsNote: 'metrics: `haproxy_backend_http_responses_total`',
   },
   {
     ...PROFILE_DEFAULTS,
@@ -274,13 +274,13 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'Contour',
     controllers: ['projectcontour.io'],
     settleMs: 1000,
-    metrics: 'by Service and port',
+    metricsNote: 'by Service and port',
   },
   {
     ...PROFILE_DEFAULTS,
     name: 'agentgateway',
     dataPlane: AGENTGATEWAY_DATA_PLANE,
-    mirrors: true,
+    canMirror: true,
     title: 'agentgateway',
     // In kgateway 2.1, agentgateway's controller name is under kgateway's domain.
     controllers: ['agentgateway.dev', 'kgateway.dev/agentgateway'],
@@ -290,11 +290,11 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     ...PROFILE_DEFAULTS,
     name: 'kgateway',
     dataPlane: KGATEWAY_DATA_PLANE,
-    mirrors: true,
+    canMirror: true,
     title: 'kgateway',
     controllers: ['kgateway.dev'],
     settleMs: 1000,
-    metrics: 'metrics: `envoy_cluster_upstream_rq`',
+    metricsNote: 'metrics: `envoy_cluster_upstream_rq`',
   },
 ];
 

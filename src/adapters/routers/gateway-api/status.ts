@@ -35,7 +35,7 @@ const formatParentRef = (parent: ParentReference, routeNamespace: string): strin
 };
 
 export interface RouteParent {
-  readonly text: string;
+  readonly displayName: string;
   /** True if the parent is a Service instead of a Gateway, so that the callers' mesh proxies split the traffic. */
   readonly isMesh: boolean;
   /** One status for each controller that handles the route for this parent. */
@@ -45,7 +45,7 @@ export interface RouteParent {
 /** Lists the route's current parents with their statuses. Statuses of removed parents are ignored. */
 export const listRouteParents = ({ object, ref }: WeightedRoute): readonly RouteParent[] =>
   (getGatewayRouteSpec(object).parentRefs ?? []).map((parent) => ({
-    text: formatParentRef(parent, ref.namespace),
+    displayName: formatParentRef(parent, ref.namespace),
     isMesh: parent.kind === 'Service',
     statuses: listParentStatuses(object).filter(
       ({ parentRef = {} }) => toParentRefKey(parentRef, ref.namespace) === toParentRefKey(parent, ref.namespace),
@@ -107,7 +107,7 @@ const verifyRouteParentStatus = (
     return waitForParentTo(`accept all rules of ${routeName} (${formatControllerMessage(partialCondition)})`);
 
   // How much `Accepted` proves about the proxies depends on the Gateway API implementation.
-  const { acceptedLevel: acceptanceLevel, appliedConditions } = getGatewayProfile(status.controllerName);
+  const { acceptedVerification: acceptanceLevel, appliedConditions } = getGatewayProfile(status.controllerName);
   const reportedConditions = appliedConditions
     .map((type) => findParentCondition(status, type))
     .filter((condition) => condition !== null);
@@ -127,14 +127,14 @@ const verifyRouteParentStatus = (
  */
 export const verifyGatewayRouteStatus = (route: WeightedRoute): Verification | null => {
   const verifications: Verification[] = [];
-  for (const { text, statuses } of listRouteParents(route)) {
+  for (const { displayName, statuses } of listRouteParents(route)) {
     if (statuses.length === 0)
       verifications.push({
         kind: 'pending',
-        waitingFor: `${text} to report a status for ${formatObjectRef(route.ref)}`,
+        waitingFor: `${displayName} to report a status for ${formatObjectRef(route.ref)}`,
       });
     for (const status of statuses) {
-      const verification = verifyRouteParentStatus(route, text, status);
+      const verification = verifyRouteParentStatus(route, displayName, status);
       if (verification !== null) verifications.push(verification);
     }
   }
@@ -145,11 +145,7 @@ export const verifyGatewayRouteStatus = (route: WeightedRoute): Verification | n
  * Explains why a parent, such as a Gateway, does not serve the whole route. The text is a clause that follows the
  * parent's name. Returns null if the parent serves the route.
  */
-const describeGatewayRouteRejection = (
-  routeName: string,
-  status: RouteParentStatus,
-  isRolloutStarted: boolean,
-): string | null => {
+const describeRejection = (routeName: string, status: RouteParentStatus, isRolloutStarted: boolean): string | null => {
   const acceptedCondition = findParentCondition(status, 'Accepted');
   if (acceptedCondition === null) return `has not accepted ${routeName}`;
   if (acceptedCondition.status !== 'True')
@@ -178,17 +174,18 @@ export const checkParentsAcceptRoute = (
       where: routeName,
       message: `${routeName} has no parentRefs, so no Gateway serves it`,
     });
-  for (const { text, statuses } of parents) {
+  for (const { displayName, statuses } of parents) {
     if (statuses.length === 0)
       report('route-not-accepted', {
         where: routeName,
-        message: `${text} has not reported a status for ${routeName}`,
+        message: `${displayName} has not reported a status for ${routeName}`,
         advice:
           'Check that its controller is running. If the parent no longer exists, remove it from spec.parentRefs, or weight changes cannot be confirmed.',
       });
     for (const status of statuses) {
-      const rejection = describeGatewayRouteRejection(routeName, status, isRolloutStarted);
-      if (rejection !== null) report('route-not-accepted', { where: routeName, message: `${text} ${rejection}` });
+      const rejection = describeRejection(routeName, status, isRolloutStarted);
+      if (rejection !== null)
+        report('route-not-accepted', { where: routeName, message: `${displayName} ${rejection}` });
     }
   }
 };

@@ -83,8 +83,8 @@ const checkClusterReplacement = (route: StickyRoute, report: ReportFinding): voi
   });
 };
 
-const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRule, report: ReportFinding): void => {
-  const { name, sessionPersistence }: HttpRouteRule = fields;
+const checkRuleSupportsSticky = (route: StickyRoute, { rule, rawRule }: SourceRule, report: ReportFinding): void => {
+  const { name, sessionPersistence }: HttpRouteRule = rawRule;
   if (sessionPersistence !== undefined) {
     reportStickyUnsupported(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.', report);
     return;
@@ -100,7 +100,7 @@ const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRul
 
 const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRule[], report: ReportFinding): void => {
   const allRules = listGatewayRouteRules(route.object);
-  const stableMatches = listRuleMatches(sources.map(({ fields }) => fields));
+  const stableMatches = listRuleMatches(sources.map(({ rawRule }) => rawRule));
   const ruleCount = allRules.length + 2 * sources.length;
   const matchCount = listRuleMatches(allRules).length + 2 * stableMatches.length;
   if (ruleCount > HTTP_ROUTE_LIMITS.rules || matchCount > HTTP_ROUTE_LIMITS.matches) {
@@ -139,20 +139,20 @@ const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources, report)
   for (const source of sources) checkRuleSupportsSticky(route, source, report);
 };
 
-export const createHttpRouteStickyAdapter = (rules: RouteAdapter['parseRules']): StickyAdapter =>
+export const createHttpRouteStickyAdapter = (parseRules: RouteAdapter['parseRules']): StickyAdapter =>
   createCookieRulesAdapter({
-    rules,
+    parseRules,
     copy: buildCookieMatchRule,
     withCookie: withSetCookieFilter,
     check: checkStickyHttpRoute,
-    kinds: 'HTTPRoute',
+    kindsDescription: 'HTTPRoute',
     rulesField: 'rules',
     matchesField: 'matches',
     headers: 'filters',
-    position: 'end',
+    insertPosition: 'end',
     // Traefik keeps only one list of filters for each Service and port, taken from the last backendRef (3.7.1,
     // loadService). The rules that match the session cookie come last, so they must also have the filter that sets it.
-    repeatsCookie: (route) => listControllerProfiles(route).some(({ name }) => name === 'traefik'),
+    mustResendCookie: (route) => listControllerProfiles(route).some(({ name }) => name === 'traefik'),
     formatFieldPath: () => 'spec.rules',
     backendField: ({ text }, { name }) => `${text}.backendRefs[${name}]`,
   });

@@ -23,7 +23,7 @@ const STATUS_STATES: readonly string[] = ['Pending', 'Accepted', 'Rejected', 'Wa
 
 interface GlooStatus {
   readonly state: string;
-  readonly text: string;
+  readonly reason: string;
 }
 
 /** The status that one Gloo installation writes. The API server does not validate it. */
@@ -38,12 +38,12 @@ const listGlooStatuses = ({ object }: Pick<WeightedRoute, 'object'>): readonly G
   return Object.values(asRecord(status.statuses)).map((reportedStatus) => {
     const { state, reason }: ReportedGlooStatus = asRecord(reportedStatus);
     const text = truncateQuotedText(asString(reason) ?? '');
-    return { state: asString(state) ?? STATUS_STATES[asCount(state) ?? 0] ?? '?', text };
+    return { state: asString(state) ?? STATUS_STATES[asCount(state) ?? 0] ?? '?', reason: text };
   });
 };
 
-const formatGlooStatus = (route: WeightedRoute, { state, text }: GlooStatus): string =>
-  `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${formatObjectRef(route.ref)}: ${text}`;
+const formatGlooStatus = (route: WeightedRoute, { state, reason }: GlooStatus): string =>
+  `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${formatObjectRef(route.ref)}: ${reason}`;
 
 /** A Gloo warning counts as pending, because it usually means that discovery has not created an Upstream yet. */
 export const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null => {
@@ -55,7 +55,7 @@ export const verifyGlooRouteStatus = (route: WeightedRoute): Verification | null
   if (warning === undefined) return null;
   return {
     kind: 'pending',
-    waitingFor: `Gloo to accept ${formatObjectRef(route.ref)} (${warning.text})`,
+    waitingFor: `Gloo to accept ${formatObjectRef(route.ref)} (${warning.reason})`,
     areWeightsApplied: true,
   };
 };
@@ -88,11 +88,7 @@ const describeIndirectGlooDestinations = ({ object }: WeightedRoute): readonly s
     );
   });
 
-const checkIndirectGlooDestinations = (
-  route: WeightedRoute,
-  { service }: ServiceNames,
-  report: ReportFinding,
-): void => {
+const checkIndirectRoutes = (route: WeightedRoute, { service }: ServiceNames, report: ReportFinding): void => {
   if (route.rules.some(hasStableBackend)) return;
   const advice = `Set \`route\` to the RouteTable that routes directly to Service ${service}. UpstreamGroups and static Upstreams are not supported; use \`kube\` destinations.`;
   for (const text of describeIndirectGlooDestinations(route).slice(0, 3))
@@ -146,5 +142,5 @@ export const checkGlooRoute: RouteCheck = (route, serviceNames, isRolloutStarted
   if (isRolloutStarted) return;
   checkUpstreamNameLength(route, serviceNames, report);
   checkGlooAffinityAndSubsets(route, report);
-  checkIndirectGlooDestinations(route, serviceNames, report);
+  checkIndirectRoutes(route, serviceNames, report);
 };

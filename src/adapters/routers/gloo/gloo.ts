@@ -9,14 +9,12 @@ import {
   type BackendDescription,
   type BackendListFormat,
   buildBackendIdentityTests,
-  buildBackendRemoval,
   classifyBackend,
-  cloneWith,
-  insertAfterBackend,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter } from '../base/weighted/router.ts';
+import { buildBackendRemoval, cloneWith, insertAfterBackend } from '../base/weighted/write-backends.ts';
 import { GLOO_DATA_PLANE } from '../data-planes/envoy.ts';
 import { checkGlooRoute, verifyGlooRouteStatus } from './check.ts';
 import { glooPreviewAdapter, isGlooPreviewRoute } from './preview.ts';
@@ -36,7 +34,7 @@ import {
  * A Gloo destination without a weight gets no traffic (projects/gloo/pkg/translator/route_config.go,
  * setWeightedClusters).
  */
-const DESTINATION_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 0 };
+const DESTINATION_LIST_FORMAT: BackendListFormat = { weightField: 'weight', getDefaultWeight: () => 0 };
 
 /**
  * Works out a Gloo destination's name and keys, and whether it is stable, the canary or another Service.
@@ -61,13 +59,13 @@ const describeGlooDestination = (
       rest,
     ]),
     key: toCanonicalJson(destination),
-    identityTests: (destinationService?.identityTests ?? []).map((pointer) => `${pointerPrefix}${pointer}`),
+    identityPointers: (destinationService?.identityPointers ?? []).map((pointer) => `${pointerPrefix}${pointer}`),
   };
 };
 
 /** Parses a route's `single` destination, which gets all traffic and has no weight field. */
 const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceNames: ServiceNames): Backend => {
-  const { role, name, pairKey, key, identityTests: members } = describeGlooDestination(single, '', serviceNames);
+  const { role, name, pairKey, key, identityPointers: members } = describeGlooDestination(single, '', serviceNames);
   const identityTests = buildBackendIdentityTests(single, pointer, members);
   const fields = { destination: single };
   return {
@@ -78,7 +76,7 @@ const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceN
     pointer,
     weightPointer: `${pointer}/weight`,
     weight: 1,
-    writtenWeight: 1,
+    explicitWeight: 1,
     identityTests,
     fields,
   };
@@ -111,14 +109,14 @@ const parseGlooRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) =
     if (backends === null)
       return `${text}.routeAction.multi.destinations is not a list of destinations with integer weights`;
     const form = isRecord(action.single) ? 'single' : null;
-    return { index, text, signature: toCanonicalJson([route.name, route.matchers]), backends, form };
+    return { index, text, matchKey: toCanonicalJson([route.name, route.matchers]), backends, form };
   });
 };
 
 const buildWeightedDestination = (destination: Json, weight: number): Json => ({ destination, weight });
 
 /** Adds the canary destination to `multi`. A route with a `single` destination is converted to `multi`. */
-const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, serviceNames) => {
+const insertCanaryDestination: RouteAdapter['insertCanaryBackend'] = (rule, stable, weights, serviceNames) => {
   const destination = getBackendDestination(stable);
   const canaryDestination =
     resolveDestinationService(destination, serviceNames)?.withService(serviceNames.canaryService ?? '') ?? {};
@@ -157,7 +155,7 @@ const restoreSingleDestination: NonNullable<RouteAdapter['restoreForm']> = ({ ba
   return [JsonPatch.add(first.weightPointer, combinedWeight), ...removeOperations];
 };
 
-const pointDestinationAtStable: RouteAdapter['rename'] = (backend, serviceNames) => {
+const pointDestinationAtStable: RouteAdapter['pointBackendAtStable'] = (backend, serviceNames) => {
   const destinationService = resolveDestinationService(getBackendDestination(backend), serviceNames);
   if (destinationService === null || serviceNames.service === null) return [];
   const stableDestination = destinationService.withService(serviceNames.service);
@@ -175,11 +173,11 @@ const createGlooRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   limits: { relative: { maxWeight: 100_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   parseRules: parseGlooRouteRules,
-  insert: insertCanaryDestination,
+  insertCanaryBackend: insertCanaryDestination,
   insertSetsStableWeight: ({ form }) => form !== null,
   remove: buildBackendRemoval,
   restoreForm: restoreSingleDestination,
-  rename: pointDestinationAtStable,
+  pointBackendAtStable: pointDestinationAtStable,
   check: checkGlooRoute,
   readStatus: verifyGlooRouteStatus,
   listWrittenFields: ({ text, form }, { service, canaryService }, isScaled) => {

@@ -5,7 +5,7 @@ import { asRecord } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import { formatPublicAddress, type PreviewRule, type PreviewRulesAdapter } from '../base/preview/adapter.ts';
 import { describeOversizedHeaderPattern } from '../base/preview/regex-size.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import {
   DESTINATION_FIELD_POINTER,
   type DestinationService,
@@ -60,11 +60,7 @@ const pointDestinationAtPreview = (
 };
 
 /** Finds the destination of a user's route that sends traffic to stable. Returns null if there is none. */
-const findActiveStableDestination = (
-  route: GlooRoute,
-  namespace: string,
-  service: string,
-): GlooWeightedDestination | null => {
+const findActiveStable = (route: GlooRoute, namespace: string, service: string): GlooWeightedDestination | null => {
   if (isGlooPreviewRoute(route)) return null;
   const { single, multi } = route.routeAction ?? {};
   const entries = single === undefined ? (multi?.destinations ?? []) : [{ destination: single, weight: 1 }];
@@ -116,7 +112,7 @@ const insertPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, t
   const services = { namespace: object.metadata.namespace ?? '', service, targetService };
   const stableRoutes: { route: GlooRoute; index: number; entry: GlooWeightedDestination }[] = [];
   for (const [index, route] of listGlooRoutes(object).entries()) {
-    const entry = findActiveStableDestination(route, services.namespace, service);
+    const entry = findActiveStable(route, services.namespace, service);
     if (entry !== null) stableRoutes.push({ route, index, entry });
   }
   if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
@@ -156,7 +152,7 @@ const listPreviewRoutes: PreviewRulesAdapter['listRules'] = (object, service) =>
         const destination = currentService.withService(targetService);
         return [JsonPatch.add(`${pointer}${PREVIEW_DESTINATION_POINTER}`, destination)];
       },
-      remove: [JsonPatch.remove(pointer)],
+      removeOperations: [JsonPatch.remove(pointer)],
     });
   }
   return previewRules;
@@ -169,13 +165,11 @@ const listPreviewRoutes: PreviewRulesAdapter['listRules'] = (object, service) =>
  */
 export const glooPreviewAdapter: PreviewRulesAdapter = {
   // A regex becomes Envoy's full RE2 match (projects/gloo/pkg/translator, envoyHeaderMatcher).
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   addRules: insertPreviewRoutes,
   findAddress: (object, service) => {
     const namespace = object.metadata.namespace ?? '';
-    const route = listGlooRoutes(object).find(
-      (candidate) => findActiveStableDestination(candidate, namespace, service) !== null,
-    );
+    const route = listGlooRoutes(object).find((candidate) => findActiveStable(candidate, namespace, service) !== null);
     const matcher = route?.matchers?.[0];
     return formatPublicAddress(getGlooSpec(object).virtualHost?.domains?.[0], matcher?.prefix || matcher?.exact);
   },

@@ -3,7 +3,8 @@ import type { KubeObject } from '../../../base/kube/objects.ts';
 import { asArray, asRecord } from '../../../base/util/shape.ts';
 import type { Json } from '../../../base/util/units.ts';
 import type { Backend, ServiceNames } from '../base/weighted/adapter.ts';
-import { type BackendDescription, cloneWith } from '../base/weighted/entries.ts';
+import type { BackendDescription } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 
 interface GlooResourceRef {
   readonly name?: string;
@@ -95,7 +96,7 @@ export interface DestinationService {
   readonly service: string;
   readonly withService: (service: string) => Json;
   /** The JSON Pointers to the fields that name the Service, relative to the destination. */
-  readonly identityTests: BackendDescription['identityTests'];
+  readonly identityPointers: BackendDescription['identityPointers'];
 }
 
 const PORT_NUMBER = /^[0-9]{1,5}$/;
@@ -114,7 +115,7 @@ export const resolveDestinationService = (
     if (kube.ref.namespace !== namespace) return null;
     const withService = (otherService: string): Json =>
       cloneWith({ ...destination, kube: { ...kube, ref: { ...kube.ref, name: otherService } } });
-    return { service: kube.ref.name, withService, identityTests: ['/kube/ref/name'] };
+    return { service: kube.ref.name, withService, identityPointers: ['/kube/ref/name'] };
   }
   const upstreamName = upstream?.name ?? '';
   for (const serviceName of [service, canaryService]) {
@@ -123,7 +124,7 @@ export const resolveDestinationService = (
     if (serviceName === null || !upstreamName.startsWith(prefix) || !PORT_NUMBER.test(port)) continue;
     const withService = (otherService: string): Json =>
       cloneWith({ ...destination, upstream: { ...upstream, name: `${namespace}-${otherService}-${port}` } });
-    return { service: serviceName, withService, identityTests: ['/upstream/name'] };
+    return { service: serviceName, withService, identityPointers: ['/upstream/name'] };
   }
   return null;
 };

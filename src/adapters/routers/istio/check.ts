@@ -8,7 +8,7 @@ import { truncateQuotedText } from '../base/status.ts';
 import type { Backend, RouteCheck, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import {
-  classifyDestinationHost,
+  classifyHost,
   isOtherDeploymentSubset,
   listMirrorDestinations,
   parseIstioDestination,
@@ -63,7 +63,7 @@ export const verifyIstiodAnalysis = (route: WeightedRoute): Verification | null 
 const truncateForMessage = (text: string): string => truncateQuotedText(text, 100);
 
 const getVirtualServiceRuleFields = (route: WeightedRoute, rule: RouteRule): VirtualServiceRule => {
-  const section = RULE_SECTIONS.find((name) => name === rule.section) ?? 'http';
+  const section = RULE_SECTIONS.find((name) => name === rule.specField) ?? 'http';
   return listVirtualServiceRules(route.object, section)[rule.index] ?? {};
 };
 
@@ -74,7 +74,7 @@ const findOtherDeploymentSubset = (
   serviceNames: ServiceNames,
 ): string | null => {
   const { host = '', subset = null } = parseIstioDestination(fields) ?? {};
-  const isStableHost = classifyDestinationHost(host, route.ref.namespace, serviceNames) === 'stable';
+  const isStableHost = classifyHost(host, route.ref.namespace, serviceNames) === 'stable';
   return isStableHost && isOtherDeploymentSubset(subset, serviceNames) ? subset : null;
 };
 
@@ -188,7 +188,7 @@ const checkExistingMirrors = (
   report: ReportFinding,
 ): void => {
   const roles = listMirrorDestinations(getVirtualServiceRuleFields(route, rule)).map(({ host }) =>
-    classifyDestinationHost(host, route.ref.namespace, serviceNames),
+    classifyHost(host, route.ref.namespace, serviceNames),
   );
   if (roles.includes('canary')) {
     const text = `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`;
@@ -223,7 +223,7 @@ const checkStableRule = (route: WeightedRoute, rule: RouteRule, report: ReportFi
     const text = `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`;
     report('istio-fault-injection', aboutRoute(route, text));
   }
-  if (rule.section !== 'http') {
+  if (rule.specField !== 'http') {
     const text = `: ${rule.text} splits new connections only. Open connections stay on their current version`;
     report('route-splits-connections', aboutRoute(route, text));
   }

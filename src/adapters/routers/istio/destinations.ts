@@ -31,11 +31,7 @@ export const parseIstioDestination = ({ destination }: RouteDestination): IstioD
  * Finds the rule's destination that sends traffic to stable. A rule's only destination gets all traffic, even at weight
  * 0.
  */
-const findActiveStableDestination = (
-  rule: VirtualServiceRule,
-  namespace: string,
-  service: string,
-): RouteDestination | null => {
+const findActiveStable = (rule: VirtualServiceRule, namespace: string, service: string): RouteDestination | null => {
   const entries = asObjectList(rule.route);
   for (const entry of entries) {
     const serviceHost = parseServiceHost(entry.destination?.host ?? '', namespace);
@@ -56,7 +52,7 @@ export interface StableHttpRule {
 export const listStableHttpRules = (object: KubeObject, service: string): readonly StableHttpRule[] => {
   const stableRules: StableHttpRule[] = [];
   for (const [index, rule] of listVirtualServiceRules(object, 'http').entries()) {
-    const stable = findActiveStableDestination(rule, object.metadata.namespace ?? '', service);
+    const stable = findActiveStable(rule, object.metadata.namespace ?? '', service);
     if (stable !== null) stableRules.push({ rule, index, stable });
   }
   return stableRules;
@@ -66,7 +62,7 @@ export const listStableHttpRules = (object: KubeObject, service: string): readon
  * Classifies a host as stable, canary or foreign. Both name and namespace are compared, so `checkout.other` is a
  * different Service.
  */
-export const classifyDestinationHost = (host: string, namespace: string, serviceNames: ServiceNames): BackendRole =>
+export const classifyHost = (host: string, namespace: string, serviceNames: ServiceNames): BackendRole =>
   classifyBackend(parseServiceHost(host, namespace), serviceNames);
 
 /** Returns true if this subset of stable's host belongs to another Deployment. */
@@ -88,7 +84,7 @@ const classifyDestinationsAsStableOrCanary = (
   for (const entry of entries) {
     const destination = parseIstioDestination(entry);
     if (destination === null) continue;
-    const role = classifyDestinationHost(destination.host, namespace, serviceNames);
+    const role = classifyHost(destination.host, namespace, serviceNames);
     destinations.push({ role, subset: destination.subset, weight: entry.weight ?? 0 });
   }
   return destinations;

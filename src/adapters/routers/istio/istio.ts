@@ -12,23 +12,16 @@ import { asObjectList } from '../base/typed-fields.ts';
 import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
-  buildBackendRemoval,
-  cloneWith,
   DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
-  insertAfterBackend,
   parseBackendList,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter } from '../base/weighted/router.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { buildBackendRemoval, cloneWith, insertAfterBackend } from '../base/weighted/write-backends.ts';
 import { ISTIO_DATA_PLANE } from '../data-planes/envoy.ts';
 import { checkAmbientMode } from './ambient.ts';
 import { checkIstioVirtualService, verifyIstiodAnalysis } from './check.ts';
-import {
-  buildCanaryDestination,
-  classifyDestinationHost,
-  findStableSubsets,
-  parseIstioDestination,
-} from './destinations.ts';
+import { buildCanaryDestination, classifyHost, findStableSubsets, parseIstioDestination } from './destinations.ts';
 import { istioMirrorAdapter } from './mirror.ts';
 import { isIstioPreviewRule, istioPreviewAdapter } from './preview.ts';
 import { createVirtualServiceStickyAdapter } from './sticky.ts';
@@ -49,14 +42,14 @@ const createRouteDestinationParser = (
     const destination = parseIstioDestination(entry);
     if (destination === null) return null;
     const { host, port, subset } = destination;
-    const role = classifyDestinationHost(host, namespace, serviceNames);
+    const role = classifyHost(host, namespace, serviceNames);
     const name = host.slice(0, 100);
     return {
       role: role === 'stable' && !subsets.has(subset) ? 'foreign' : role,
       name: subset === null ? name : `${name} (subset ${subset.slice(0, 63)})`,
       pairKey: String(port),
       key: toCanonicalJson([parseServiceHost(host, namespace) ?? host, port, subset]),
-      identityTests: ['/destination/host', '/destination/subset', '/destination/port/number'],
+      identityPointers: ['/destination/host', '/destination/subset', '/destination/port/number'],
     };
   };
 };
@@ -77,15 +70,15 @@ const parseVirtualServiceRules: RouteAdapter['parseRules'] = (object, serviceNam
   const spec = getVirtualServiceSpec(object);
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const routeRules: RouteRule[] = [];
-  for (const section of RULE_SECTIONS) {
-    const list = spec[section] ?? [];
-    if (!Array.isArray(list)) return problem(`spec.${section} is not a list`);
-    for (const [index, rule] of listVirtualServiceRules(object, section).entries()) {
+  for (const specField of RULE_SECTIONS) {
+    const list = spec[specField] ?? [];
+    if (!Array.isArray(list)) return problem(`spec.${specField} is not a list`);
+    for (const [index, rule] of listVirtualServiceRules(object, specField).entries()) {
       if (isIstioPreviewRule(rule)) continue;
-      const text = `spec.${section}[${index}]`;
+      const text = `spec.${specField}[${index}]`;
       // A rule that redirects, responds directly or delegates has no `route` field.
       const route = isRecord(list[index]) ? (rule.route ?? []) : null;
-      const pointer = `/spec/${section}/${index}/route`;
+      const pointer = `/spec/${specField}/${index}/route`;
       const backends = parseBackendList(
         route,
         pointer,
@@ -95,10 +88,10 @@ const parseVirtualServiceRules: RouteAdapter['parseRules'] = (object, serviceNam
       if (backends === null)
         return problem(`${text}.route is not a list of destinations with non-negative integer weights`);
       routeRules.push({
-        section,
+        specField,
         index,
         text,
-        signature: toCanonicalJson([section, rule.name, rule.match]),
+        matchKey: toCanonicalJson([specField, rule.name, rule.match]),
         backends: withSoleDestinationWeight(backends),
         form: null,
       });
@@ -125,7 +118,7 @@ const virtualServiceAdapter: RouteAdapter = {
   allowsZeroWeight: true,
   parseRules: parseVirtualServiceRules,
   missingWeightIsZero: true,
-  insert: (_rule, stable, { canary }, serviceNames) => [
+  insertCanaryBackend: (_rule, stable, { canary }, serviceNames) => [
     insertAfterBackend(
       stable,
       cloneWith(stable.fields, {
@@ -135,7 +128,7 @@ const virtualServiceAdapter: RouteAdapter = {
     ),
   ],
   remove: buildBackendRemoval,
-  rename: ({ pointer, fields }, { service, subsets }) => {
+  pointBackendAtStable: ({ pointer, fields }, { service, subsets }) => {
     const { host, subset } = parseIstioDestination(fields) ?? {};
     if (service === null || host === undefined) return [];
     const operations = [JsonPatch.add(`${pointer}/destination/host`, replaceServiceInHost(host, service))];

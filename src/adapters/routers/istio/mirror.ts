@@ -2,7 +2,7 @@
 import { JsonPatch } from '../../../base/kube/json-patch.ts';
 import { replaceServiceInHost } from '../../../base/kube/service-host.ts';
 import type { MirrorAdapter, MirroredRule } from '../base/mirror/router.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { listStableHttpRules, type StableHttpRule } from './destinations.ts';
 import { isIstioPreviewRule } from './preview.ts';
 
@@ -23,14 +23,14 @@ const readHttpRuleMirror = ({ rule, index, stable }: StableHttpRule, canaryServi
         });
         return [mirrors.length === 0 ? JsonPatch.add(pointer, [mirror]) : JsonPatch.add(`${pointer}/-`, mirror)];
       },
-      remove: [],
+      removeOperations: [],
     };
   const mirrorPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((mirrors[mirrorIndex]?.percentage?.value ?? 100) * 100),
     identityTests: [JsonPatch.test(`${mirrorPointer}/destination/host`, host)],
     setShare: (share) => [JsonPatch.add(`${mirrorPointer}/percentage`, { value: share / 100 })],
-    remove: [JsonPatch.remove(mirrors.length === 1 ? pointer : mirrorPointer)],
+    removeOperations: [JsonPatch.remove(mirrors.length === 1 ? pointer : mirrorPointer)],
   };
 };
 

@@ -5,7 +5,7 @@ import { toHeaderCondition } from '../../../base/model/header-routing.ts';
 import type { HeaderRouting } from '../../../base/model/traffic.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { PreviewRule, PreviewRulesAdapter } from '../base/preview/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { listStableHttpRules, type StableHttpRule } from './destinations.ts';
 import {
   addHeaderCondition,
@@ -69,7 +69,7 @@ const hasHeaderMatch = ({ match = [] }: VirtualServiceRule, name: string): boole
 export const istioPreviewAdapter: PreviewRulesAdapter = {
   // A StringMatch has `prefix`, and an RE2 `regex`:
   // https://istio.io/latest/docs/reference/config/networking/virtual-service/#StringMatch
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   addRules: (object, service, previewService, headerRouting) => {
     const [header] = buildIstioPreviewHeaderMatch(headerRouting);
     const stableRules = listStableHttpRules(object, service).filter(({ rule }) => !isIstioPreviewRule(rule));
@@ -102,7 +102,7 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
         pointAtService: (targetService) => [
           JsonPatch.add(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
         ],
-        remove: [JsonPatch.remove(pointer)],
+        removeOperations: [JsonPatch.remove(pointer)],
       });
     }
     return previewRules;

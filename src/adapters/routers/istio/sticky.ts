@@ -35,16 +35,16 @@ const buildCookieMatchRule: CookieRuleFormat['copy'] = (route, rule, pattern, { 
   route: [backend],
 });
 
-export const createVirtualServiceStickyAdapter = (rules: RouteAdapter['parseRules']): StickyAdapter =>
+export const createVirtualServiceStickyAdapter = (parseRules: RouteAdapter['parseRules']): StickyAdapter =>
   createCookieRulesAdapter({
-    rules,
+    parseRules,
     copy: buildCookieMatchRule,
     withCookie: withSetCookieHeader,
-    kinds: 'VirtualService',
+    kindsDescription: 'VirtualService',
     rulesField: 'http',
     matchesField: 'match',
     headers: 'headers',
-    position: 'before',
+    insertPosition: 'before',
     check: (route, sources, report) => {
       if (sources.length > 0) return;
       const reason = `no rule in spec.http routes to Service ${route.target.service}`;

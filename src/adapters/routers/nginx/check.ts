@@ -18,7 +18,7 @@ import {
   toHostAndPathKey,
   truncateIngressText,
 } from './ingress.ts';
-import { checkCanaryIngressSideEffects } from './side-effects.ts';
+import { checkSideEffects } from './side-effects.ts';
 import { isServedByIngressNginx } from './version.ts';
 
 /** Warns that ingress-nginx has been retired: https://kubernetes.io/blog/2025/11/11/ingress-nginx-retirement/ */
@@ -63,20 +63,16 @@ const checkIngressClass = ({ ref, object }: UserRoute, report: ReportFinding): v
  * of them.
  */
 const listIngressPathsAffectedByCanary = (
-  { object, siblings }: UserRoute,
+  { object, otherRoutes }: UserRoute,
   { service }: TargetWithServices,
 ): readonly NginxIngressPath[] =>
-  [object, ...siblings.filter((ingress) => !isNginxCanaryIngress(ingress))].flatMap((ingress) =>
+  [object, ...otherRoutes.filter((ingress) => !isNginxCanaryIngress(ingress))].flatMap((ingress) =>
     listIngressPathsToService(ingress, service),
   );
 
-const checkExistingCanaryIngresses = (
-  userRoute: UserRoute,
-  target: TargetWithServices,
-  report: ReportFinding,
-): void => {
+const checkOtherCanaries = (userRoute: UserRoute, target: TargetWithServices, report: ReportFinding): void => {
   const stablePathKeys = new Set(listIngressPathsAffectedByCanary(userRoute, target).map(toHostAndPathKey));
-  for (const otherIngress of userRoute.siblings.filter(isNginxCanaryIngress)) {
+  for (const otherIngress of userRoute.otherRoutes.filter(isNginxCanaryIngress)) {
     const conflictingPath = listNginxIngressPaths(otherIngress).find((path) =>
       stablePathKeys.has(toHostAndPathKey(path)),
     );
@@ -99,7 +95,7 @@ const checkCanaryServiceInUse = (
   { canaryService }: TargetWithServices,
   report: ReportFinding,
 ): void => {
-  for (const ingress of userRoute.siblings) {
+  for (const ingress of userRoute.otherRoutes) {
     if (isNginxCanaryIngress(ingress) || readIngressClass(ingress) !== readIngressClass(userRoute.object)) continue;
     if (listIngressPathsToService(ingress, canaryService).length === 0) continue;
     const { name } = ingress.metadata;
@@ -121,7 +117,7 @@ const checkIngressCanBeSplit = (userRoute: UserRoute, { service }: TargetWithSer
     });
   if (getDefaultBackendService(object) === service) {
     const rootPath = listIngressPathsToService(object, service).find(
-      ({ path, fields }) => path === '/' && fields.pathType !== 'Exact',
+      ({ path, rawPath }) => path === '/' && rawPath.pathType !== 'Exact',
     );
     const text = `: its default backend is Service ${service}, and a canary Ingress cannot split a default backend`;
     report('route-default-backend', {
@@ -144,13 +140,13 @@ const checkIngressCanBeSplit = (userRoute: UserRoute, { service }: TargetWithSer
 
 export const checkNginxIngress: SiblingRouteAdapter['check'] = (userRoute, target, isRolloutStarted, report) => {
   if (isRolloutStarted) {
-    checkExistingCanaryIngresses(userRoute, target, asRouteChangedWarnings(report));
+    checkOtherCanaries(userRoute, target, asRouteChangedWarnings(report));
     return;
   }
   checkIngressCanBeSplit(userRoute, target, report);
   checkIngressClass(userRoute, report);
-  checkExistingCanaryIngresses(userRoute, target, report);
+  checkOtherCanaries(userRoute, target, report);
   checkCanaryServiceInUse(userRoute, target, report);
-  checkCanaryIngressSideEffects(userRoute, target, report);
+  checkSideEffects(userRoute, target, report);
   reportEndOfLife(userRoute, report);
 };

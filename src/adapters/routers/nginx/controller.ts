@@ -88,9 +88,7 @@ const CLASS_BY_ANNOTATION_PREFIX: readonly (readonly [prefix: RegExp, className:
  * Guesses the controller of an Ingress without a class from its annotations. The guess is only used as a hint when no
  * route was found, because annotations can outlive a move to another controller.
  */
-export const guessControllerFromAnnotations = (
-  object: KubeObject,
-): { readonly key: string; readonly advice: string } | null => {
+export const guessController = (object: KubeObject): { readonly key: string; readonly advice: string } | null => {
   if (readIngressClass(object) !== null || hasNginxAnnotations(object)) return null;
   for (const key of Object.keys(getIngressAnnotations(object))) {
     const className = CLASS_BY_ANNOTATION_PREFIX.find(([prefix]) => prefix.test(key))?.[1] ?? null;

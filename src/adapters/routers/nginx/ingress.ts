@@ -39,9 +39,9 @@ export const listClassFieldsForCanaryIngress = (object: KubeObject): readonly Sh
   const name = getIngressSpec(object).ingressClassName ?? null;
   const annotation = getIngressClassFieldsForCopy(object).annotations[INGRESS_CLASS_ANNOTATION] ?? null;
   return [
-    { text: 'spec.ingressClassName', pointer: '/spec/ingressClassName', value: name },
+    { fieldPath: 'spec.ingressClassName', pointer: '/spec/ingressClassName', value: name },
     {
-      text: `metadata.annotations[${INGRESS_CLASS_ANNOTATION}]`,
+      fieldPath: `metadata.annotations[${INGRESS_CLASS_ANNOTATION}]`,
       pointer: buildAnnotationPointer(INGRESS_CLASS_ANNOTATION),
       value: annotation,
     },
@@ -53,20 +53,20 @@ export interface NginxIngressPath {
   readonly host: string;
   readonly path: string;
   /** The path's raw fields, as they were read from the Ingress. */
-  readonly fields: IngressPath;
+  readonly rawPath: IngressPath;
   /** The name of the path's backend Service, or null if the backend is not a Service. */
   readonly service: string | null;
   readonly port: unknown;
 }
 
 interface NginxIngressRule {
-  readonly fields: IngressRule;
+  readonly rawRule: IngressRule;
   readonly paths: readonly NginxIngressPath[];
 }
 
-const parseIngressPath = (host: string, fields: IngressPath): NginxIngressPath => {
-  const { name = null, port } = fields.backend?.service ?? {};
-  return { host, path: fields.path ?? '', fields, service: name, port };
+const parseIngressPath = (host: string, rawPath: IngressPath): NginxIngressPath => {
+  const { name = null, port } = rawPath.backend?.service ?? {};
+  return { host, path: rawPath.path ?? '', rawPath, service: name, port };
 };
 
 const isObjectList = (list: unknown): boolean => Array.isArray(list) && list.every(isRecord);
@@ -76,11 +76,11 @@ const parseIngressRules = (object: KubeObject): Result<readonly NginxIngressRule
   const list = getIngressSpec(object).rules ?? [];
   if (!isObjectList(list)) return problem('spec.rules is not a list of rules');
   const rules: NginxIngressRule[] = [];
-  for (const [index, fields] of list.entries()) {
-    const paths = fields.http?.paths ?? [];
+  for (const [index, rawRule] of list.entries()) {
+    const paths = rawRule.http?.paths ?? [];
     if (!isObjectList(paths)) return problem(`spec.rules[${index}].http.paths is not a list of paths`);
 
-    rules.push({ fields, paths: paths.map((path) => parseIngressPath(fields.host ?? '', path)) });
+    rules.push({ rawRule, paths: paths.map((path) => parseIngressPath(rawRule.host ?? '', path)) });
   }
   return ok(rules);
 };
@@ -120,8 +120,8 @@ export const listStableIngressPathSignatures = (
   if (!rules.ok) return rules;
   return ok(
     listIngressPathsToService(object, service).map((path) => ({
-      text: formatHostAndPath(path),
-      signature: toCanonicalJson([path.host, path.path, path.fields.pathType ?? null, path.port ?? null]),
+      displayName: formatHostAndPath(path),
+      matchKey: toCanonicalJson([path.host, path.path, path.rawPath.pathType ?? null, path.port ?? null]),
     })),
   );
 };
@@ -137,14 +137,14 @@ export const copyIngressRulesForService = (object: KubeObject, service: string, 
   const rules = parseIngressRules(object);
   if (!rules.ok) return [];
   const copies: IngressRule[] = [];
-  for (const { fields, paths } of rules.value) {
+  for (const { rawRule, paths } of rules.value) {
     const servicePaths = paths.filter((path) => path.service === service);
     if (servicePaths.length === 0) continue;
     const copiedPaths = servicePaths.map((path) => ({
-      ...path.fields,
-      backend: { service: { ...path.fields.backend.service, name: otherService } },
+      ...path.rawPath,
+      backend: { service: { ...path.rawPath.backend.service, name: otherService } },
     }));
-    copies.push({ ...fields, http: { paths: copiedPaths } });
+    copies.push({ ...rawRule, http: { paths: copiedPaths } });
   }
   return JSON.parse(JSON.stringify(copies));
 };
@@ -154,11 +154,11 @@ export const copyIngressRulesForService = (object: KubeObject, service: string, 
  * createUpstreams).
  */
 export const listIngressesForService = (
-  { object, siblings }: UserRoute,
+  { object, otherRoutes }: UserRoute,
   { service }: TargetWithServices,
 ): readonly KubeObject[] => [
   object,
-  ...siblings.filter(
+  ...otherRoutes.filter(
     (ingress) => !isNginxCanaryIngress(ingress) && listIngressPathsToService(ingress, service).length > 0,
   ),
 ];

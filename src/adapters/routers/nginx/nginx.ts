@@ -17,12 +17,7 @@ import type { RouteFieldValue, SiblingRouteAdapter } from '../base/sibling/adapt
 import { createSiblingRouter } from '../base/sibling/router.ts';
 import { INGRESS_NGINX_DATA_PLANE } from '../data-planes/ingress-nginx.ts';
 import { checkNginxIngress } from './check.ts';
-import {
-  describeOtherClass,
-  guessControllerFromAnnotations,
-  hasF5Annotations,
-  isNginxCompatibleIngress,
-} from './controller.ts';
+import { describeOtherClass, guessController, hasF5Annotations, isNginxCompatibleIngress } from './controller.ts';
 import {
   copyIngressRulesForService,
   getDefaultBackendService,
@@ -77,7 +72,7 @@ const NO_SUBSET_HASHING: RouteFieldValue = [toNginxAnnotationPointer('upstream-h
  * reads every weight as a whole percentage
  * (https://github.com/kubernetes/ingress-nginx/blob/main/changelog/controller-1.7.0.md, #9729).
  */
-const buildCanaryWeightFields: SiblingRouteAdapter['write'] = (share, target) => {
+const buildCanaryWeightFields: SiblingRouteAdapter['buildWeightFields'] = (share, target) => {
   const isWholePercent = share % 100 === 0;
   return [
     buildCanaryAffinityField(share, target),
@@ -92,7 +87,7 @@ const buildCanaryWeightFields: SiblingRouteAdapter['write'] = (share, target) =>
  * Reads the canary's share from its Ingress, taking `canary-weight-total` into account. Earlier versions of this action
  * wrote the total even for whole percentages.
  */
-const readCanaryIngressWeight: SiblingRouteAdapter['read'] = (object) => {
+const readCanaryIngressWeight: SiblingRouteAdapter['readCanaryWeight'] = (object) => {
   const weight = readNginxAnnotation(object, 'canary-weight') ?? '';
   const total = readNginxAnnotation(object, 'canary-weight-total');
   const hasSupportedAnnotations =
@@ -130,14 +125,14 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
   weightTotal: WEIGHT_TOTAL_FOR_TENTHS,
   maxNameLength: 253,
   handlesObject: isNginxCompatibleIngress,
-  readsSiblings: true,
+  needsOtherRoutes: true,
   findLocations: (object, _namespace, service) => listStableIngressPathSignatures(object, service),
   listBackends: listIngressServiceNames,
   routesToService: (object, { name }) => {
     if (isIdleCanaryIngress(object)) return false;
     return getDefaultBackendService(object) === name ? true : null;
   },
-  copy: (object, { service, canaryService }) => ({
+  buildCanaryRoute: (object, { service, canaryService }) => ({
     labels: buildLabelsForCanaryObject(object),
     annotations: buildCanaryIngressAnnotations(object),
     fields: {
@@ -148,17 +143,17 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
       },
     },
   }),
-  sharedFields: listClassFieldsForCanaryIngress,
+  listSharedFields: listClassFieldsForCanaryIngress,
   weightPointer: toNginxAnnotationPointer('canary-weight'),
   zeroWeight: '0',
   listRollbackFields: listAffinityRollbackFields,
-  write: buildCanaryWeightFields,
-  read: readCanaryIngressWeight,
+  buildWeightFields: buildCanaryWeightFields,
+  readCanaryWeight: readCanaryIngressWeight,
   weightField: `metadata.annotations[${NGINX_ANNOTATION_PREFIX}canary-weight]`,
   check: checkNginxIngress,
 };
 
-const describeUnsupportedIngress: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
+const describeUnsupportedIngress: NonNullable<TrafficRouter['explainUnusableRoute']> = (object) => {
   if (hasF5Annotations(object))
     return {
       whose: 'has annotations of the F5 NGINX Ingress Controller, which does not support canary Ingresses',
@@ -175,7 +170,7 @@ const describeUnsupportedIngress: NonNullable<TrafficRouter['describeOtherContro
       whose: `${otherController.clause} does not support ingress-nginx canary annotations`,
       wayOut: otherController.advice,
     };
-  const hint = guessControllerFromAnnotations(object);
+  const hint = guessController(object);
   if (hint !== null)
     return {
       whose: `has no class, and its annotation ${truncateIngressText(hint.key)} belongs to a controller without canary Ingress support`,
@@ -213,7 +208,7 @@ const adjustCapabilitiesForTraefik: NonNullable<TrafficRouter['narrowCapabilitie
   target,
 ) => {
   const isTraefik = listExistingRoutes(cache, target).every(({ object }) => isServedByTraefik(object));
-  return isTraefik ? { ...capabilities, needsReadyStable: null } : capabilities;
+  return isTraefik ? { ...capabilities, readyStableRequirement: null } : capabilities;
 };
 
 const routerWithPreview = withPreviewFields(nginxSiblingRouter, nginxPreviewFields);
@@ -225,8 +220,8 @@ const routerWithPreview = withPreviewFields(nginxSiblingRouter, nginxPreviewFiel
 export const nginxRouter: TrafficRouter = {
   ...withStickyIngressCookie(routerWithPreview),
   narrowCapabilities: adjustCapabilitiesForTraefik,
-  granularityReads: listIngressClassRefs,
+  listGranularityReads: listIngressClassRefs,
   findGranularityLimit: findNginxGranularityLimit,
   sharesSplit: sharesNginxUpstream,
-  describeOtherController: describeUnsupportedIngress,
+  explainUnusableRoute: describeUnsupportedIngress,
 };

@@ -33,8 +33,8 @@ const buildPatternAnnotation = (pattern: HeaderPattern): string =>
  * https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#canary
  */
 export const nginxPreviewFields: PreviewFieldsAdapter = {
-  headerPatterns: ['prefix', 'regex'],
-  listOpenFields: ({ kind, name, value, pattern }) => {
+  supportedPatternTypes: ['prefix', 'regex'],
+  listEnablingFields: ({ kind, name, value, pattern }) => {
     if (kind === 'cookie') return [[toNginxAnnotationPointer('canary-by-cookie'), name]];
     const headerField = [toNginxAnnotationPointer('canary-by-header'), name] as const;
     if (pattern === undefined) return [headerField, [toNginxAnnotationPointer('canary-by-header-value'), value]];
@@ -46,7 +46,7 @@ export const nginxPreviewFields: PreviewFieldsAdapter = {
       [toNginxAnnotationPointer('canary-by-header-value'), null],
     ];
   },
-  listClosedFields: ({ kind, name }) =>
+  listDisablingFields: ({ kind, name }) =>
     kind === 'cookie'
       ? [[toNginxAnnotationPointer('canary-by-cookie'), DISABLED_PREVIEW_VALUE]]
       : [

@@ -103,8 +103,8 @@ const checkMeshDestinationHeaders = (
   });
 };
 
-const toHostPathTypeKey = ({ host, path, fields }: NginxIngressPath): string =>
-  toCanonicalJson([host, path === '' ? '/' : path, fields.pathType ?? null]);
+const toHostPathTypeKey = ({ host, path, rawPath }: NginxIngressPath): string =>
+  toCanonicalJson([host, path === '' ? '/' : path, rawPath.pathType ?? null]);
 
 /**
  * Reports an older Ingress that routes the same path to another Service. The older Ingress wins, so the canary would
@@ -116,9 +116,9 @@ const checkOlderIngressConflicts = (
   { service }: TargetWithServices,
   report: ReportFinding,
 ): void => {
-  const { object, siblings } = userRoute;
+  const { object, otherRoutes } = userRoute;
   const stablePathKeys = new Set(listIngressPathsToService(object, service).map(toHostPathTypeKey));
-  const olderIngresses = siblings.filter(
+  const olderIngresses = otherRoutes.filter(
     (ingress) =>
       !isNginxCanaryIngress(ingress) &&
       readIngressClass(ingress) === readIngressClass(object) &&
@@ -141,11 +141,7 @@ const checkOlderIngressConflicts = (
  * Checks for side effects of a canary Ingress on stable's traffic, and for settings that would keep the canary from
  * getting its share.
  */
-export const checkCanaryIngressSideEffects = (
-  userRoute: UserRoute,
-  target: TargetWithServices,
-  report: ReportFinding,
-): void => {
+export const checkSideEffects = (userRoute: UserRoute, target: TargetWithServices, report: ReportFinding): void => {
   const ingresses = listIngressesForService(userRoute, target);
   checkOlderIngressConflicts(userRoute, target, report);
   checkCookieAffinity(userRoute, target, report);

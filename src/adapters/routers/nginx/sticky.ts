@@ -51,8 +51,8 @@ const hasRolloutCookieName = ({ object, cookie }: StickyIngress): boolean =>
 const setsRolloutCookie = (ingress: StickyIngress): boolean =>
   hasRolloutCookieName(ingress) && hasCookieAffinity(ingress.object);
 
-const buildCookieSettings = ({ cookie }: StickyIngress, round?: number): NginxAnnotations => ({
-  [COOKIE_NAME]: `${cookie.name}${getStickyRoundSuffix({ round })}`,
+const buildCookieSettings = ({ cookie }: StickyIngress, cookieGeneration?: number): NginxAnnotations => ({
+  [COOKIE_NAME]: `${cookie.name}${getStickyRoundSuffix({ cookieGeneration })}`,
   'session-cookie-path': '/',
   'session-cookie-max-age': String(cookie.maxAge),
 });
@@ -141,7 +141,7 @@ const areClientsPinned = (cache: ObjectCache, target: Target, weight: BasisPoint
 /** Adds `sticky: true`. A rollback needs only the canary Ingress, because cookies for stable do no harm. */
 export const withStickyIngressCookie = (router: TrafficRouter): TrafficRouter => ({
   ...router,
-  sticky: 'Ingress',
+  stickyKindsText: 'Ingress',
   keepsRouteAffinity: true,
   readTraffic: (cache, target, original) => {
     const traffic = router.readTraffic(cache, target, original);
@@ -159,7 +159,7 @@ export const withStickyIngressCookie = (router: TrafficRouter): TrafficRouter =>
     const editedIngress = ingresses.find((ingress) => listUserCookieAnnotations(ingress).length > 0);
     if (editedIngress !== undefined)
       return problem(`${formatObjectRef(editedIngress.ref)}: its sticky session settings were changed`);
-    return ok(planCookieAroundWeight(ingresses, weightRequests.value, desiredTraffic.stickyRound, guard));
+    return ok(planCookieAroundWeight(ingresses, weightRequests.value, desiredTraffic.stickyCookieResets, guard));
   },
   restore: (cache, target, original, guard) => [
     ...router.restore(cache, target, original, guard),

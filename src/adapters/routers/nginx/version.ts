@@ -22,7 +22,7 @@ const buildIngressClassRef = (ingress: KubeObject): ObjectRef | null => {
  * Lists the routes' IngressClasses, because ingress-nginx's chart and manifests label its IngressClass with the
  * controller version.
  */
-export const listIngressClassRefs: NonNullable<TrafficRouter['granularityReads']> = (cache, target) =>
+export const listIngressClassRefs: NonNullable<TrafficRouter['listGranularityReads']> = (cache, target) =>
   listExistingRoutes(cache, target).flatMap(({ object }) => buildIngressClassRef(object) ?? []);
 
 /**
@@ -70,7 +70,7 @@ const createWholePercentLimit = (versionClause: string): GranularityLimit => ({
   granularity: 100,
   why: `ingress-nginx before 1.7.0 reads tenths of a percent as whole percents, and ${versionClause}`,
   advice: WHOLE_PERCENT_ADVICE,
-  allow: 'canary-weight-total',
+  allowName: 'canary-weight-total',
 });
 
 /**

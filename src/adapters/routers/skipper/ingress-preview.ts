@@ -3,7 +3,7 @@ import { buildAnnotationsForCanaryObject, buildLabelsForCanaryObject } from '../
 import { ok, problem } from '../../../base/util/units.ts';
 import { getIngressSpec, listIngressPaths } from '../base/ingress.ts';
 import { formatPublicAddress, type PreviewRouteAdapter } from '../base/preview/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { BACKEND_WEIGHTS_ANNOTATION, groupIngressBackendsByPath } from './ingress.ts';
 import { buildPreviewPredicates, hasPredicateOnPreviewHeader } from './predicates.ts';
 import {
@@ -24,10 +24,10 @@ const CERT_MANAGER_ANNOTATIONS = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/
  * (dataclients/kubernetes/ingress.go, applyAnnotationPredicates; routing/matcher.go, leafWeight).
  */
 export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'Ingress',
   conditionAnnotation: SKIPPER_PREDICATE_ANNOTATION,
-  copy: (object, service, headerRouting) => {
+  buildPreviewRoute: (object, service, headerRouting) => {
     const { tls: _tls, defaultBackend: _default, ...spec } = getIngressSpec(object);
     const groups = groupIngressBackendsByPath(object).filter(({ entries }) =>
       entries.some((entry) => entry.service === service),
@@ -61,7 +61,7 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
   },
   findAddress: (object, service) => {
     const path = listIngressPaths(object).find((candidate) => candidate.service === service);
-    return formatPublicAddress(path?.host, path?.fields.path);
+    return formatPublicAddress(path?.host, path?.rawPath.path);
   },
   listServiceFields: (copy) =>
     listIngressPaths(copy).map(({ pointer, service = '' }) => [`${pointer}/backend/service/name`, service] as const),

@@ -26,16 +26,16 @@ import {
   encodeAnnotationOperations,
   parseAnnotationObject,
 } from '../base/weighted/annotation.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';
 import { checkAnnotationRoutePriorities, SKIPPER_PREDICATE_ANNOTATION } from './route-priority.ts';
 
 /** One path of an Ingress rule, with all backends that are listed for it. */
 interface PathGroup {
   /** The path's location for messages, such as `spec.rules[0].http.paths[/]`. */
-  readonly text: string;
-  readonly signature: string;
+  readonly fieldPath: string;
+  readonly matchKey: string;
   readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: IngressPath }[];
   /** A Service that is listed more than once for this path, or null. Only one of its entries would get the weight. */
   readonly duplicateService: string | null;
@@ -49,12 +49,12 @@ const MAX_QUOTED_LENGTH = 100;
  */
 export const groupIngressBackendsByPath = (object: KubeObject): readonly PathGroup[] => {
   const groups = new Map<string, Omit<PathGroup, 'duplicateService'>>();
-  for (const { rule, host, service, pointer, fields } of listIngressPaths(object)) {
+  for (const { ruleIndex, host, service, pointer, rawPath } of listIngressPaths(object)) {
     if (service === undefined) continue;
-    const { path = '' } = fields;
-    const entries = [...(groups.get(`${rule} ${path}`)?.entries ?? []), { service, at: pointer, fields }];
-    const text = `spec.rules[${rule}].http.paths[${path.slice(0, MAX_QUOTED_LENGTH)}]`;
-    groups.set(`${rule} ${path}`, { text, signature: toCanonicalJson([host, path]), entries });
+    const { path = '' } = rawPath;
+    const entries = [...(groups.get(`${ruleIndex} ${path}`)?.entries ?? []), { service, at: pointer, fields: rawPath }];
+    const fieldPath = `spec.rules[${ruleIndex}].http.paths[${path.slice(0, MAX_QUOTED_LENGTH)}]`;
+    groups.set(`${ruleIndex} ${path}`, { fieldPath, matchKey: toCanonicalJson([host, path]), entries });
   }
   return [...groups.values()].map((group) => {
     const names = group.entries.map(({ service }) => service);
@@ -182,7 +182,7 @@ const buildWeightedBackend = (service: string, role: BackendRole, weights: Servi
   name: service,
   weightPointer: buildServiceWeightPointer(service),
   weight: createEffectiveWeightLookup(weights)(service),
-  writtenWeight: weights.get(service) ?? null,
+  explicitWeight: weights.get(service) ?? null,
   key: service,
   pairKey: '',
 });
@@ -233,7 +233,7 @@ const parseSkipperIngressRules = (
     ({ duplicateService: service }) => service !== null && sharingServices.has(service),
   );
   if (duplicateGroup !== undefined)
-    return problem(`${duplicateGroup.text} lists Service ${duplicateGroup.duplicateService} more than once`);
+    return problem(`${duplicateGroup.fieldPath} lists Service ${duplicateGroup.duplicateService} more than once`);
   const rolloutGroups = groups.filter(({ entries }) =>
     entries.some(({ service }) => service === serviceNames.service || service === serviceNames.canaryService),
   );
@@ -241,8 +241,8 @@ const parseSkipperIngressRules = (
   return ok(
     rolloutGroups.map((group, index) => ({
       index,
-      text: group.text,
-      signature: group.signature,
+      text: group.fieldPath,
+      matchKey: group.matchKey,
       backends: listIngressPathBackends(group, sharingServices, weights.value, serviceNames),
       form: { text },
     })),
@@ -309,8 +309,7 @@ const checkConsistentHashAnnotation = (route: WeightedRoute, report: ReportFindi
 /** Creates a function that counts the backends which share a rule's Ingress path. */
 const createPathBackendCounter = (object: KubeObject) => {
   const groups = groupIngressBackendsByPath(object);
-  return ({ signature }: RouteRule): number =>
-    groups.find((group) => group.signature === signature)?.entries.length ?? 1;
+  return ({ matchKey }: RouteRule): number => groups.find((group) => group.matchKey === matchKey)?.entries.length ?? 1;
 };
 
 const isSkipperIngress = (object: KubeObject): boolean =>
@@ -329,7 +328,7 @@ export const skipperIngressAdapter: RouteAdapter = {
   parseRules: parseSkipperIngressRules,
   handlesObject: isSkipperIngress,
   routesOutsideRules: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
-  insert: (_rule, stable, { canary }, { canaryService }, object) => {
+  insertCanaryBackend: (_rule, stable, { canary }, { canaryService }, object) => {
     if (canaryService === null) return [];
     const entries = groupIngressBackendsByPath(object).find((group) =>
       group.entries.some(({ at }) => at === stable.pointer),
@@ -345,14 +344,14 @@ export const skipperIngressAdapter: RouteAdapter = {
   },
   remove: (_rule, backend) => removeIngressPathAndWeight(backend),
   restoreForm: restoreWeightsAnnotation,
-  rename: ({ pointer }, { service }) =>
+  pointBackendAtStable: ({ pointer }, { service }) =>
     service === null ? [] : [JsonPatch.add(`${pointer}/backend/service/name`, service)],
   removeDefinitions: ({ object }, { canaryService }) => {
     const weights = parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION) ?? {};
     if (canaryService === null || !Object.hasOwn(weights, canaryService)) return [];
     return [JsonPatch.remove(buildServiceWeightPointer(canaryService))];
   },
-  encode: ({ object }, operations, shouldTestOldText) =>
+  translatePatch: ({ object }, operations, shouldTestOldText) =>
     mergeSkipperIngressOperations(object, BACKEND_WEIGHTS_ANNOTATION, operations, shouldTestOldText),
   check: (route, serviceNames, isRolloutStarted, report) => {
     if (isRolloutStarted) return;

@@ -9,7 +9,7 @@ import {
   type PreviewRulesAdapter,
   toPreviewServiceNames,
 } from '../base/preview/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { buildPreviewPredicates, hasPredicateOnPreviewHeader } from './predicates.ts';
 import {
   type BackendDefinition,
@@ -115,7 +115,7 @@ const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>
   if (removeOperations.length === 0) return null;
   const hasOnlyAddedRoutes = removeOperations.length === routes.length;
   const remove = hasOnlyAddedRoutes ? [JsonPatch.remove('/spec/routes')] : removeOperations;
-  return { service: null, identityTests, pointAtService: () => [], remove };
+  return { service: null, identityTests, pointAtService: () => [], removeOperations: remove };
 };
 
 const appendPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
@@ -137,10 +137,10 @@ const appendPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, t
 
   const usedNames = new Set(stableRoutes.map(({ stableBackend }) => stableBackend));
   const operations: PatchOperation[] = [];
-  for (const { name, fields } of listStableBackendDefinitions(object, service)) {
+  for (const { name, rawEntry } of listStableBackendDefinitions(object, service)) {
     if (!usedNames.has(name)) continue;
     const definition = cloneWith({
-      ...fields,
+      ...rawEntry,
       name: toPreviewBackendName(name),
       serviceName: targetService,
     });
@@ -167,7 +167,7 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, 
       service: serviceName ?? '',
       identityTests: [JsonPatch.test(`${pointer}/name`, name)],
       pointAtService: (targetService) => [JsonPatch.add(`${pointer}/serviceName`, targetService)],
-      remove: [JsonPatch.remove(pointer)],
+      removeOperations: [JsonPatch.remove(pointer)],
     });
   }
   return previewRules;
@@ -180,7 +180,7 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, 
  * hostCatchAllRoutes)
  */
 export const routeGroupPreviewAdapter: PreviewRulesAdapter = {
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   addRules: appendPreviewRoutes,
   findAddress: (object, service) => {
     const route = resolveStableBackendPerRoute(object, service).find(

@@ -9,13 +9,12 @@ import type { BackendRole, RouteAdapter, RouteRule, ServiceNames, WeightedRoute 
 import {
   type BackendDescription,
   type BackendListFormat,
-  buildBackendRemoval,
   classifyBackend,
-  cloneWith,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { buildBackendRemoval, cloneWith } from '../base/weighted/write-backends.ts';
 import { buildInsertFirstOperation, CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';
 import {
   buildRouteBackendsPointer,
@@ -62,7 +61,7 @@ export interface BackendDefinition {
   readonly name: string;
   readonly pointer: string;
   readonly role: BackendRole;
-  readonly fields: RouteGroupBackend;
+  readonly rawEntry: RouteGroupBackend;
 }
 
 export const classifyRouteGroupBackends = (
@@ -72,12 +71,12 @@ export const classifyRouteGroupBackends = (
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const previewNames = listPreviewBackendNames(object, serviceNames);
   const definitions: BackendDefinition[] = [];
-  for (const [index, fields] of listBackendDefinitions(object).entries()) {
-    const { name, type, serviceName } = fields;
+  for (const [index, rawEntry] of listBackendDefinitions(object).entries()) {
+    const { name, type, serviceName } = rawEntry;
     if (name === undefined || previewNames.has(name)) continue;
     const isService = (!type || type === 'service') && serviceName !== undefined;
     const role = classifyBackend(isService ? { name: serviceName, namespace } : null, serviceNames);
-    definitions.push({ name, pointer: `/spec/backends/${index}`, role, fields });
+    definitions.push({ name, pointer: `/spec/backends/${index}`, role, rawEntry });
   }
   return definitions;
 };
@@ -89,7 +88,7 @@ const ROUTE_GROUP = createRouteKind('zalando.org/v1', 'RouteGroup', 'routegroups
  * https://github.com/zalando/skipper/blob/master/dataclients/kubernetes/traffic.go
  */
 const BACKEND_LIST_FORMAT: BackendListFormat = {
-  weight: 'weight',
+  weightField: 'weight',
   getDefaultWeight: (written) => (written.every((weight) => (weight ?? 0) === 0) ? 1 : 0),
 };
 
@@ -104,13 +103,13 @@ const createRouteGroupBackendParser = (definitions: readonly BackendDefinition[]
     // restores the definition.
     const role = definition?.role ?? (stableName === null ? 'foreign' : 'canary');
     const pairKey = role === 'canary' ? (stableName ?? name) : name;
-    return { role, name, pairKey, key: name, identityTests: ['/backendName'] };
+    return { role, name, pairKey, key: name, identityPointers: ['/backendName'] };
   };
 };
 
 /** A list of backends in a RouteGroup, with its location and the match conditions of its route. */
 interface LocatedBackendList {
-  readonly text: string;
+  readonly fieldPath: string;
   readonly pointer: string;
   readonly list: readonly RouteGroupBackendReference[] | undefined;
   readonly conditions: unknown;
@@ -125,7 +124,7 @@ const collectRouteGroupBackendLists = (
   const lists: LocatedBackendList[] = [];
   if (defaultBackends !== undefined) {
     lists.push({
-      text: 'spec.defaultBackends',
+      fieldPath: 'spec.defaultBackends',
       pointer: DEFAULT_BACKENDS_POINTER,
       list: defaultBackends,
       conditions: null,
@@ -134,7 +133,7 @@ const collectRouteGroupBackendLists = (
   for (const [index, route] of listRouteGroupRoutes(object).entries()) {
     if (usesDefaultBackends(route) || isRouteGroupPreviewRoute(route, previewNames)) continue;
     lists.push({
-      text: `spec.routes[${index}].backends`,
+      fieldPath: `spec.routes[${index}].backends`,
       pointer: buildRouteBackendsPointer(index),
       list: route.backends,
       conditions: [route.path, route.pathSubtree, route.pathRegexp, route.methods, route.predicates],
@@ -150,10 +149,10 @@ const parseRouteGroupRules = (object: KubeObject, serviceNames: ServiceNames): R
   if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
   const describeEntry = createRouteGroupBackendParser(classifyRouteGroupBackends(object, serviceNames));
   const lists = collectRouteGroupBackendLists(object, listPreviewBackendNames(object, serviceNames));
-  return parseRouteRules(lists, ({ text, pointer, list, conditions }, index) => {
+  return parseRouteRules(lists, ({ fieldPath, pointer, list, conditions }, index) => {
     const backends = parseBackendList(list, pointer, describeEntry, BACKEND_LIST_FORMAT);
-    if (backends === null) return `${text} is not a list of backends with integer weights`;
-    return { index, text, signature: toCanonicalJson(conditions), backends, form: null };
+    if (backends === null) return `${fieldPath} is not a list of backends with integer weights`;
+    return { index, text: fieldPath, matchKey: toCanonicalJson(conditions), backends, form: null };
   });
 };
 
@@ -166,10 +165,10 @@ const addCanaryBackendDefinitions = (
   return definitions
     .filter(({ name, role }) => role === 'stable' && usedNames.has(name))
     .filter(({ name }) => !definitions.some((candidate) => candidate.name === toCanaryBackendName(name)))
-    .map(({ name, fields }) =>
+    .map(({ name, rawEntry }) =>
       JsonPatch.add(
         '/spec/backends/-',
-        cloneWith({ ...fields, name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
+        cloneWith({ ...rawEntry, name: toCanaryBackendName(name), serviceName: serviceNames.canaryService }),
       ),
     );
 };
@@ -188,11 +187,7 @@ const removeCanaryBackendDefinitions = (
   ];
 };
 
-const checkCanaryBackendNameConflict = (
-  route: WeightedRoute,
-  serviceNames: ServiceNames,
-  report: ReportFinding,
-): void => {
+const checkBackendName = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
   const definitions = classifyRouteGroupBackends(route.object, serviceNames);
   const conflictingDefinition = definitions.find(
     ({ name, role }) =>
@@ -213,8 +208,8 @@ const checkTrafficPredicates = (route: WeightedRoute, report: ReportFinding): vo
 };
 
 const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: ServiceNames, report: ReportFinding): void => {
-  for (const { name, role, fields } of classifyRouteGroupBackends(route.object, serviceNames)) {
-    if (role === 'stable' && fields.algorithm === CONSISTENT_HASH)
+  for (const { name, role, rawEntry } of classifyRouteGroupBackends(route.object, serviceNames)) {
+    if (role === 'stable' && rawEntry.algorithm === CONSISTENT_HASH)
       reportPodAffinity(route, `the algorithm ${CONSISTENT_HASH} of backend ${name}`, report);
   }
 };
@@ -226,19 +221,19 @@ export const routeGroupAdapter: RouteAdapter = {
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseRouteGroupRules,
-  insert: (_rule, stable, { canary }) => [
+  insertCanaryBackend: (_rule, stable, { canary }) => [
     buildInsertFirstOperation(
       stable,
       cloneWith(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary }),
     ),
   ],
   remove: buildBackendRemoval,
-  rename: ({ pointer, pairKey }) => [JsonPatch.add(`${pointer}/backendName`, pairKey)],
+  pointBackendAtStable: ({ pointer, pairKey }) => [JsonPatch.add(`${pointer}/backendName`, pairKey)],
   addDefinitions: addCanaryBackendDefinitions,
   removeDefinitions: removeCanaryBackendDefinitions,
   check: (route, serviceNames, isRolloutStarted, report) => {
     if (isRolloutStarted) return;
-    checkCanaryBackendNameConflict(route, serviceNames, report);
+    checkBackendName(route, serviceNames, report);
     checkTrafficPredicates(route, report);
     checkRouteGroupPriorities(route, report);
     checkConsistentHashBackends(route, serviceNames, report);

@@ -6,7 +6,7 @@ import { asCount } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import type { PreviewRouteAdapter } from '../base/preview/adapter.ts';
 import { asObjectList } from '../base/typed-fields.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import {
   getIngressRouteSpec,
   type IngressRouteRule,
@@ -99,9 +99,9 @@ const buildPreviewRoute = (
  */
 export const traefikPreviewAdapter: PreviewRouteAdapter = {
   // `HeaderRegexp` searches the value with Go's RE2 (pkg/muxer/http/matcher.go, headerRegexp).
-  headerPatterns: ['prefix', 'regex'],
+  supportedPatternTypes: ['prefix', 'regex'],
   handlesKind: ({ kind }) => kind === 'IngressRoute',
-  copy: (object, service, headerRouting) => {
+  buildPreviewRoute: (object, service, headerRouting) => {
     const allRoutes = listIngressRouteRules(object);
     const stableRoutes = allRoutes.filter((route) => listActiveBackendsForService(route, service).length > 0);
     if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);

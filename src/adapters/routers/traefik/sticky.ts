@@ -12,7 +12,7 @@ import {
   type StickyVersion,
 } from '../base/sticky/adapter.ts';
 import type { Backend, RouteAdapter } from '../base/weighted/adapter.ts';
-import { cloneWith } from '../base/weighted/entries.ts';
+import { cloneWith } from '../base/weighted/write-backends.ts';
 import { getTraefikServiceEntry, getTraefikServiceSpec } from './resources.ts';
 
 const STICKY_POINTER = '/spec/weighted/sticky';
@@ -58,7 +58,7 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['parseRules'
       .filter((role) => role !== 'foreign');
   };
   return {
-    kinds: 'TraefikService',
+    kindsDescription: 'TraefikService',
     check: (route, report) => {
       if (route.ref.kind === 'TraefikService') return;
       reportStickyUnsupported(
@@ -71,7 +71,7 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['parseRules'
     recordOriginal: readStickyConfig,
     listPinnedVersions,
     isPinned: (route) => new Set(listPinnedVersions(route)).size === 2,
-    write: (route, shouldPin) => {
+    buildPinningPatch: (route, shouldPin) => {
       if (!shouldPin) return restoreStickyConfig(route);
       const stable = listRouteBackends(route).find(({ role }) => role === 'stable');
       return buildStickyCookieOperations(route, stable);

@@ -12,12 +12,12 @@ import type { Backend, RouteAdapter, RouteRule, ServiceNames } from '../base/wei
 import {
   type BackendDescription,
   classifyBackend,
-  createListWriters,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter, toServiceNames } from '../base/weighted/router.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { createListWriters } from '../base/weighted/write-backends.ts';
 import { TRAEFIK_CRD_DATA_PLANE } from '../data-planes/others.ts';
 import { checkIngressRoute, checkIngressRouteTcp, checkTraefikService } from './check.ts';
 import { traefikPreviewAdapter } from './preview.ts';
@@ -58,7 +58,7 @@ const createTraefikBackendParser = (
       name,
       pairKey: toCanonicalJson([port, scheme]),
       key: toCanonicalJson([kind, entry.namespace ?? namespace, name, port]),
-      identityTests: ['/name', '/port'],
+      identityPointers: ['/name', '/port'],
     };
   };
 };
@@ -66,7 +66,7 @@ const createTraefikBackendParser = (
 /** The adapter fields that all Traefik kinds share. Each has a list of weighted services, whose default weight is 1. */
 const commonAdapterFields: Pick<
   RouteAdapter,
-  'limits' | 'allowsZeroWeight' | 'insert' | 'remove' | 'rename' | 'listWrittenFields'
+  'limits' | 'allowsZeroWeight' | 'insertCanaryBackend' | 'remove' | 'pointBackendAtStable' | 'listWrittenFields'
 > = {
   limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   // The canary is removed at weight 0, because it may be broken. A Traefik route fails entirely if any of its Services
@@ -105,7 +105,7 @@ const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<RouteRul
   const [firstBackend, ...others] = backends;
   return firstBackend === undefined || others.length > 0 || firstBackend.weight > 0
     ? { backends, form: null }
-    : { backends: [{ ...firstBackend, weight: 1, writtenWeight: null }], form: ALONE_WITH_ZERO };
+    : { backends: [{ ...firstBackend, weight: 1, explicitWeight: null }], form: ALONE_WITH_ZERO };
 };
 
 /**
@@ -135,7 +135,7 @@ const parseIngressRouteRules: RouteAdapter['parseRules'] = (object, serviceNames
       createTraefikBackendParser(object, serviceNames),
     );
     if (backends === null) return `${text} ${INVALID_SERVICES_REASON}`;
-    return { index, text, signature: toCanonicalJson([match, priority]), ...normaliseSoleBackendWeight(backends) };
+    return { index, text, matchKey: toCanonicalJson([match, priority]), ...normaliseSoleBackendWeight(backends) };
   });
 };
 
@@ -195,7 +195,7 @@ const findUnweightedTraefikServiceAdvice = (spec: TraefikServiceSpec): string | 
  * Explains why a TraefikService without weights cannot be used, for the message shown when auto-detection finds no
  * route.
  */
-const describeUnweightedTraefikService: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
+const describeUnweightedTraefikService: NonNullable<TrafficRouter['explainUnusableRoute']> = (object) => {
   if (object.kind !== 'TraefikService') return null;
   const wayOut = findUnweightedTraefikServiceAdvice(getTraefikServiceSpec(object));
   return wayOut === null ? null : { whose: 'references it, but has no weights', wayOut };
@@ -213,7 +213,7 @@ const parseTraefikServiceRules: RouteAdapter['parseRules'] = (object, serviceNam
   const text = 'spec.weighted.services';
   return backends === null
     ? problem(`${text} ${INVALID_SERVICES_REASON}`)
-    : ok([{ index: 0, text, signature: 'weighted', backends, form: null }]);
+    : ok([{ index: 0, text, matchKey: 'weighted', backends, form: null }]);
 };
 
 /**
@@ -300,5 +300,5 @@ const routerWithPreviewAndSticky = withStickySessions(
 /** The router for Traefik's own kinds. None of them has a status that could confirm a weight. */
 export const traefikRouter: TrafficRouter = {
   ...routerWithPreviewAndSticky,
-  describeOtherController: describeUnweightedTraefikService,
+  explainUnusableRoute: describeUnweightedTraefikService,
 };

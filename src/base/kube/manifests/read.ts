@@ -51,7 +51,7 @@ export interface ReadOptions {
    * The JSON that kubectl or Helm produced for documents that the built-in YAML parser rejects, keyed by the document's
    * text.
    */
-  readonly conversions?: Conversions | undefined;
+  readonly fallbackJsonByText?: Conversions | undefined;
   /**
    * If true, integers beyond 2^53 are rounded instead of rejected. That is safe for manifests that Helm applies itself,
    * because the cluster gets the exact value from Helm.
@@ -99,9 +99,9 @@ const findOffsetAtPath = (root: ParsedNode | null, path: DocumentPath, part: 'ke
 const readManifestDocument = (
   source: DocumentText,
   budget: AliasBudget,
-  { conversions, mayRoundIntegers = false }: ReadOptions = {},
+  { fallbackJsonByText, mayRoundIntegers = false }: ReadOptions = {},
 ): Result<ManifestDocument, ManifestParseError> => {
-  const json = conversions?.get(source.text);
+  const json = fallbackJsonByText?.get(source.text);
   const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
   // If the document was parsed from kubectl's or Helm's JSON conversion, its offsets do not match the user's file.
   // Every position then maps to the start of the document.

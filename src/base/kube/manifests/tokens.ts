@@ -24,7 +24,7 @@ interface ScanState {
   readonly pendingWhitespace: string[];
   offset: number;
   flowDepth: number;
-  dashValues: number;
+  dashValueCount: number;
   followsPlainScalar: boolean;
 }
 
@@ -192,8 +192,8 @@ const feedLexerTokensToParser = (scan: ScanState): void => {
     rejectAmbiguousToken(scan, source, type);
     sendTokenToParser(scan, source, isDashValue ? 'scalar' : type);
     if (isDashValue) {
-      scan.dashValues += 1;
-      if (scan.dashValues > MAX_DASH_VALUES)
+      scan.dashValueCount += 1;
+      if (scan.dashValueCount > MAX_DASH_VALUES)
         throwSyntaxError(scan, 'too many values are a single `-`. Put them in quotes');
       return;
     }
@@ -210,7 +210,7 @@ export const parseYamlTokens = (text: string): SyntaxTree => {
     pendingWhitespace: [],
     offset: 0,
     flowDepth: 0,
-    dashValues: 0,
+    dashValueCount: 0,
     followsPlainScalar: false,
   };
   while (scan.offset < text.length) feedLexerTokensToParser(scan);

@@ -25,8 +25,8 @@ export interface AliasBudget {
 export interface DuplicateKey {
   readonly key: string;
   readonly offset: number;
-  readonly within: 'root' | 'list entry' | 'map';
-  readonly isConflict: boolean;
+  readonly parentKind: 'root' | 'list entry' | 'map';
+  readonly hasDifferentValues: boolean;
 }
 
 interface ConversionState {
@@ -42,7 +42,7 @@ interface ConversionState {
 
 interface NodeContext {
   readonly depth: number;
-  readonly within: DuplicateKey['within'];
+  readonly parentKind: DuplicateKey['parentKind'];
   /** The map key whose value is being converted. */
   readonly key: string | null;
   /** The offset of the outermost alias that is being expanded. */
@@ -179,7 +179,7 @@ const readMergedMaps = (
     const [node, childContext] = resolveYamlNodeWithinLimits(conversion, item, {
       ...context,
       depth: context.depth + 1,
-      within: 'map',
+      parentKind: 'map',
     });
     return isMap(node) ? readMapEntries(conversion, node, childContext) : throwYamlNodeError('invalid', key, message);
   });
@@ -219,12 +219,17 @@ const readMapEntries = (
     const value = convertNodeToJson(conversion, valueNode, {
       ...context,
       depth: context.depth + 1,
-      within: 'map',
+      parentKind: 'map',
       key,
     });
     if (explicitValues.has(key) && context.aliasOffset === null) {
-      const isConflict = toCanonicalJson(explicitValues.get(key)) !== toCanonicalJson(value);
-      conversion.duplicateKeys.push({ key, offset: keyNode.range[0], within: context.within, isConflict });
+      const hasDifferentValues = toCanonicalJson(explicitValues.get(key)) !== toCanonicalJson(value);
+      conversion.duplicateKeys.push({
+        key,
+        offset: keyNode.range[0],
+        parentKind: context.parentKind,
+        hasDifferentValues,
+      });
     }
     explicitValues.set(key, value);
     setMapEntry(entries, key, { keyType, value }, keyNode);
@@ -242,7 +247,7 @@ const convertNodeToJson = (
   if (isScalar(node)) return convertScalarToJson(conversion, node, context);
   if (isMap(node))
     return Object.fromEntries([...readMapEntries(conversion, node, context)].map(([key, { value }]) => [key, value]));
-  const childContext: NodeContext = { ...context, depth: context.depth + 1, within: 'list entry', key: null };
+  const childContext: NodeContext = { ...context, depth: context.depth + 1, parentKind: 'list entry', key: null };
   return node.items.map((item) => convertNodeToJson(conversion, item, childContext));
 };
 
@@ -261,6 +266,6 @@ export const convertDocumentToJson = (
     aliasTargets: new Map(),
     duplicateKeys: [],
   };
-  const value = convertNodeToJson(conversion, root, { depth: 0, within: 'root', key: null, aliasOffset: null });
+  const value = convertNodeToJson(conversion, root, { depth: 0, parentKind: 'root', key: null, aliasOffset: null });
   return { value, duplicateKeys: conversion.duplicateKeys };
 };

@@ -177,10 +177,7 @@ const convertMetricByProvider = (
   return ok([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS), ...conditionRows]);
 };
 
-const convertAnalysisTemplateMetric = (
-  argoMetric: ArgoMetric,
-  conversionContext: MetricConversionContext,
-): readonly Row[] => {
+const convertArgoMetric = (argoMetric: ArgoMetric, conversionContext: MetricConversionContext): readonly Row[] => {
   const { metric } = argoMetric;
   const name = metric.text('name');
   const provider = metric.children('provider').find((field) => field.isSet());
@@ -213,9 +210,7 @@ export const convertArgoAnalyses = (
   const rows: Row[] = [];
   for (const analysis of analyses) {
     const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
-    const metricRows = collected.metrics.flatMap((argoMetric) =>
-      convertAnalysisTemplateMetric(argoMetric, conversionContext),
-    );
+    const metricRows = collected.metrics.flatMap((argoMetric) => convertArgoMetric(argoMetric, conversionContext));
     rows.push(...collected.rows, ...metricRows);
     const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
     if (hasLimits) rows.push(...buildDelayedAnalysisWarnings(analysis));

@@ -117,7 +117,7 @@ const convertRollbackWindow = (window: SourceField): readonly Row[] => {
   if (!window.number('revisions')) return [Row.converted(window, 'Disabled.')];
   const text =
     'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
-  return [{ ...Row.changed(window, text), isFastRollback: true }];
+  return [{ ...Row.changed(window, text), needsRollbackWorkflow: true }];
 };
 
 export const getArgoStrategyField = (spec: SourceField): SourceField =>
@@ -137,11 +137,15 @@ const collectCanaryIdentifiers = (strategy: SourceField, context: MigrationConte
     // The pods are named after the Rollout, even if its `workloadRef` refers to a Deployment with another name.
     deployment: name,
     services: [name, ...services.filter(Boolean)],
-    apps: listSelectorLabelValues(strategy.source, getRolloutDeploymentName(getSpecField(strategy.source)), context),
+    appLabelValues: listSelectorLabelValues(
+      strategy.source,
+      getRolloutDeploymentName(getSpecField(strategy.source)),
+      context,
+    ),
     canaryService: strategy.text('canaryService') || strategy.text('previewService'),
     stableService: strategy.text('stableService'),
     sharesLabelsWithStable: true,
-    labels: readLabels('canaryMetadata', 'previewMetadata'),
+    canaryOnlyLabels: readLabels('canaryMetadata', 'previewMetadata'),
     sharesOneService: !strategy.isSet('trafficRouting'),
     switchesSelector: strategy.key === 'blueGreen',
   };

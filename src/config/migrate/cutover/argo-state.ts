@@ -3,13 +3,7 @@
 import { DEPLOYMENT, POD, SERVICE } from '../../../base/kube/objects.ts';
 import { asStringMap, matchesLabelSelector } from '../../../base/kube/selecting.ts';
 import { getArgoStrategyField, getRolloutDeploymentName } from '../argo/rollout.ts';
-import {
-  formatSourceKindAndName,
-  getRootField,
-  getSpecField,
-  type SourceField,
-  type SourceObject,
-} from '../read/field.ts';
+import { formatSourceName, getRootField, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import {
   DESTINATION_RULE,
   findReferencedSource,
@@ -124,7 +118,7 @@ export const findArgoCutoverBlocker = ({
       (!exclusiveServices.includes(service) || getSpecField(service).children('selector').length === 1),
   );
   if (overbroadService !== undefined)
-    return `Only Argo's hash limits \`${formatSourceKindAndName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
+    return `Only Argo's hash limits \`${formatSourceName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
   if (hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0)
     return "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`.";
   return null;
@@ -151,7 +145,7 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   const canary = getRolloutStrategy(rollout).text('canaryService');
   // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
   const routes = listRouteObjectsToMigrate(context).filter(
-    (route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')),
+    (route) => !(isSourceOwnedBy(route, rollout) && route.groupKind.startsWith('Ingress.')),
   );
   const routePatches = buildCutoverRoutePatches(routes, {
     from: stable,
@@ -171,7 +165,7 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   return {
     rollout,
     deployment: {
-      type: formatKindWithGroup(DEPLOYMENT),
+      groupKind: formatKindWithGroup(DEPLOYMENT),
       name: getRolloutDeploymentName(getSpecField(rollout)),
       namespace: rollout.namespace,
     },

@@ -1,7 +1,7 @@
 import { JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import { DEPLOYMENT } from '../../../base/kube/objects.ts';
 import { ok, problem } from '../../../base/util/units.ts';
-import { formatSourceKindAndName, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
+import { formatSourceName, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import { isSourceOwnedBy } from '../read/sources.ts';
 import type { MigrationContext } from '../release.ts';
 import {
@@ -220,27 +220,27 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   const { services, exclusiveServices, routePatches, deployment, unusedServices } = state;
   const routes = selectNonEmptyRoutePatches(routePatches).map(({ route }) => route);
 
-  const before = [...buildSuspendSyncNotes([rollout, ...services, ...routes])];
+  const manualTasksBefore = [...buildSuspendSyncNotes([rollout, ...services, ...routes])];
   for (const service of services) {
     if (exclusiveServices.includes(service)) continue;
-    before.push(
-      `\`${formatSourceKindAndName(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
+    manualTasksBefore.push(
+      `\`${formatSourceName(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
     );
   }
 
-  const after: string[] = [];
+  const manualTasksAfter: string[] = [];
   const canary = getRolloutStrategy(rollout).text('canaryService');
   if (canary !== '' && unusedServices.length === 0) {
     const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
-    after.push(explainRemainingServiceReference(routePatches, canary) ?? keptServiceNote);
+    manualTasksAfter.push(explainRemainingServiceReference(routePatches, canary) ?? keptServiceNote);
   }
-  after.push(
+  manualTasksAfter.push(
     `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
   );
   for (const service of unusedServices)
-    after.push(`Remove \`${formatSourceKindAndName(service)}\` from your manifests.`);
+    manualTasksAfter.push(`Remove \`${formatSourceName(service)}\` from your manifests.`);
   for (const source of [...routes, ...findWorkloadAutoscalers(rollout, state.sources)]) {
-    after.push(`Update \`${formatSourceKindAndName(source)}\` in your manifests to match the cluster.`);
+    manualTasksAfter.push(`Update \`${formatSourceName(source)}\` in your manifests to match the cluster.`);
   }
-  return ok({ before, steps: buildArgoCutoverSteps(state), after });
+  return ok({ manualTasksBefore, steps: buildArgoCutoverSteps(state), manualTasksAfter });
 };

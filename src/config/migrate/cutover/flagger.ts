@@ -2,7 +2,7 @@ import { DEPLOYMENT, SERVICE } from '../../../base/kube/objects.ts';
 import { toCanonicalJson } from '../../../base/util/shape.ts';
 import { ok, problem } from '../../../base/util/units.ts';
 import { getApexServiceName, getServiceNameAfterCutover } from '../flagger/provider.ts';
-import { formatSourceKindAndName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
+import { formatSourceName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
 import {
   DESTINATION_RULE,
   FLAGGER_CANARY_KIND,
@@ -64,16 +64,12 @@ const NO_ROUTE_REASON =
 const serializeNormalizedPodSpec = (deployment: SourceObject): string =>
   toCanonicalJson(getSpecField(deployment).get('template', 'spec').value).replaceAll('-primary"', '"');
 
-const findFlaggerCutoverBlocker = (
-  canary: SourceObject,
-  target: SourceObject,
-  primary: SourceObject,
-): string | null => {
+const findCutoverBlocker = (canary: SourceObject, target: SourceObject, primary: SourceObject): string | null => {
   const status = getRootField(canary).get('status');
   if (!['Initialized', 'Succeeded', 'Failed'].includes(status.text('phase')) || status.number('canaryWeight'))
     return `A rollout is in progress (\`${status.text('phase')}\`). Rerun \`migrate\` when it has finished.`;
   if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary)) return null;
-  return `\`${formatSourceKindAndName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
+  return `\`${formatSourceName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
@@ -83,7 +79,7 @@ const listFlaggerTrackedConfigs = (canary: SourceObject): readonly string[] =>
     .map((field) => field.key);
 
 const toConfigMapOrSecretRef = ({ namespace }: SourceObject, key: string, suffix = ''): SourceObjectRef => ({
-  type: key.startsWith('secret/') ? 'secret' : 'configmap',
+  groupKind: key.startsWith('secret/') ? 'secret' : 'configmap',
   name: `${key.slice(key.indexOf('/') + 1)}${suffix}`,
   namespace,
 });
@@ -215,7 +211,7 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
       commands: autoscalers.flatMap((autoscaler) =>
         buildRestoreAutoscalerCommands(
           autoscaler,
-          primaryAutoscalers.find(({ type }) => type === autoscaler.type),
+          primaryAutoscalers.find(({ groupKind }) => groupKind === autoscaler.groupKind),
         ),
       ),
     },
@@ -241,7 +237,7 @@ export const planFlaggerCutover = (
   const primary = findReferencedSource(sources, canary, DEPLOYMENT, `${targetName}-primary`);
   if (target === null || primary === null)
     return problem('The target Deployment or its primary does not exist, so Flagger has not initialised this Canary.');
-  const blocker = findFlaggerCutoverBlocker(canary, target, primary);
+  const blocker = findCutoverBlocker(canary, target, primary);
   if (blocker !== null) return problem(blocker);
 
   const rerouting = {
@@ -251,7 +247,7 @@ export const planFlaggerCutover = (
   };
   // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
   const canaryRoutes = listRouteObjectsToMigrate(context).filter(
-    (route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type),
+    (route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.groupKind),
   );
   const routePatches = buildCutoverRoutePatches(
     listRouteObjectsToMigrate(context).filter((route) => !canaryRoutes.includes(route)),
@@ -277,17 +273,17 @@ export const planFlaggerCutover = (
       (isSourceOfKind(source, SERVICE) || listRouteObjectsToMigrate(context).includes(source)),
   );
   return ok({
-    before: [
+    manualTasksBefore: [
       ...buildSuspendSyncNotes([canary, target]),
       `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
     ],
     steps: buildFlaggerCutoverSteps({ canary, target, primary, sources, routePatches, unusedObjects }),
-    after: [
+    manualTasksAfter: [
       ...services.flatMap((name) => explainRemainingServiceReference(routePatches, name) ?? []),
       'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
       ...keptObjects.map(
         (source) =>
-          `Add \`${formatSourceKindAndName(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`,
+          `Add \`${formatSourceName(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`,
       ),
     ],
   });

@@ -1,13 +1,7 @@
 import { applyJsonPatch, escapePointerSegment, JsonPatch, type PatchOperation } from '../../../base/kube/json-patch.ts';
 import { parseServiceHost, replaceServiceInHost } from '../../../base/kube/service-host.ts';
 import type { Json } from '../../../base/util/units.ts';
-import {
-  formatSourceKindAndName,
-  getRootField,
-  getSpecField,
-  type SourceField,
-  type SourceObject,
-} from '../read/field.ts';
+import { formatSourceName, getRootField, getSpecField, type SourceField, type SourceObject } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import { formatKubectlPatch } from './script.ts';
 
@@ -70,7 +64,7 @@ const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
   path.at(-2) !== 'alternateBackends' && getRootField(source).items(...path.slice(0, -1)).length === 1;
 
 export const listRouteObjectsToMigrate = ({ sources, catalogue }: MigrationContext): readonly SourceObject[] =>
-  sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
+  sources.filter(({ groupKind }) => catalogue.routeKinds.some(({ kind, group }) => groupKind === `${kind}.${group}`));
 
 /**
  * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.
@@ -111,5 +105,5 @@ export const explainRemainingServiceReference = (
     return text.split(/[^a-z0-9-]+/).includes(service);
   });
   if (referringPatch === undefined) return null;
-  return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceKindAndName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+  return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };

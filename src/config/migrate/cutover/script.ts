@@ -1,7 +1,7 @@
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects.ts';
+import { HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../../base/kube/objects.ts';
 import { describeManagingTool, findManagingTool } from '../../../base/kube/owner.ts';
 import type { Result } from '../../../base/util/units.ts';
-import { formatSourceKindAndName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
+import { formatSourceName, getRootField, getSpecField, type SourceObject } from '../read/field.ts';
 import { isSourceOfKind } from '../read/sources.ts';
 
 export interface CutoverStep {
@@ -15,13 +15,13 @@ export interface CutoverStep {
 
 export interface CutoverPlan {
   /**
-   * The tasks that the user must do by hand before running the cutover script. `after` lists the tasks to do
+   * The tasks that the user must do by hand before running the cutover script. `manualTasksAfter` lists the tasks to do
    * afterwards.
    */
-  readonly before: readonly string[];
+  readonly manualTasksBefore: readonly string[];
   /** The steps of the cutover script, in order. */
   readonly steps: readonly CutoverStep[];
-  readonly after: readonly string[];
+  readonly manualTasksAfter: readonly string[];
 }
 
 /**
@@ -33,7 +33,7 @@ export type CutoverResult = Result<CutoverPlan, string>;
 export const quoteForPosixShell = (text: string): string =>
   /^[\w./=:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-export type SourceObjectRef = Pick<SourceObject, 'type' | 'name' | 'namespace'>;
+export type SourceObjectRef = Pick<SourceObject, 'groupKind' | 'name' | 'namespace'>;
 
 export const formatKubectlPrefix = ({ namespace }: SourceObjectRef): string =>
   `kubectl -n ${quoteForPosixShell(namespace ?? '')}`;
@@ -43,9 +43,12 @@ export const formatKubectlPrefix = ({ namespace }: SourceObjectRef): string =>
  * several kinds named `Rollout` or `Canary`.
  */
 export const formatKubectlCommand = (verb: string, object: SourceObjectRef, ...rest: readonly string[]): string =>
-  [formatKubectlPrefix(object), verb, quoteForPosixShell(`${object.type.toLowerCase()}/${object.name}`), ...rest].join(
-    ' ',
-  );
+  [
+    formatKubectlPrefix(object),
+    verb,
+    quoteForPosixShell(`${object.groupKind.toLowerCase()}/${object.name}`),
+    ...rest,
+  ].join(' ');
 
 /** Builds a command substitution that reads these fields from the object when the script runs. */
 export const formatKubectlGetSubstitution = (object: SourceObjectRef, ...paths: readonly string[]): string =>
@@ -93,9 +96,9 @@ export const findWorkloadAutoscalers = (
 ): readonly SourceObject[] =>
   sources.filter(
     (source) =>
-      isSourceOfKind(source, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT) &&
+      isSourceOfKind(source, HPA_KIND, SCALED_OBJECT) &&
       getSpecField(source).text('scaleTargetRef', 'name') === workload.name &&
-      workload.type.startsWith(`${getSpecField(source).text('scaleTargetRef', 'kind') || 'Deployment'}.`) &&
+      workload.groupKind.startsWith(`${getSpecField(source).text('scaleTargetRef', 'kind') || 'Deployment'}.`) &&
       getRootField(source).text('metadata', 'ownerReferences', 0, 'kind') !== SCALED_OBJECT.kind,
   );
 
@@ -134,7 +137,7 @@ export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonl
   const titlesByOwner = new Map<string, string>();
   for (const source of sources.toReversed()) {
     const owner = findManagingTool(source.content as KubeObject, []);
-    if (owner !== null) titlesByOwner.set(describeManagingTool(owner), formatSourceKindAndName(source));
+    if (owner !== null) titlesByOwner.set(describeManagingTool(owner), formatSourceName(source));
   }
   return [...titlesByOwner].map(
     ([owner, title]) =>

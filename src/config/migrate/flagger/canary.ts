@@ -109,8 +109,8 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
   const names = {
     deployment,
     services: [getApexServiceName(spec), canaryService],
-    apps: listSelectorLabelValues(spec.source, deployment, context),
-    labels: {},
+    appLabelValues: listSelectorLabelValues(spec.source, deployment, context),
+    canaryOnlyLabels: {},
     canaryService,
     sharesOneService: provider === 'kubernetes',
     switchesSelector: provider === 'kubernetes',

@@ -179,7 +179,7 @@ const buildThresholdMetric = (
     limits: readMetricThresholds(metric),
     timingConfig: buildMetricTimingConfig(context),
     isDryRun: false,
-    range: formatDurationInput(metric.duration('interval') ?? ONE_MINUTE_MS),
+    queryWindow: formatDurationInput(metric.duration('interval') ?? ONE_MINUTE_MS),
   });
 };
 

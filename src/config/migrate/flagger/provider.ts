@@ -36,7 +36,7 @@ const ROUTE_REFERENCE_FIELDS: Readonly<Record<string, string>> = {
  */
 const listFlaggerControllerSettingValues = (source: SourceObject, flag: string, key: string): readonly string[] => {
   const spec = getSpecField(source);
-  if (source.type.startsWith('HelmRelease.') && source.name === 'flagger') return [spec.text('values', key)];
+  if (source.groupKind.startsWith('HelmRelease.') && source.name === 'flagger') return [spec.text('values', key)];
   if (!isSourceOfKind(source, DEPLOYMENT)) return [];
   return spec
     .items('template', 'spec', 'containers')
@@ -69,7 +69,7 @@ export const detectFlaggerMeshProvider = (spec: SourceField, sources: readonly S
     spec.text('provider') || readFlaggerControllerSetting(sources, 'mesh-provider', 'meshProvider');
   if (configuredProvider !== '') return configuredProvider.split(':')[0] ?? '';
   const ownedObjects = sources.filter((source) => isSourceOwnedBy(source, spec.source));
-  const kinds = ownedObjects.map(({ type }) => type.split('.')[0]?.toLowerCase());
+  const kinds = ownedObjects.map(({ groupKind }) => groupKind.split('.')[0]?.toLowerCase());
   const inferredProvider = Object.keys(ROUTE_KINDS_BY_PROVIDER).find((provider) =>
     kinds.includes(getOwnValue(ROUTE_KINDS_BY_PROVIDER, provider)),
   );

@@ -79,11 +79,7 @@ const convertMatchConditions = (match: SourceField, provider: string): readonly 
   });
 };
 
-const convertFlaggerIterationsToSteps = (
-  analysis: SourceField,
-  iterations: number,
-  provider: string,
-): StepConversion => {
+const convertIterations = (analysis: SourceField, iterations: number, provider: string): StepConversion => {
   const intervalMs = iterations * readFlaggerIntervalMs(analysis);
   const matchRows = convertMatchConditions(analysis.get('match'), provider);
   const hasHeaderRouting = matchRows.some(({ status }) => status === 'changed');
@@ -148,7 +144,7 @@ const convertRouterBasedSteps = (
 ): readonly Row[] => {
   const iterations = analysis.number('iterations') ?? 0;
   const { steps, rows } =
-    iterations > 0 ? convertFlaggerIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
+    iterations > 0 ? convertIterations(analysis, iterations, provider) : convertStepWeights(analysis);
   const gatedSteps = steps.map((step, index) => ({
     ...step,
     approval:

@@ -52,8 +52,8 @@ const restoreOriginalQueryRange = (query: string, range: string | undefined): st
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
 const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Row => {
-  const { name, field, limits, timingConfig, range, series } = metric;
-  const query = restoreOriginalQueryRange(sourceQuery, range);
+  const { name, field, limits, timingConfig, queryWindow, series } = metric;
+  const query = restoreOriginalQueryRange(sourceQuery, queryWindow);
   const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
   const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
     name,
@@ -76,7 +76,7 @@ const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null 
  * query. A ratio of two totals is not converted either, because it changes with the canary weight.
  */
 const convertCanaryToStableRatio = (metric: ThresholdMetric, { names }: MetricConversionContext): Row | null => {
-  const { name, field, query, limits, timingConfig, range } = metric;
+  const { name, field, query, limits, timingConfig, queryWindow } = metric;
   const { min, max } = limits;
   const root = stripParentheses(parseRootExpression(query));
   if (names.switchesSelector === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null) return null;
@@ -97,7 +97,7 @@ const convertCanaryToStableRatio = (metric: ThresholdMetric, { names }: MetricCo
     {
       name,
       language: 'promql',
-      query: restoreOriginalQueryRange(mergedQuery.query, range),
+      query: restoreOriginalQueryRange(mergedQuery.query, queryWindow),
       ...keys,
       ...timingConfig,
       ...buildDryRunConfig(metric),

@@ -30,7 +30,7 @@ export interface ThresholdMetric {
   readonly timingConfig: ConfigValues;
   readonly isDryRun: boolean;
   /** The range of the original query, such as `1m`, which the `{{window}}` placeholder has replaced. */
-  readonly range?: string;
+  readonly queryWindow?: string;
   /**
    * Whether all series must be within the thresholds, or any one is enough. Unset if the original controller reads a
    * single series.

@@ -12,9 +12,9 @@ export interface CanaryIdentifiers {
   /** The names of stable's and the canary's Services. */
   readonly services: readonly string[];
   /** The label values that select the workload's pods. The app's name may differ from the workload's name. */
-  readonly apps: readonly string[];
+  readonly appLabelValues: readonly string[];
   /** The labels that only the canary's pods have. */
-  readonly labels: Readonly<Record<string, string>>;
+  readonly canaryOnlyLabels: Readonly<Record<string, string>>;
   /** True if one Service selects both versions, so that only pod labels distinguish them. */
   readonly sharesOneService: boolean;
   /** The Service that selects only stable's pods. Unset for Flagger, where it is `NAME-primary`. */
@@ -127,11 +127,7 @@ const rewriteServiceMatcher = (
  * Rewrites a label matcher with placeholders, so that it works for either version. Returns null if the matcher does not
  * select a version.
  */
-const rewriteLabelMatcherWithPlaceholders = (
-  matcher: SourceLabelMatcher,
-  metric: string,
-  names: CanaryIdentifiers,
-): string | null => {
+const rewriteMatcher = (matcher: SourceLabelMatcher, metric: string, names: CanaryIdentifiers): string | null => {
   const { label, operator, value } = matcher;
   if (operator.startsWith('!')) return null;
   const hasHash = value.includes(CANARY_HASH_PLACEHOLDER);
@@ -142,19 +138,19 @@ const rewriteLabelMatcherWithPlaceholders = (
     return hasHash || namesWorkload || labelValueStartsWithName(value, names.deployment)
       ? `${label}=~"{{pods}}"`
       : null;
-  if (hasHash || names.labels[label] === value) return buildPodLabelMatcher(metric);
+  if (hasHash || names.canaryOnlyLabels[label] === value) return buildPodLabelMatcher(metric);
   const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
   if (podValue !== null) return formatSourceLabelMatcher({ ...matcher, value: podValue });
   if (WORKLOAD_LABEL_PATTERN.test(label)) return namesWorkload ? `${label}="{{deployment}}"` : null;
   if (APP_LABEL_PATTERN.test(label))
-    return namesWorkload || names.apps.includes(value) ? buildPodLabelMatcher(metric) : null;
+    return namesWorkload || names.appLabelValues.includes(value) ? buildPodLabelMatcher(metric) : null;
   return SERVICE_LABEL_PATTERN.test(label) ? rewriteServiceMatcher(matcher, metric, names) : null;
 };
 
 /** True if the label matcher excluded stable's series when Flagger or Argo Rollouts ran the query. */
 const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names: CanaryIdentifiers): boolean => {
   if (operator.startsWith('!')) return /primary|stable/.test(value);
-  if (value.includes(CANARY_HASH_PLACEHOLDER) || names.labels[label] === value) return true;
+  if (value.includes(CANARY_HASH_PLACEHOLDER) || names.canaryOnlyLabels[label] === value) return true;
   if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null) return true;
   if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
     return false;
@@ -228,11 +224,7 @@ export const rewriteQueryWithVersionPlaceholders = (
     return {
       ...matcher,
       node,
-      replacement: rewriteLabelMatcherWithPlaceholders(
-        matcher,
-        getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text),
-        names,
-      ),
+      replacement: rewriteMatcher(matcher, getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text), names),
     };
   });
   if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))

@@ -6,11 +6,11 @@ export const CHECKOUT_ACTION_REF = 'actions/checkout@3d3c42e5aac5ba805825da76410
 
 export interface GeneratedFileNaming {
   /** The release's name, which is safe to use in a file name. */
-  readonly name: string;
+  readonly releaseName: string;
   /** True if only one release is converted, so that it can use the default config file path. */
   readonly isOnlyRelease: boolean;
   /** The reference to this action for `uses:`, taken from the workflow that runs `migrate`. */
-  readonly action: string;
+  readonly actionRef: string;
 }
 
 const formatWorkflowPermissions = (inputs: StepInputValues): string => {
@@ -34,28 +34,28 @@ ${formatConfigAsYaml(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
 
 const formatReleaseWorkflow = (
   inputs: StepInputValues,
-  { name, action }: GeneratedFileNaming,
-): string => `name: release ${name}
+  { releaseName, actionRef }: GeneratedFileNaming,
+): string => `name: release ${releaseName}
 on:
   push:
     branches: [main]
 ${formatWorkflowPermissions(inputs)}
-concurrency: { group: release-${name}, cancel-in-progress: false }
+concurrency: { group: release-${releaseName}, cancel-in-progress: false }
 jobs:
   release:
     # needs: build # your job that pushes the image
-${formatWorkflowJobSteps(action, 'plan # remove after reviewing the plan', inputs)}`;
+${formatWorkflowJobSteps(actionRef, 'plan # remove after reviewing the plan', inputs)}`;
 
 /** The rollback workflow has no concurrency group, so that it never waits in a queue. */
 const formatRollbackWorkflow = (
   { image: _, ...inputs }: StepInputValues,
-  { name, action }: GeneratedFileNaming,
-): string => `name: roll back ${name}
+  { releaseName, actionRef }: GeneratedFileNaming,
+): string => `name: roll back ${releaseName}
 on: workflow_dispatch
 ${formatWorkflowPermissions(inputs)}
 jobs:
   rollback:
-${formatWorkflowJobSteps(action, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
+${formatWorkflowJobSteps(actionRef, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
 
 /** Builds the config file, the release workflow and, if needed, the rollback workflow. */
 export const buildMigrationFiles = (
@@ -64,8 +64,8 @@ export const buildMigrationFiles = (
   naming: GeneratedFileNaming,
   hasRollback: boolean,
 ): readonly ConfigFile[] => {
-  const { name, isOnlyRelease } = naming;
-  const path = isOnlyRelease ? GENERATED_CONFIG_PATH : `.github/canary/${name}.yml`;
+  const { releaseName, isOnlyRelease } = naming;
+  const path = isOnlyRelease ? GENERATED_CONFIG_PATH : `.github/canary/${releaseName}.yml`;
   const stepInputs = {
     ...(isOnlyRelease ? {} : { config: path }),
     ...inputs,
@@ -73,10 +73,13 @@ export const buildMigrationFiles = (
   };
   const files = [
     { path, text: formatConfigAsYaml(config) },
-    { path: `.github/workflows/release-${name}.yml`, text: formatReleaseWorkflow(stepInputs, naming) },
+    { path: `.github/workflows/release-${releaseName}.yml`, text: formatReleaseWorkflow(stepInputs, naming) },
   ];
   if (hasRollback) {
-    files.push({ path: `.github/workflows/rollback-${name}.yml`, text: formatRollbackWorkflow(stepInputs, naming) });
+    files.push({
+      path: `.github/workflows/rollback-${releaseName}.yml`,
+      text: formatRollbackWorkflow(stepInputs, naming),
+    });
   }
   return files;
 };

@@ -56,11 +56,7 @@ const groupConversionRowsByNote = (
  * Renders the migration report's rows of one status as a table, or as indented lines for the log. Returns null if there
  * are none.
  */
-const renderConversionRowsWithStatus = (
-  rows: readonly Row[],
-  status: ConversionStatus,
-  isForLog: boolean,
-): string | null => {
+const renderRowsWithStatus = (rows: readonly Row[], status: ConversionStatus, isForLog: boolean): string | null => {
   const groups = groupConversionRowsByNote(rows, status);
   if (groups.length === 0) return null;
   if (isForLog) return groups.map(([note, places]) => `${places.join('\n')}\n    ${toMarkdownProse(note)}`).join('\n');
@@ -73,11 +69,11 @@ const renderConversionRowsWithStatus = (
 const renderConversionTables = ({ rows }: ConvertedRelease, isForLog: boolean): readonly string[] => {
   const blocks: string[] = [];
   for (const [status, title] of SECTION_TITLES) {
-    const table = renderConversionRowsWithStatus(rows, status, isForLog);
+    const table = renderRowsWithStatus(rows, status, isForLog);
     if (table !== null) blocks.push(`#### ${title}`, table);
   }
   if (isForLog) return blocks;
-  const convertedTable = renderConversionRowsWithStatus(rows, 'carried', isForLog);
+  const convertedTable = renderRowsWithStatus(rows, 'carried', isForLog);
   if (convertedTable !== null) blocks.push(`<details><summary>Converted</summary>\n\n${convertedTable}\n\n</details>`);
   return blocks;
 };
@@ -91,15 +87,18 @@ const renderCutoverSection = (migration: ConvertedRelease): readonly string[] =>
     return [title, `${deletionWarning} Run \`migrate\` with \`from: cluster\` to get a cutover script.`];
   if (!cutover.ok)
     return [title, `⚠️ No cutover script was generated. ${toMarkdownProse(cutover.problem)} ${deletionWarning}`];
-  const { before, after } = cutover.value;
+  const { manualTasksBefore, manualTasksAfter } = cutover.value;
   return [
     title,
     'Before:',
-    formatBulletList(['Pause releases, and make sure there is capacity for a second set of pods.', ...before]),
+    formatBulletList([
+      'Pause releases, and make sure there is capacity for a second set of pods.',
+      ...manualTasksBefore,
+    ]),
     'Save this script and run it with `sh`. It stops at the first failing command, and traffic is served at every point. After a failure, fix the cause and continue manually from that line.',
     toMarkdownCodeBlock(renderCutoverScript(cutover.value), 'sh'),
     'Afterwards:',
-    formatBulletList([...after, 'Run the workflow, review the plan, then remove `command: plan`.']),
+    formatBulletList([...manualTasksAfter, 'Run the workflow, review the plan, then remove `command: plan`.']),
   ];
 };
 

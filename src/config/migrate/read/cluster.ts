@@ -1,11 +1,4 @@
-import {
-  DEPLOYMENT,
-  getApiGroup,
-  HORIZONTAL_POD_AUTOSCALER,
-  POD,
-  SCALED_OBJECT,
-  SERVICE,
-} from '../../../base/kube/objects.ts';
+import { DEPLOYMENT, getApiGroup, HPA_KIND, POD, SCALED_OBJECT, SERVICE } from '../../../base/kube/objects.ts';
 import { createListRef, type ResourceKind } from '../../../base/kube/refs.ts';
 import type { CallProblem, CallResult, Cluster } from '../../../base/ports/cluster.ts';
 import { getCanaryAnalysisField } from '../flagger/canary.ts';
@@ -42,7 +35,7 @@ type ListKinds = (
   labels?: string,
 ) => Promise<readonly KindListing[]>;
 
-const CUTOVER_KINDS = [DEPLOYMENT, SERVICE, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, DESTINATION_RULE];
+const CUTOVER_KINDS = [DEPLOYMENT, SERVICE, HPA_KIND, SCALED_OBJECT, DESTINATION_RULE];
 const FLAGGER_REFERENCED_KINDS = [METRIC_TEMPLATE_KIND, ALERT_PROVIDER_KIND];
 
 /** Lists each kind in a version that the cluster serves, and skips kinds that are not installed. */

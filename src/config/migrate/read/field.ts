@@ -8,7 +8,7 @@ export type SourceFieldPath = readonly (string | number)[];
 /** One input of `migrate`: a Kubernetes object from a file or from the cluster, or a GitHub workflow. */
 export interface SourceObject {
   /** The kind with its API group, such as `Canary.flagger.app`. Other API groups have kinds of the same name. */
-  readonly type: string;
+  readonly groupKind: string;
   readonly name: string;
   readonly namespace: string | null;
   /** The path of the object's file. Null if the object was read from the cluster. */
@@ -86,7 +86,7 @@ export class SourceField {
    */
   formatLocation(): string {
     const { source, path } = this;
-    return source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
+    return source.file === null ? formatSourceName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
   }
 }
 
@@ -110,5 +110,5 @@ export const parseDurationOrSeconds = (text: string): Ms | null => {
 };
 
 /** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
-export const formatSourceKindAndName = ({ type, namespace, name }: SourceObject): string =>
-  `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
+export const formatSourceName = ({ groupKind, namespace, name }: SourceObject): string =>
+  `${groupKind.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;

@@ -94,7 +94,7 @@ export const createSourceObject = (
   const { name, generateName, namespace } = asRecord(metadata);
   const type = formatKindWithGroup({ apiVersion: asString(apiVersion) ?? '', kind: asString(kind) ?? '' });
   return {
-    type: kind === undefined && (jobs ?? runs) !== undefined ? WORKFLOW_SOURCE_TYPE : type,
+    groupKind: kind === undefined && (jobs ?? runs) !== undefined ? WORKFLOW_SOURCE_TYPE : type,
     name: asString(name) ?? asString(generateName) ?? '',
     namespace: asString(namespace) || null,
     file,
@@ -180,7 +180,7 @@ export const readSourcesFromFile = ({ path, text }: ConfigFile): SourceReadResul
   );
 
 export const isSourceOfKind = (source: SourceObject, ...kinds: readonly ResourceKind[]): boolean =>
-  kinds.some((kind) => source.type === formatKindWithGroup(kind));
+  kinds.some((kind) => source.groupKind === formatKindWithGroup(kind));
 
 const countSharedPathSegments = ({ file: firstFile }: SourceObject, { file: secondFile }: SourceObject): number => {
   const firstSegments = (firstFile ?? '').split('/');

@@ -48,8 +48,8 @@ export const compareErrorRateWithLimit = ({ requests, failures }: RequestCounts,
  * none. An error rate at or below the user's `floor` never counts.
  */
 export const findObviousFailure = ({ starts }: Evidence, floor: number | null): EvidenceStart | null =>
-  starts.findLast(({ difference: { weight, sum } = NO_DIFFERENCE, subject }) => {
-    if (weight === 0 || subject.failures <= (floor ?? 0) * subject.requests) return false;
+  starts.findLast(({ riskDifference: { weight, sum } = NO_DIFFERENCE, testedCounts }) => {
+    if (weight === 0 || testedCounts.failures <= (floor ?? 0) * testedCounts.requests) return false;
     const difference = sum / weight;
     return difference >= MIN_ERROR_RATE_DIFFERENCE && weight * difference ** 2 >= MIN_HOEFFDING_STATISTIC;
   }) ?? null;

@@ -1,11 +1,11 @@
 // Detects a version that returns 3xx, 4xx or a gRPC client error where stable succeeds. A bot that keeps its connection
 // to the canary looks the same, so a finding is rechecked before it causes a rollback.
 
+import { parseCountKey } from '../../../base/model/count-keys.ts';
 import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
   listCountedRoutes,
-  parseCountKey,
   type RouteCounts,
   sumMatchingCounts,
 } from '../../../base/model/readings.ts';
@@ -43,9 +43,9 @@ const listClientErrorSymptoms = (canary: RouteCounts, stable: RouteCounts, byRou
   const statuses = new Set(listClientErrorStatuses(addRouteCounts([canary, stable])).map(toStatusGroup));
   const signal = 'client-errors';
   return [
-    ...routes.map((route): Symptom => ({ signal, countName: CLIENT_ERRORS_KEY, route })),
-    ...[...statuses].map((countName): Symptom => ({ signal, countName, route: null })),
-    { signal, countName: CLIENT_ERRORS_KEY, route: null },
+    ...routes.map((route): Symptom => ({ signal, countKind: CLIENT_ERRORS_KEY, route })),
+    ...[...statuses].map((countKind): Symptom => ({ signal, countKind, route: null })),
+    { signal, countKind: CLIENT_ERRORS_KEY, route: null },
   ];
 };
 
@@ -71,21 +71,21 @@ const compareShareOfRequests = (
 const hasLostSuccesses = (steps: readonly StepResponses[], { symptom, excess }: ClientErrorComparison): boolean => {
   const count = (counts: RouteCounts): number => countUnsuccessfulResponses(counts, symptom.route);
   const unsuccessful = compareShareOfRequests(steps, count, { dispersion: 1, tolerance: 1 });
-  return unsuccessful.odds >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
+  return unsuccessful.evidenceScore >= MIN_ODDS_OF_LOST_SUCCESSES && unsuccessful.excess >= excess / 2;
 };
 
 const findMostFrequentStatus = (canary: RouteCounts, symptom: Symptom): string => {
   const countStatus = (status: string): number =>
     sumMatchingCounts(canary, (name, route) => name === status && (symptom.route ?? route) === route);
   const statuses = listClientErrorStatuses(canary).filter((status) =>
-    [CLIENT_ERRORS_KEY, toStatusGroup(status)].includes(symptom.countName),
+    [CLIENT_ERRORS_KEY, toStatusGroup(status)].includes(symptom.countKind),
   );
   return statuses.sort((a, b) => countStatus(b) - countStatus(a))[0] ?? '';
 };
 
 /** Returns the evidence that the canary's client errors cost users a successful response, or null if there is none. */
 export const findClientErrorEvidence = (
-  { responses: steps = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
+  { responsesByStep: steps = [], counts }: Pick<MetricState, 'responsesByStep' | 'counts'>,
   { dispersion, byRoute }: { readonly dispersion: number; readonly byRoute: boolean },
 ): SignalEvidence | null => {
   const canary = addRouteCounts(steps.map((step) => step.canary));
@@ -98,7 +98,7 @@ export const findClientErrorEvidence = (
       ...compareShareOfRequests(steps, count, { dispersion, tolerance: CLIENT_ERROR_TOLERANCE }),
       symptom,
     };
-    if (comparison.odds > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
+    if (comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
   }
   // The narrowest test that accounts for most of the excess is reported. Routes come first in the list.
   const maxExcess = Math.max(...comparisons.map(({ excess }) => excess));
@@ -111,8 +111,8 @@ export const findClientErrorEvidence = (
     failures: countSymptom(each, symptom),
   }));
   return {
-    cause: 'client-errors',
-    odds: comparisons.reduce((sum, { odds }) => sum + odds, 0) / symptoms.length,
+    signal: 'client-errors',
+    evidenceScore: comparisons.reduce((sum, { evidenceScore }) => sum + evidenceScore, 0) / symptoms.length,
     failures: finding.canary.failures,
     text: `the canary returns ${findMostFrequentStatus(canary, symptom)}${where} where stable succeeds. Share of all requests: ${formatFailureRates(shown)}`,
     symptom,

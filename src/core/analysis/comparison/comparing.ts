@@ -50,17 +50,21 @@ const getScrapeRetentionMs = ({ plan, stage, analysis }: Rollout): Ms =>
  * had been scraped.
  */
 export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
-  metric.recent?.settled == null
+  metric.recentScrapes?.settled == null
     ? metric
-    : { ...metric, ...metric.recent.settled, recent: { ...metric.recent, settled: null } };
+    : { ...metric, ...metric.recentScrapes.settled, recentScrapes: { ...metric.recentScrapes, settled: null } };
 
 /**
  * Prepares a metric's state for saving, by dropping the recent scrapes that are kept for time alignment. Evidence from
  * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
  * compared with that version's next requests.
  */
-export const withoutRecentScrapes = ({ recent, shareMeasurement: _unsaved, ...metric }: MetricState): MetricState => {
-  const { uncovered = [] } = recent ?? {};
+export const withoutRecentScrapes = ({
+  recentScrapes,
+  shareMeasurement: _unsaved,
+  ...metric
+}: MetricState): MetricState => {
+  const { uncovered = [] } = recentScrapes ?? {};
   const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
     addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncovered, index));
   return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
@@ -69,7 +73,7 @@ export const withoutRecentScrapes = ({ recent, shareMeasurement: _unsaved, ...me
 export interface ScrapedReadings {
   /** The counts of each scrape interval that qualifies for analysis. */
   readonly readings: readonly ScrapeReading[];
-  readonly targets: number;
+  readonly targetCount: number;
 }
 
 /**
@@ -84,7 +88,7 @@ export const compareCanaryAndStableScrapes = (
   now: Ms,
 ): MetricState => {
   const subject = getVersionUnderTest(rollout);
-  const before = metric.recent ?? NO_RECENT_READINGS;
+  const before = metric.recentScrapes ?? NO_RECENT_READINGS;
   const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
@@ -97,21 +101,21 @@ export const compareCanaryAndStableScrapes = (
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
     return {
       ...addScrapePairsToEvidence(rollout, spec, state, pairs),
-      recent: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),
+      recentScrapes: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),
     };
   }
   const aligned = alignCanaryAndStableScrapes(open, {
     subject: readings[subject],
     reference: readings[getOtherVersion(subject)],
-    targetCount: scraped[getOtherVersion(subject)].targets,
+    referenceTargetCount: scraped[getOtherVersion(subject)].targetCount,
     scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
   });
   const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settled);
-  const { streams, responses, latency } = settled;
-  const settledState = aligned.provisional.length === 0 ? null : { streams, responses, latency };
+  const { streams, responsesByStep, latencyProfiles } = settled;
+  const settledState = aligned.provisional.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
   return {
     ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisional),
-    recent: dropExpiredScrapes(rollout, readings, aligned, settledState),
+    recentScrapes: dropExpiredScrapes(rollout, readings, aligned, settledState),
   };
 };
 
@@ -124,25 +128,25 @@ const toUnalignedScrapeCounts = (
   reference: readonly ScrapeReading[],
 ): readonly ReadingPair[] => {
   const noCounts = { requests: 0, failures: [], counts: {} };
-  const noReference = { reference: null, cautiousReference: null, referenceRequests: 0 };
+  const noReference = { reference: null, worstCaseReference: null, totalReferenceRequests: 0 };
   const step = open.at(-1)?.step ?? 0;
   return [
     ...reference.map(
       (reading): ReadingPair => ({
         ...noReference,
         step,
-        warmth: 'cold',
+        warmUpPhase: 'cold',
         to: reading.to,
         subject: noCounts,
         reference: reading,
-        cautiousReference: reading,
+        worstCaseReference: reading,
       }),
     ),
     ...open.map(
       (reading): ReadingPair => ({
         ...noReference,
         step: reading.step,
-        warmth: reading.warmth,
+        warmUpPhase: reading.warmUpPhase,
         to: reading.to,
         subject: reading,
       }),
@@ -172,7 +176,7 @@ const addScrapePairsToEvidence = (
   // A recheck measures the whole service, and does not compare the versions.
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metric;
   const subject = getVersionUnderTest(rollout);
-  const recentReference = (metric.recent?.readings[getOtherVersion(subject)] ?? []).filter(
+  const recentReference = (metric.recentScrapes?.readings[getOtherVersion(subject)] ?? []).filter(
     ({ to }) => to > getLastRecheckEnd(rollout),
   );
   const isAnalysed = rollout.phase !== 'rolling-back' && !isCountingMatchStep(rollout);
@@ -184,12 +188,12 @@ const addScrapePairsToEvidence = (
           ? current
           : addPendingCounts(current, subject, sumScrapedCounts([pair.subject], index));
       const withBothCounts =
-        pair.cautiousReference === null
+        pair.worstCaseReference === null
           ? withSubjectCounts
           : addPendingCounts(
               withSubjectCounts,
               getOtherVersion(subject),
-              sumScrapedCounts([pair.cautiousReference], index),
+              sumScrapedCounts([pair.worstCaseReference], index),
             );
       return isAnalysed
         ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step, sumRecentReferenceCounts(index))
@@ -201,13 +205,17 @@ const addScrapePairsToEvidence = (
     return {
       ...metric,
       streams,
-      latency: updateLatencyProfiles(metric.latency, pairs, metric.counts?.[getOtherVersion(subject)] ?? {}),
+      latencyProfiles: updateLatencyProfiles(
+        metric.latencyProfiles,
+        pairs,
+        metric.counts?.[getOtherVersion(subject)] ?? {},
+      ),
     };
   const isPreset = spec.signals !== undefined && subject === 'canary';
   return {
     ...metric,
     streams,
-    ...(isPreset && { responses: addStepResponses(rollout, metric.responses ?? [], pairs) }),
+    ...(isPreset && { responsesByStep: addStepResponses(rollout, metric.responsesByStep ?? [], pairs) }),
   };
 };
 

@@ -45,7 +45,7 @@ export const selectCountedResponses = (
 /** Both versions' counted requests, with a phrase for the part of the rollout that they cover. */
 interface ShownCounts {
   readonly counts: CountsByVersion;
-  readonly period: string;
+  readonly periodText: string;
 }
 
 /** Selects a test's requests from the step at which `start` began, or else all that belong to its evidence. */
@@ -61,7 +61,7 @@ export const selectShownCounts = (
   const firstStep = Math.min(firstStart?.step ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
   const sinceStep = start === null || start === firstStart ? firstStep : start.step;
   const counts = countRequestsSinceStep(stream, sinceStep);
-  if (counts === null) return { counts: stream.total, period: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
+  if (counts === null) return { counts: stream.total, periodText: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
 
   let period = sinceStep === step ? '' : ` since step ${sinceStep + 1}`;
   if (sinceStep > firstStep) period = ` since step ${sinceStep + 1}`;
@@ -69,11 +69,11 @@ export const selectShownCounts = (
   if (sinceStep > firstStep && (versionUnderTest === 'stable' || sinceStep === fullLoadStep))
     period = ` since ${formatVersionName(versionUnderTest)} took all traffic`;
   const other = getOtherVersion(versionUnderTest);
-  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, period: `${period}${warmUpNote}` };
+  if (sinceStep === firstStep || counts[other].requests > 0) return { counts, periodText: `${period}${warmUpNote}` };
   const earlierCounts = countRequestsSinceStep(stream, firstStep) ?? stream.total;
   return {
     counts: { ...counts, [other]: earlierCounts[other] },
-    period: `${period}${warmUpNote} (${other} measured earlier)`,
+    periodText: `${period}${warmUpNote} (${other} measured earlier)`,
   };
 };
 

@@ -17,7 +17,7 @@ export interface EvidenceObservation {
 
 export interface EvidenceSettings {
   /** The number of steps in the plan. */
-  readonly steps: number;
+  readonly stepCount: number;
   /** The version under test may fail this many times as often as the reference version. */
   readonly tolerance: number;
   /**
@@ -52,7 +52,7 @@ const createZeroArray = (template: readonly unknown[]): readonly number[] => tem
 export const NO_EVIDENCE: Evidence = {
   starts: [],
   ceiling: { subject: [], reference: [] },
-  floor: [],
+  floorLogRatios: [],
   upperBoundLogRatios: createZeroArray(UPPER_BOUND_MULTIPLES),
   subject: ZERO_COUNTS,
   reference: ZERO_COUNTS,
@@ -106,15 +106,15 @@ export const updateEvidence = (
     starts: starts.map((start) => ({
       step: start.step,
       logRatios: addLogRatios(start.logRatios, logRatios),
-      subject: addRequestCounts(start.subject, subject),
-      reference: addRequestCounts(start.reference, reference),
-      difference: addRiskDifference(start.difference, difference),
+      testedCounts: addRequestCounts(start.testedCounts, subject),
+      referenceCounts: addRequestCounts(start.referenceCounts, reference),
+      riskDifference: addRiskDifference(start.riskDifference, difference),
     })),
     ceiling: {
       subject: updateLimitTest(evidence.ceiling.subject, subject, ceiling),
       reference: updateLimitTest(evidence.ceiling.reference, reference, ceiling),
     },
-    floor: updateLimitTest(evidence.floor, subject, floor),
+    floorLogRatios: updateLimitTest(evidence.floorLogRatios, subject, floor),
     upperBoundLogRatios:
       observation.referenceUpperLimit === null
         ? addLogRatios(evidence.upperBoundLogRatios, computeUpperBoundLogRatios(subject, reference, dispersion))
@@ -131,13 +131,18 @@ export const updateEvidence = (
 const startSequentialTestForNewStep = (
   { starts }: Evidence,
   step: number,
-  { steps }: EvidenceSettings,
+  { stepCount }: EvidenceSettings,
 ): Evidence['starts'] =>
-  starts.some((start) => start.step === step) || starts.length >= Math.max(1, steps)
+  starts.some((start) => start.step === step) || starts.length >= Math.max(1, stepCount)
     ? starts
     : [
         ...starts,
-        { step, logRatios: createZeroArray(ALTERNATIVE_RATIOS), subject: ZERO_COUNTS, reference: ZERO_COUNTS },
+        {
+          step,
+          logRatios: createZeroArray(ALTERNATIVE_RATIOS),
+          testedCounts: ZERO_COUNTS,
+          referenceCounts: ZERO_COUNTS,
+        },
       ];
 
 const addLogRatios = (logs: readonly number[], logRatios: readonly number[]): readonly number[] =>
@@ -254,21 +259,21 @@ const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly numbe
  * Computes the evidence score: how many times more likely the counts are if the version under test is worse than
  * tolerated. A score of 1 is neutral.
  */
-export const computeEvidenceScore = (evidence: Evidence, { steps, ceiling, floor }: EvidenceSettings): number => {
+export const computeEvidenceScore = (evidence: Evidence, { stepCount, ceiling, floor }: EvidenceSettings): number => {
   const relativeScore = combinePerStepScores(
     evidence.starts.map(({ logRatios }) => logRatios),
-    steps,
+    stepCount,
   );
   // A version is acceptable if it is below the floor or within the tolerance, so the smaller of the two scores applies.
   const flooredScore =
     floor === null
       ? relativeScore
-      : Math.min(relativeScore, combinePerStepScores(splitLogRatiosByStep(evidence.floor), steps));
+      : Math.min(relativeScore, combinePerStepScores(splitLogRatiosByStep(evidence.floorLogRatios), stepCount));
   const odds =
     ceiling === null
       ? flooredScore
       : (1 - CEILING_TEST_WEIGHT) * flooredScore +
-        CEILING_TEST_WEIGHT * computeEvidenceOfExceedingCeiling(evidence, 'subject', steps);
+        CEILING_TEST_WEIGHT * computeEvidenceOfExceedingCeiling(evidence, 'subject', stepCount);
   return Math.min(odds, MAX_EVIDENCE_SCORE);
 };
 
@@ -295,7 +300,9 @@ export const findStepWithStrongestEvidence = (
 ): EvidenceStart | null => {
   const { starts, ceiling } = evidence;
   const { failures } = evidence.subject;
-  const startWithAllFailures = starts.findLast(({ subject }) => failures > 0 && subject.failures === failures);
+  const startWithAllFailures = starts.findLast(
+    ({ testedCounts }) => failures > 0 && testedCounts.failures === failures,
+  );
   if (startWithAllFailures !== undefined && startWithAllFailures !== starts[0]) return startWithAllFailures;
   const logs = against === 'ceiling' ? splitLogRatiosByStep(ceiling.subject) : starts.map((start) => start.logRatios);
   const contributions = logs.map(

@@ -1,7 +1,8 @@
 // Detects a canary that stops responding at full load. An app never counts a request that hangs, and a router counts it
 // only when the client gives up. Until then, the only sign is that responses are missing.
+
+import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, MetricVerdict, StepTraffic } from '../../../base/model/metric.ts';
-import { REQUESTS_KEY } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatNumber } from '../../../base/util/format.ts';
@@ -35,7 +36,7 @@ export const assessFullLoad = (
   const lastStep = findLastStepTraffic(rollout, metric);
   if (lastStep === undefined) return 'as-expected';
   const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
-  const scrapes = metric.recent?.readings.canary ?? [];
+  const scrapes = metric.recentScrapes?.readings.canary ?? [];
   const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
   const ratePerTarget = lastStep.canary / lastStep.ms / weight / targets;
   let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];
@@ -53,7 +54,7 @@ export const assessFullLoad = (
 /** Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. */
 const findExpectedResponses = (rollout: Rollout, metric: MetricState, lastStep: StepTraffic): EventRate => {
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
-  if (recheck?.baseline != null && recheck.since >= (rollout.record.steps.at(-1)?.endedAt ?? 0))
+  if (recheck?.baseline != null && recheck.startedAt >= (rollout.record.steps.at(-1)?.endedAt ?? 0))
     return { events: countAllRequests(recheck.baseline.counts), exposure: recheck.baseline.ms };
   return { events: lastStep.canary + lastStep.stable, exposure: lastStep.ms };
 };
@@ -83,6 +84,6 @@ export const checkResponsesAtFullLoad = (rollout: Rollout, metric: MetricState):
     evidenceScore: null,
     cause: 'unanswered',
     explanation: `the service answered ${formatNumber(1_000 * rate, 'requests/s')}, down from ${formatNumber(1_000 * healthyLevel, 'requests/s')}`,
-    doubt: { signal: 'unanswered', countName: REQUESTS_KEY, route: null, degradedLevel, healthyLevel },
+    recheckCause: { signal: 'unanswered', countKind: REQUESTS_KEY, route: null, degradedLevel, healthyLevel },
   };
 };

@@ -1,19 +1,22 @@
 // A latency profile holds the latency of the version under test, and the latency that the other version had for the
 // same routes at the same time.
+
+import {
+  LATENCY_SUM_KEY,
+  parseCountKey,
+  REQUESTS_KEY,
+  toCountKey,
+  toSlowCountKey,
+} from '../../../base/model/count-keys.ts';
 import type { LatencyProfiles } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
   getRouteCount,
-  LATENCY_SUM_KEY,
   listCountedBounds,
   listCountedRoutes,
-  parseCountKey,
-  REQUESTS_KEY,
   type RouteCounts,
   scaleRouteCounts,
   sumOverRoutes,
-  toCountKey,
-  toSlowCountKey,
 } from '../../../base/model/readings.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { ReadingPair } from '../counting/alignment.ts';
@@ -33,7 +36,7 @@ export const VARIANCE_KEYS = { sum: 'middles', squares: 'squares' } as const;
 export const REFERENCE_VARIANCE_WEIGHT_KEY = 'inexact';
 export const toReferenceVersionCountKey = (countName: string): string => `reference:${countName}`;
 
-/** After this time, the requests in the `recent` latency profile have half their weight. */
+/** After this time, the requests in the `decayedCounts` latency profile have half their weight. */
 const HALF_LIFE_MS: Ms = 15_000;
 /**
  * The version that serves as the reference needs this many requests on a route in the compared time range. With fewer,
@@ -54,7 +57,7 @@ const decayWarmProfile = (warm: RouteCounts, elapsedMs: Ms): RouteCounts => {
   return minFactor >= 1 ? warm : scaleRouteCounts(warm, Math.max(minFactor, 0.5 ** (elapsedMs / WARM_HALF_LIFE_MS)));
 };
 
-const NO_PROFILES: LatencyProfiles = { recent: {}, updatedAt: 0, afterShortWarmUp: {}, afterLongWarmUp: {} };
+const NO_PROFILES: LatencyProfiles = { decayedCounts: {}, updatedAt: 0, afterShortWarmUp: {}, afterLongWarmUp: {} };
 
 interface LatencyMoments {
   readonly sum: number;
@@ -162,29 +165,29 @@ export const updateLatencyProfiles = (
   pairs: readonly ReadingPair[],
   history: RouteCounts,
 ): LatencyProfiles =>
-  pairs.reduce((profiles, { subject, reference, to, warmth }) => {
+  pairs.reduce((profiles, { subject, reference, to, warmUpPhase }) => {
     const {
-      recent,
+      decayedCounts,
       updatedAt,
       afterShortWarmUp,
       afterLongWarmUp,
       duringShortWarmUp = {},
       afterDoubleWarmUp = {},
-      meanLogOdds = {},
+      meanLatencyLogEvidence = {},
     } = profiles;
     const profile = buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history);
     const elapsedMs = Math.max(0, to - updatedAt);
-    const decayed = scaleRouteCounts(recent, 0.5 ** (elapsedMs / HALF_LIFE_MS));
-    const addProfileIf = (counts: RouteCounts, ...warmths: readonly ReadingPair['warmth'][]): RouteCounts =>
-      warmths.includes(warmth) ? addRouteCounts([counts, profile]) : counts;
+    const decayed = scaleRouteCounts(decayedCounts, 0.5 ** (elapsedMs / HALF_LIFE_MS));
+    const addProfileIf = (counts: RouteCounts, ...warmths: readonly ReadingPair['warmUpPhase'][]): RouteCounts =>
+      warmths.includes(warmUpPhase) ? addRouteCounts([counts, profile]) : counts;
     return {
-      recent: addRouteCounts([decayed, profile]),
+      decayedCounts: addRouteCounts([decayed, profile]),
       updatedAt: Math.max(updatedAt, to),
       duringShortWarmUp: addProfileIf(duringShortWarmUp, 'cold'),
       afterShortWarmUp: addProfileIf(afterShortWarmUp, 'started', 'overdue', 'warm'),
       afterDoubleWarmUp: addProfileIf(afterDoubleWarmUp, 'overdue'),
       afterLongWarmUp: addProfileIf(decayWarmProfile(afterLongWarmUp, elapsedMs), 'warm'),
-      meanLogOdds: addRouteCounts([meanLogOdds, scoreMeanLatencyByRoute(profile, history)]),
+      meanLatencyLogEvidence: addRouteCounts([meanLatencyLogEvidence, scoreMeanLatencyByRoute(profile, history)]),
     };
   }, before ?? NO_PROFILES);
 
@@ -223,8 +226,8 @@ const MAX_LOG_ODDS = 27;
  * Returns the evidence score for a higher mean latency. All routes together and single routes each have half the
  * weight.
  */
-export const computeMeanLatencyScore = ({ meanLogOdds = {} }: LatencyProfiles): number => {
-  const logs = Object.values(meanLogOdds);
+export const computeMeanLatencyScore = ({ meanLatencyLogEvidence = {} }: LatencyProfiles): number => {
+  const logs = Object.values(meanLatencyLogEvidence);
   if (logs.length === 0) return 1;
   const toScore = (log: number): number => Math.exp(Math.min(MAX_LOG_ODDS, log));
   const allRoutesScore = toScore(logs.reduce((sum, log) => sum + log, 0));

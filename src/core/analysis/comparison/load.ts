@@ -57,7 +57,7 @@ const MAX_STEP_TESTS = 4;
 const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
 
 const buildLoadTestSettings = (signal: LoadSignal, dispersion = 1): EvidenceSettings => ({
-  steps: MAX_STEP_TESTS,
+  stepCount: MAX_STEP_TESTS,
   tolerance: SIGNAL_TESTS[signal].tolerance,
   dispersion,
   ceiling: null,
@@ -75,21 +75,22 @@ const INITIAL_REQUEST_STATE: RequestState = {
 
 export const INITIAL_LOAD_STATE: LoadState = {
   requests: [],
-  rounds: 0,
+  analysedRounds: 0,
   answeredAt: null,
-  suspectUntilRound: 0,
+  holdUntilRound: 0,
   problem: null,
   failure: null,
 };
 
 /** Describes why a response counts as failed, or returns null if it succeeded. The response body is never quoted. */
 export const describeLoadError = (
-  { status, timeoutMs }: PlannedRequest,
+  { expectedStatus, timeoutMs }: PlannedRequest,
   response: LoadResult['response'],
 ): string | null => {
   if (response.kind !== 'response')
     return response.kind === 'timeout' ? `no response within ${formatDuration(timeoutMs)}` : 'connection error';
-  const isExpected = status === null ? response.status >= 200 && response.status < 400 : response.status === status;
+  const isExpected =
+    expectedStatus === null ? response.status >= 200 && response.status < 400 : response.status === expectedStatus;
   return isExpected ? null : `status ${response.status}`;
 };
 
@@ -105,9 +106,9 @@ const computeSlowResponseLimit = (request: PlannedRequest, { stableLatencies }: 
 /**
  * Returns the smallest acceptable body size. Returns null if no minimum is configured and stable has not responded yet.
  */
-const computeMinBodySize = ({ minSize }: PlannedRequest, { stableSizes }: RequestState): number | null => {
+const computeMinBodySize = ({ minResponseBytes }: PlannedRequest, { stableSizes }: RequestState): number | null => {
   const stableMedian = computeMedian(stableSizes);
-  if (minSize !== null || stableMedian === null) return minSize;
+  if (minResponseBytes !== null || stableMedian === null) return minResponseBytes;
   return stableMedian === 0
     ? 0
     : Math.max(1, Math.min(Math.ceil(stableMedian / SHRUNK_BODY.factor), stableMedian - SHRUNK_BODY.bytes));
@@ -168,7 +169,7 @@ const updateLoadRequestState = (
   const maxLatencyMs = computeSlowResponseLimit(request, state);
   if (maxLatencyMs !== null) {
     // A new pod is slow until its caches and its JIT compiler are warm.
-    const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * LOAD_ROUND_MS) / 2);
+    const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.minRounds * LOAD_ROUND_MS) / 2);
     const isTooSlow = ({ latencyMs }: LoadResult): boolean => latencyMs > maxLatencyMs;
     state.latency = addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, isTooSlow);
   }
@@ -235,8 +236,8 @@ const findLoadTestFailure = (
 
 export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
   const { load, analysis } = options;
-  const describeFailure = ({ request, response }: LoadResult): string | null => {
-    const plannedRequest = load.requests[request];
+  const describeFailure = ({ requestIndex, response }: LoadResult): string | null => {
+    const plannedRequest = load.requests[requestIndex];
     return plannedRequest === undefined ? 'an unknown request' : describeLoadError(plannedRequest, response);
   };
   const [first] = round.results;
@@ -248,7 +249,7 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
   const results = round.results.filter(({ podAgeMs }) => podAgeMs >= analysis.ignoreFirstMs);
   if (!results.some(({ version }) => version === 'canary')) return { ...state, problem: null };
   const requests = load.requests.map((request, index) => {
-    const requestResults = results.filter((result) => result.request === index);
+    const requestResults = results.filter((result) => result.requestIndex === index);
     return updateLoadRequestState(state.requests[index] ?? INITIAL_REQUEST_STATE, request, requestResults, options);
   });
   const isSuspect = computeLoadTestEvidenceScores(requests).some(
@@ -258,9 +259,9 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
   const hasAnswered = results.some((result) => result.version === 'canary' && describeFailure(result) === null);
   return {
     requests,
-    rounds: state.rounds + 1,
+    analysedRounds: state.analysedRounds + 1,
     answeredAt: hasAnswered ? Math.max(round.at, state.answeredAt ?? 0) : state.answeredAt,
-    suspectUntilRound: isSuspect ? state.rounds + 1 + HOLD_LIMITS.rounds : state.suspectUntilRound,
+    holdUntilRound: isSuspect ? state.analysedRounds + 1 + HOLD_LIMITS.rounds : state.holdUntilRound,
     problem: null,
     failure: state.failure ?? findLoadTestFailure(requests, options),
   };

@@ -1,13 +1,8 @@
 // Collects everything that the verdict of a counter metric depends on.
 
+import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import {
-  addRouteCounts,
-  getRouteCount,
-  listCountedRoutes,
-  REQUESTS_KEY,
-  type RouteCounts,
-} from '../../../base/model/readings.ts';
+import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';
 import { isLowTrafficStep } from '../counting/low-traffic.ts';
@@ -49,7 +44,7 @@ const MIN_LOG_ODDS_OF_REPAIR = Math.log(20);
  * faster than the real work, so the latency comparison must allow for those requests.
  */
 const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, number> => {
-  const responses = analysis.metrics.find((metric) => metric.responses !== undefined)?.responses ?? [];
+  const responses = analysis.metrics.find((metric) => metric.responsesByStep !== undefined)?.responsesByStep ?? [];
   const canary = addRouteCounts(responses.map((step) => step.canary));
   const stable = addRouteCounts(responses.map((step) => step.stable));
   const shares = new Map<string, number>();

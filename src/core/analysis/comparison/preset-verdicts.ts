@@ -123,7 +123,7 @@ const checkUndecidedHangs: SignalCheck = (input) => {
   const stepMs = metric.traffic?.steps.find(({ step }) => step === rollout.record.steps.length - 1)?.ms ?? 0;
   const evidence = stepMs < MAX_UNDECIDED_HANGS_MS ? null : findUnansweredEvidence(rollout, metric);
   if (evidence?.needsMoreTime !== true) return null;
-  return { ...buildFailedPresetCheckVerdict('unanswered', evidence.text), doubt: evidence.symptom };
+  return { ...buildFailedPresetCheckVerdict('unanswered', evidence.text), recheckCause: evidence.symptom };
 };
 
 const checkBothVersionsDegraded: SignalCheck = ({ rollout, spec, metric }) =>
@@ -169,7 +169,7 @@ export const applyPresetChecks = (
 const appendWorstRouteToVerdict = (input: SignalInput, verdict: MetricVerdict): MetricVerdict => {
   const { rollout, signals, metric } = input;
   if (!isPresetCheckEnabled(signals, 'per-route')) return verdict;
-  const worst = findWorstRoute(metric.responses ?? [], getCurrentDispersion(rollout, metric));
+  const worst = findWorstRoute(metric.responsesByStep ?? [], getCurrentDispersion(rollout, metric));
   const canaryTotals = metric.streams[0]?.evidence.subject;
   if (worst === null || canaryTotals === undefined || 2 * worst.canary.requests > canaryTotals.requests) return verdict;
   const isWorst = worst.canary.failures * canaryTotals.requests >= 3 * canaryTotals.failures * worst.canary.requests;

@@ -16,7 +16,7 @@ export const addStepResponses = (
   pairs: readonly ReadingPair[],
 ): readonly StepResponses[] => {
   let steps = before;
-  for (const { step, subject, cautiousReference: reference, referenceRequests } of pairs) {
+  for (const { step, subject, worstCaseReference: reference, totalReferenceRequests } of pairs) {
     const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
     if (reference === null || weight === 1) continue;
     const existing = steps.find((entry) => entry.step === step);
@@ -24,7 +24,7 @@ export const addStepResponses = (
       step,
       canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
       stable: addRouteCounts([existing?.stable ?? {}, reference.counts]),
-      expectedRequests: (existing?.expectedRequests ?? 0) + (referenceRequests * weight) / (1 - weight),
+      expectedRequests: (existing?.expectedRequests ?? 0) + (totalReferenceRequests * weight) / (1 - weight),
     };
     const otherSteps = steps.filter((entry) => entry !== existing);
     steps = [...otherSteps, updated].sort((a, b) => a.step - b.step).slice(-MAX_STORED_STEPS);
@@ -33,7 +33,7 @@ export const addStepResponses = (
 };
 
 export interface ResponseComparison {
-  readonly odds: number;
+  readonly evidenceScore: number;
   readonly canary: RequestCounts;
   readonly stable: RequestCounts;
 }
@@ -47,7 +47,7 @@ export const compareResponseCounts = (
   selectCounts: (counts: RouteCounts) => RequestCounts,
   { dispersion, tolerance }: Pick<EvidenceSettings, 'dispersion' | 'tolerance'>,
 ): ResponseComparison => {
-  const settings: EvidenceSettings = { steps: 1, tolerance, dispersion, ceiling: null, floor: null };
+  const settings: EvidenceSettings = { stepCount: 1, tolerance, dispersion, ceiling: null, floor: null };
   const evidence = steps.reduce<Evidence>(
     (accumulated, { canary, stable }) =>
       updateEvidence(
@@ -57,5 +57,9 @@ export const compareResponseCounts = (
       ),
     NO_EVIDENCE,
   );
-  return { odds: computeEvidenceScore(evidence, settings), canary: evidence.subject, stable: evidence.reference };
+  return {
+    evidenceScore: computeEvidenceScore(evidence, settings),
+    canary: evidence.subject,
+    stable: evidence.reference,
+  };
 };

@@ -1,13 +1,8 @@
 // Compares the error rate of each route, because the overall rate hides a broken route with little traffic.
+
+import { FAILED_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, RequestCounts, StepResponses } from '../../../base/model/metric.ts';
-import {
-  addRouteCounts,
-  FAILED_KEY,
-  getRouteCount,
-  listCountedRoutes,
-  REQUESTS_KEY,
-  type RouteCounts,
-} from '../../../base/model/readings.ts';
+import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import { selectCountedResponses } from './counted-requests.ts';
 import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
@@ -67,23 +62,25 @@ export const findWorstRoute = (steps: readonly StepResponses[], dispersion: numb
       0,
     );
     const brokenOdds = Math.min(MAX_EVIDENCE_SCORE, Math.exp(brokenLogOdds));
-    return { ...comparison, odds: (comparison.odds + brokenOdds) / 2, route };
+    return { ...comparison, evidenceScore: (comparison.evidenceScore + brokenOdds) / 2, route };
   });
-  const [worst] = comparisons.sort((a, b) => b.odds - a.odds);
-  return worst === undefined || routes.length < 2 ? null : { ...worst, odds: worst.odds / routes.length };
+  const [worst] = comparisons.sort((a, b) => b.evidenceScore - a.evidenceScore);
+  return worst === undefined || routes.length < 2
+    ? null
+    : { ...worst, evidenceScore: worst.evidenceScore / routes.length };
 };
 
 export const findRouteErrorEvidence = (
-  { responses = [], counts }: Pick<MetricState, 'responses' | 'counts'>,
+  { responsesByStep = [], counts }: Pick<MetricState, 'responsesByStep' | 'counts'>,
   dispersion: number,
 ): SignalEvidence | null => {
-  const worst = findWorstRoute(responses, dispersion);
+  const worst = findWorstRoute(responsesByStep, dispersion);
   if (worst === null) return null;
   return {
-    cause: 'per-route',
-    odds: worst.odds,
+    signal: 'per-route',
+    evidenceScore: worst.evidenceScore,
     failures: worst.canary.failures,
     text: `error rate ${formatRouteErrorRates(counts, worst.route)}`,
-    symptom: { signal: 'errors', countName: FAILED_KEY, route: worst.route },
+    symptom: { signal: 'errors', countKind: FAILED_KEY, route: worst.route },
   };
 };

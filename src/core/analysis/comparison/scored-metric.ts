@@ -15,7 +15,7 @@ export type EvidenceSpec = CountedSpec | LatencySpec;
 /** The spec and state of one metric, as input to the analysis. */
 export interface MetricInput {
   readonly spec: EvidenceSpec;
-  readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latency' | 'hasOtherBuckets'>;
+  readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latencyProfiles' | 'lacksLatencyBound'>;
   /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
   readonly hasLowTraffic?: boolean;
   /** The evidence of a preset's further signals. The remaining fields are unset in a forecast or a backtest. */
@@ -26,9 +26,9 @@ export interface MetricInput {
 }
 
 /** One of a preset's further signals, with its weight in the metric's evidence score. */
-export interface ScoredSignal extends Pick<SignalEvidence, 'cause' | 'odds' | 'text'> {
+export interface ScoredSignal extends Pick<SignalEvidence, 'signal' | 'evidenceScore' | 'text'> {
   readonly needsMoreTime: boolean;
-  readonly weight: number;
+  readonly scoreWeight: number;
   readonly rollbackScore: number;
   readonly assessment: SymptomAssessment;
 }
@@ -38,7 +38,7 @@ export interface AnalysisContext {
   readonly analysis: PlannedAnalysis;
   readonly versionUnderTest: VersionRole;
   /** The number of steps in the plan, or in the return of traffic to stable. */
-  readonly steps: number;
+  readonly stepCount: number;
   /** The index of the current step. If unset, the step that was counted last is used. */
   readonly step?: number;
   /** The step index under which the canary is analysed with all traffic. Unset in a forecast or a backtest. */
@@ -52,8 +52,8 @@ export interface AnalysisContext {
 }
 
 /**
- * A metric with its evidence scores. `odds` decides whether the next step is delayed. `rollbackScore` decides a
- * rollback, and also requires the minimum number of failures.
+ * A metric with its evidence scores. `evidenceScore` decides whether the next step is delayed. `rollbackScore` decides
+ * a rollback, and also requires the minimum number of failures.
  */
 export interface ScoredMetric extends MetricInput {
   readonly calibration: Calibration;
@@ -66,7 +66,7 @@ export interface ScoredMetric extends MetricInput {
    */
   readonly strongestStream: EvidenceStream;
   readonly mostInformativeStream: EvidenceStream;
-  readonly odds: number;
+  readonly evidenceScore: number;
   readonly rollbackScore: number;
   /**
    * The evidence score without the allowance for failure bursts of an assumed size. It is 0 unless the version under
@@ -74,7 +74,7 @@ export interface ScoredMetric extends MetricInput {
    */
   readonly unadjustedScore: number;
   /** The step from which on the error rate is obviously higher, whatever the evidence score. Null if there is none. */
-  readonly obviousFailure: EvidenceStart | null;
+  readonly obviousFailureStart: EvidenceStart | null;
   /** Whether the error rate or the latency may have another cause than the new version. */
   readonly assessment: SymptomAssessment;
   /** True if the mean latency contributes more to the score than the histogram's bounds. */

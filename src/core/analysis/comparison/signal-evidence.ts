@@ -10,9 +10,9 @@ const SIGNAL_WEIGHTS = { 'per-route': 0.2, 'client-errors': 0.06, unanswered: 0.
 type WeightedSignal = keyof typeof SIGNAL_WEIGHTS & PresetFailureCause;
 
 export interface SignalEvidence {
-  readonly cause: WeightedSignal;
+  readonly signal: WeightedSignal;
   /** The signal's own evidence score. Its expected value is at most 1 if the versions are equal. */
-  readonly odds: number;
+  readonly evidenceScore: number;
   /** The number of requests that the signal counts against the canary. */
   readonly failures: number;
   /** True if the signal is undecided, and more time at the current weight will decide it. The weight is then held. */

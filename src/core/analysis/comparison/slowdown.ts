@@ -1,16 +1,15 @@
 // Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
 // a change from 21 ms to 24 ms can move every request across a bucket boundary.
+
+import { LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from '../../../base/model/count-keys.ts';
 import type { LatencyProfiles, MetricState } from '../../../base/model/metric.ts';
 import type { LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import {
   getRouteCount,
-  LATENCY_SUM_KEY,
   listCountedBounds,
   listCountedRoutes,
-  REQUESTS_KEY,
   type RouteCounts,
   sumOverRoutes,
-  toSlowCountKey,
 } from '../../../base/model/readings.ts';
 import { computeKlDivergence } from './evidence.ts';
 import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEYS } from './latency-profiles.ts';
@@ -39,7 +38,7 @@ const SPREAD_WITHOUT_BUCKETS = 1;
 
 export type Slowdown =
   /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
-  | { readonly kind: 'mean'; readonly route: string; readonly subject: number; readonly reference: number }
+  | { readonly kind: 'mean'; readonly route: string; readonly subjectMean: number; readonly referenceMean: number }
   /** Too many requests exceed a latency bound that the other version's requests stay below. */
   | { readonly kind: 'tail' };
 
@@ -78,7 +77,7 @@ interface SlowdownThreshold {
   readonly needsSignificance: boolean;
   readonly repairedShares: RepairedShares;
   /** The time that any repaired request may take, in the histogram's unit. */
-  readonly repairedLatency: number;
+  readonly maxRepairedLatency: number;
   /** The log-likelihood ratio above which repairs no longer explain the slow requests. */
   readonly minUnrepairedScore: number;
 }
@@ -90,12 +89,12 @@ const NO_REPAIRS: RepairedShares = new Map();
 interface MeanLatencyComparison {
   readonly route: string;
   readonly requests: number;
-  readonly subject: number;
-  readonly reference: number;
+  readonly subjectMean: number;
+  readonly referenceMean: number;
   /** The variance of the difference between the two mean latencies. */
   readonly variance: number;
   /** The part of a higher mean that repaired requests can explain. */
-  readonly allowance?: number;
+  readonly explainedIncrease?: number;
 }
 
 const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLatencyComparison => {
@@ -118,7 +117,7 @@ const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLaten
   const variance =
     Math.max(subjectVariance, referenceVariance) / requests +
     (referenceVariance * getRouteCount(profile, REFERENCE_VARIANCE_WEIGHT_KEY, route)) / requests ** 2;
-  return { route, requests, subject: subjectStats?.mean ?? 0, reference: referenceStats?.mean ?? 0, variance };
+  return { route, requests, subjectMean: subjectStats?.mean ?? 0, referenceMean: referenceStats?.mean ?? 0, variance };
 };
 
 const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLatencyComparison => {
@@ -129,9 +128,9 @@ const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLa
   return {
     route: '',
     requests,
-    subject: computeWeightedMean((route) => route.subject),
-    reference: computeWeightedMean((route) => route.reference),
-    allowance: computeWeightedMean((route) => route.allowance ?? 0),
+    subjectMean: computeWeightedMean((route) => route.subjectMean),
+    referenceMean: computeWeightedMean((route) => route.referenceMean),
+    explainedIncrease: computeWeightedMean((route) => route.explainedIncrease ?? 0),
     variance,
   };
 };
@@ -154,9 +153,10 @@ const MIN_SHARE_OF_BROKEN_ROUTE = 0.5;
 
 /** Returns how much a route's mean may rise because the canary does the work for requests that stable fails. */
 const computeRepairAllowance = (
-  { route, reference }: MeanLatencyComparison,
-  { repairedShares, repairedLatency }: SlowdownThreshold,
-): number => (repairedShares.get(route) ?? 0) * Math.max(repairedLatency, MAX_REPAIRED_LATENCY.factor * reference);
+  { route, referenceMean }: MeanLatencyComparison,
+  { repairedShares, maxRepairedLatency }: SlowdownThreshold,
+): number =>
+  (repairedShares.get(route) ?? 0) * Math.max(maxRepairedLatency, MAX_REPAIRED_LATENCY.factor * referenceMean);
 
 /** True if more requests exceed some bound than stable's slow ones and the repaired ones together. */
 const hasSlowedUnrepairedRequests = (
@@ -178,10 +178,16 @@ const findMeanLatencySlowdown = (
   const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, threshold);
   const routes = listRouteMeanLatencies(profile)
     .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
-    .map((route) => ({ ...route, allowance: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
-  const isSlower = ({ requests, subject, reference, variance, allowance = 0 }: MeanLatencyComparison): boolean => {
-    const minDifference = Math.max(minIncrease, (factor - 1) * reference);
-    const increase = subject - reference - allowance;
+    .map((route) => ({ ...route, explainedIncrease: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
+  const isSlower = ({
+    requests,
+    subjectMean,
+    referenceMean,
+    variance,
+    explainedIncrease = 0,
+  }: MeanLatencyComparison): boolean => {
+    const minDifference = Math.max(minIncrease, (factor - 1) * referenceMean);
+    const increase = subjectMean - referenceMean - explainedIncrease;
     const lowerConfidenceBound = increase - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
     return (
       increase >= minDifference &&
@@ -195,7 +201,12 @@ const findMeanLatencySlowdown = (
   const comparison = !isOneRoute && routes.length > 0 && isSlower(allRoutes) ? allRoutes : slowRoutes[0];
   return comparison === undefined
     ? null
-    : { kind: 'mean', route: comparison.route, subject: comparison.subject, reference: comparison.reference };
+    : {
+        kind: 'mean',
+        route: comparison.route,
+        subjectMean: comparison.subjectMean,
+        referenceMean: comparison.referenceMean,
+      };
 };
 
 const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
@@ -252,13 +263,13 @@ const findSlowdownAboveBound = (
 const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShares): SlowdownThreshold => {
   const ms = getMsPerHistogramUnit(spec);
   const minIncrease = ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms;
-  const repairedLatency = ms === null ? 0 : MAX_REPAIRED_LATENCY.ms / ms;
+  const maxRepairedLatency = ms === null ? 0 : MAX_REPAIRED_LATENCY.ms / ms;
   return {
     factor: RELEVANT_SLOWDOWN.factor,
     minIncrease,
     needsSignificance: true,
     repairedShares,
-    repairedLatency,
+    maxRepairedLatency,
     minUnrepairedScore: SIGNIFICANCE_LIMITS.tail,
   };
 };
@@ -276,10 +287,10 @@ const findMeanOrTailSlowdown = (
  * True if the newest requests of the version under test look slower than the other version's. A mean of few requests
  * need not be significant, because a warm-up that goes unnoticed would shorten the next release's.
  */
-export const isSlowNow = (spec: LatencySpec, { recent }: LatencyProfiles): boolean => {
+export const isSlowNow = (spec: LatencySpec, { decayedCounts }: LatencyProfiles): boolean => {
   const threshold = buildSlowdownThreshold(spec, NO_REPAIRS);
-  const meanSlowdown = findMeanLatencySlowdown(recent, { ...threshold, needsSignificance: false }, false);
-  return (meanSlowdown ?? findMeanOrTailSlowdown(spec, recent, threshold)) !== null;
+  const meanSlowdown = findMeanLatencySlowdown(decayedCounts, { ...threshold, needsSignificance: false }, false);
+  return (meanSlowdown ?? findMeanOrTailSlowdown(spec, decayedCounts, threshold)) !== null;
 };
 
 /**
@@ -311,13 +322,14 @@ const hasStayedAsSlow = (cold: RouteCounts, overdue: RouteCounts): boolean => {
   const [first, later] = [compareMeanLatency(cold), compareMeanLatency(overdue)];
   if (first === null || later === null || Math.min(first.requests, later.requests) < MIN_REQUESTS_FOR_TREND)
     return false;
-  const computeExtraShare = ({ subject, reference }: MeanLatencyComparison): number => subject / reference - 1;
+  const computeExtraShare = ({ subjectMean, referenceMean }: MeanLatencyComparison): number =>
+    subjectMean / referenceMean - 1;
   return computeExtraShare(later) >= MAX_REMAINING_SHARE_WHILE_WARMING * computeExtraShare(first);
 };
 
 export const classifySlowdown = (
   spec: LatencySpec,
-  { recent, afterShortWarmUp, afterLongWarmUp, duringShortWarmUp = {}, afterDoubleWarmUp = {} }: LatencyProfiles,
+  { decayedCounts, afterShortWarmUp, afterLongWarmUp, duringShortWarmUp = {}, afterDoubleWarmUp = {} }: LatencyProfiles,
   { bounds, isSameImage, isHeldLongEnough, repairedShares = NO_REPAIRS }: SlowdownContext,
 ): SlowdownState => {
   const { bound } = spec;
@@ -342,8 +354,8 @@ export const classifySlowdown = (
   const looksSlow = (profile: RouteCounts): boolean =>
     findRelevantSlowdown(profile, { ...suspected, needsSignificance: false }) !== null;
   const slowdown =
-    findRelevantSlowdown(recent, suspected) ??
-    (looksSlow(recent) ? findRelevantSlowdown(afterShortWarmUp, suspected) : null);
+    findRelevantSlowdown(decayedCounts, suspected) ??
+    (looksSlow(decayedCounts) ? findRelevantSlowdown(afterShortWarmUp, suspected) : null);
   if (slowdown === null) return { kind: 'none' };
   const wasFastWhenWarm = sumOverRoutes(afterLongWarmUp, REQUESTS_KEY) >= 100 && !looksSlow(afterLongWarmUp);
   return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };

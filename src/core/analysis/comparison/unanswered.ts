@@ -2,9 +2,9 @@
 // no failures, only fewer requests than its weight should send it. Traffic that bypasses the route also lowers the
 // canary's share, but only hanging requests are missing from the service's total.
 
+import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';
-import { REQUESTS_KEY } from '../../../base/model/readings.ts';
 import type { Doubt } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Signals } from '../../../base/model/signals.ts';
@@ -37,8 +37,7 @@ const sumOverSteps = (
   getValue: (step: WeightedStepTraffic, index: number) => number,
 ): number => steps.reduce((sum, step, index) => sum + getValue(step, index), 0);
 
-const estimateExpectedCanaryRequests = ({ stable, weight }: WeightedStepTraffic): number =>
-  (stable * weight) / (1 - weight);
+const estimateRequests = ({ stable, weight }: WeightedStepTraffic): number => (stable * weight) / (1 - weight);
 
 /** Returns the requests that the canary served, and the number that its weights should have sent it. */
 export const countExpectedRequests = (
@@ -48,7 +47,7 @@ export const countExpectedRequests = (
   const steps = attachStepWeights(traffic.steps, plan);
   return {
     answered: sumOverSteps(steps, ({ canary }) => canary),
-    due: sumOverSteps(steps, estimateExpectedCanaryRequests),
+    due: sumOverSteps(steps, estimateRequests),
   };
 };
 
@@ -151,7 +150,7 @@ const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number
 const countUsersMistakenForProbes = ({ plan, step }: Rollout, { name }: MetricState): number => {
   const spec = plan.metrics.find((metric) => metric.name === name);
   const signals = spec?.kind === 'counted' ? spec.signals : undefined;
-  if (signals === undefined || (signals.directScrape === undefined && signals.scrapes !== 'maybe')) return 0;
+  if (signals === undefined || (signals.directScrape === undefined && signals.scrapeCounting !== 'maybe')) return 0;
   return 2 * (signals.probes.length + 1) * (plan.steps[step]?.canaryReplicas ?? 1);
 };
 
@@ -166,10 +165,10 @@ export const findUnansweredEvidence = (
   // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
   const steps = attachStepWeights(metric.traffic.steps, plan)
-    .filter(({ step }) => (rollout.record.steps[step]?.startedAt ?? 0) >= (recheck?.since ?? 0))
+    .filter(({ step }) => (rollout.record.steps[step]?.startedAt ?? 0) >= (recheck?.startedAt ?? 0))
     .map((step) => ({ ...step, weight: step.weight * routedShare }));
   const answered = sumOverSteps(steps, ({ canary }) => canary);
-  const due = sumOverSteps(steps, estimateExpectedCanaryRequests);
+  const due = sumOverSteps(steps, estimateRequests);
   const maxAnswered = answered + countUsersMistakenForProbes(rollout, metric);
   if (scorePoissonShortfall(maxAnswered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
 
@@ -183,7 +182,7 @@ export const findUnansweredEvidence = (
     return {
       durationMs: ms,
       responses: canary + stable,
-      requests: Math.max(canary, estimateExpectedCanaryRequests(step)) + stable,
+      requests: Math.max(canary, estimateRequests(step)) + stable,
     };
   });
   const latest = totals.at(-1);
@@ -213,14 +212,14 @@ export const findUnansweredEvidence = (
       ? 'The others may get no response'
       : `The service's total fell too, so about ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`;
   return {
-    cause: 'unanswered',
-    odds: Math.exp(Math.min(isTotalMeasured ? MAX_LOG_ODDS : 0, logOdds)),
+    signal: 'unanswered',
+    evidenceScore: Math.exp(Math.min(isTotalMeasured ? MAX_LOG_ODDS : 0, logOdds)),
     needsMoreTime: rollout.phase === 'progressing' && !isShortfallExpected && logOdds > -MIN_LOG_ODDS_OF_BYPASS,
     failures: due - answered,
     text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
     symptom: {
       signal: 'unanswered',
-      countName: REQUESTS_KEY,
+      countKind: REQUESTS_KEY,
       route: null,
       degradedLevel: latest.responses / latest.durationMs,
       healthyLevel: latest.requests / latest.durationMs,

@@ -172,7 +172,7 @@ export const applyUncountedErrors = (
   if (canary.failures < minFailures || canary.failures <= (spec.floor ?? 0) * canary.requests) return verdict;
   const { dispersion } = getMetricCalibration(plan.analysis, spec.name);
   const settings: EvidenceSettings = {
-    steps: 1,
+    stepCount: 1,
     tolerance: UNCOUNTED_ERROR_TOLERANCE,
     dispersion,
     ceiling: null,

@@ -65,13 +65,13 @@ const formatRateComparison = (
   start: EvidenceStart | null,
   context: AnalysisContext,
 ): string => {
-  const { counts, period } = selectShownCounts(stream, start, context);
+  const { counts, periodText } = selectShownCounts(stream, start, context);
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
   const boundText = stream.bound === null ? '' : ` slower than ${formatNumber(stream.bound, unit)}`;
-  const bucketsNote = state.hasOtherBuckets ? ` (${OTHER_BUCKETS_NOTE})` : '';
+  const bucketsNote = state.lacksLatencyBound ? ` (${OTHER_BUCKETS_NOTE})` : '';
   const stepPeriod =
     context.versionUnderTest === 'canary' ? describePartOfStep(counts, state.step, context.step ?? 0) : '';
-  return `${formatFailureRates(counts)}${boundText}${period || stepPeriod}${bucketsNote}`;
+  return `${formatFailureRates(counts)}${boundText}${periodText || stepPeriod}${bucketsNote}`;
 };
 
 /**
@@ -84,7 +84,7 @@ const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext)
   if (metric.isMeanStrongest) return `mean latency${formatMeanLatencies(metric, context)}`;
   const start = findStepWithStrongestEvidence(
     strongestStream.evidence,
-    context.steps,
+    context.stepCount,
     isEvidenceMainlyFromCeiling(metric) ? 'ceiling' : 'reference',
   );
   return formatRateComparison(metric, strongestStream, start, context);
@@ -156,14 +156,14 @@ const findMeanSlowdown = ({ slowdown }: ScoredMetric) =>
  */
 const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
   const { spec, state } = metric;
-  const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latency?.recent ?? {});
+  const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latencyProfiles?.decayedCounts ?? {});
   if (spec.kind !== 'latency' || means === null) return ': not measured yet';
   const ms = getMsPerHistogramUnit(spec);
   const formatLatency = (value: number): string =>
     ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
   const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
   const [canary, stable] =
-    versionUnderTest === 'canary' ? [means.subject, means.reference] : [means.reference, means.subject];
+    versionUnderTest === 'canary' ? [means.subjectMean, means.referenceMean] : [means.referenceMean, means.subjectMean];
   return `${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
 };
 
@@ -193,15 +193,15 @@ export const buildFailedVerdict = (
       kind: 'failed',
       evidenceScore,
       explanation: finding,
-      cause: signal.cause,
+      cause: signal.signal,
       ...pickDoubt(signal.assessment),
     };
   const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}${describeShortWarmUp(metric)}`;
   return { kind: 'failed', evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 
-const pickDoubt = (assessment: SymptomAssessment): Pick<MetricVerdict, 'doubt'> =>
-  assessment.kind === 'doubtful' ? { doubt: assessment.doubt } : {};
+const pickDoubt = (assessment: SymptomAssessment): Pick<MetricVerdict, 'recheckCause'> =>
+  assessment.kind === 'doubtful' ? { recheckCause: assessment.doubt } : {};
 
 export const buildObviousFailureVerdict = (
   metric: ScoredMetric,
@@ -209,7 +209,7 @@ export const buildObviousFailureVerdict = (
   context: AnalysisContext,
 ): MetricVerdict => ({
   kind: 'failed',
-  evidenceScore: metric.odds,
+  evidenceScore: metric.evidenceScore,
   explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
   ...pickDoubt(metric.assessment),
 });
@@ -260,7 +260,7 @@ export const buildBothUnhealthyVerdict = (
   context: AnalysisContext,
 ): MetricVerdict => {
   const explanation = `${describeCeilingBreach(metric, sharedStream, context)}. ${describeWeightHold(metric, context)}`;
-  return { kind: 'held', evidenceScore: metric.odds, explanation };
+  return { kind: 'held', evidenceScore: metric.evidenceScore, explanation };
 };
 
 const describeCeilingBreach = (
@@ -268,7 +268,7 @@ const describeCeilingBreach = (
   sharedStream: EvidenceStream,
   context: AnalysisContext,
 ): string => {
-  const start = findStepWithStrongestEvidence(sharedStream.evidence, context.steps, 'ceiling');
+  const start = findStepWithStrongestEvidence(sharedStream.evidence, context.stepCount, 'ceiling');
   const { requests, failures } = selectShownCounts(sharedStream, start, context).counts[
     getOtherVersion(context.versionUnderTest)
   ];
@@ -290,7 +290,7 @@ export const buildPassOrPendingVerdict = (
 ): MetricVerdict => {
   const shortageVerdict = checkMinRequests({ ...metric, evidence: metric.mostInformativeStream.evidence }, context);
   if (shortageVerdict !== null) return shortageVerdict;
-  const isSuspect = metric.odds >= context.analysis.holdOdds;
+  const isSuspect = metric.evidenceScore >= context.analysis.holdOdds;
   const isMeanOnly = hasOnlyMeanLatency(metric.spec, metric.state);
   const ratesText =
     isSuspect || isMeanOnly
@@ -302,13 +302,13 @@ export const buildPassOrPendingVerdict = (
   if (metric.sharedCeilingStream !== null && !isSuspect)
     return {
       kind: 'pass',
-      evidenceScore: metric.odds,
+      evidenceScore: metric.evidenceScore,
       explanation: describeCeilingBreach(metric, metric.sharedCeilingStream, context),
     };
   const conclusion = isSuspect
-    ? `. ${describeEvidenceScore(metric, metric.odds, 0, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
+    ? `. ${describeEvidenceScore(metric, metric.evidenceScore, 0, context)}. ${explainWhyWeightIsNotHeld(otherMetricCount, context)}`
     : `. ${describePassConfidence(metric, context)}`;
-  return { kind: 'pass', evidenceScore: metric.odds, explanation: `${ratesText}${conclusion}` };
+  return { kind: 'pass', evidenceScore: metric.evidenceScore, explanation: `${ratesText}${conclusion}` };
 };
 
 /** Explains why a suspect metric does not delay the next step. */
@@ -372,7 +372,7 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
     computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= analysis.holdOdds;
   if (isBelowFloor)
     return `Worse than ${formatVersionName(getOtherVersion(versionUnderTest))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
-  if (metric.state.hasOtherBuckets) return 'No slowdown was found';
+  if (metric.state.lacksLatencyBound) return 'No slowdown was found';
   const { counts } = selectShownCounts(mostInformativeStream, null, context);
   const shown = { subject: counts[versionUnderTest], reference: counts[getOtherVersion(versionUnderTest)] };
   if (shown.subject.failures === 0) {
@@ -453,7 +453,7 @@ const describeMissingStepRequests = (
   if (stepRequests < minRequests) return describeShortage(stepRequests);
   if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
   const current = step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.step === step);
-  const analysedRequests = current?.subject.requests ?? 0;
+  const analysedRequests = current?.testedCounts.requests ?? 0;
   if (analysedRequests >= minRequests) return null;
   if (ignoreFirstMs > 0)
     return `${describeShortage(analysedRequests)}, not counting the first ${formatDuration(ignoreFirstMs)} of each pod`;

@@ -1,6 +1,6 @@
+import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
 import type { Evidence, EvidenceStream, MetricVerdict } from '../../../base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
-import { LATENCY_SUM_KEY } from '../../../base/model/readings.ts';
 import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { toStreamCountName } from '../recheck/symptom.ts';
@@ -49,12 +49,12 @@ export const ODDS_THRESHOLDS = {
 export const buildEvidenceSettings = (
   spec: EvidenceSpec,
   { dispersion, tolerance }: Calibration,
-  steps: number,
+  stepCount: number,
   bound: number | null,
 ): EvidenceSettings => {
   const hasUserLimits = spec.kind === 'counted' || isUserLatencyBound(bound, spec);
   return {
-    steps,
+    stepCount,
     tolerance,
     dispersion,
     ceiling: hasUserLimits ? spec.ceiling : null,
@@ -66,12 +66,12 @@ const DEFAULT_CALIBRATION: Calibration = {
   dispersion: 1,
   tolerance: 1.1,
   latencyBounds: [],
-  evidenceShare: 1,
+  evidenceWeight: 1,
   history: null,
 };
 
-export const getMetricCalibration = ({ metrics }: PlannedAnalysis, name: string): Calibration =>
-  (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? DEFAULT_CALIBRATION;
+export const getMetricCalibration = ({ calibrations }: PlannedAnalysis, name: string): Calibration =>
+  (Object.hasOwn(calibrations, name) ? calibrations[name] : undefined) ?? DEFAULT_CALIBRATION;
 
 /**
  * Returns the verdict of each metric that uses the sequential test, in input order. The evidence scores of all metrics
@@ -82,14 +82,14 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
   const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
   const decidingMetrics = scoredMetrics.filter(({ spec }) => !spec.dryRun);
   const combineScores = (getScore: (metric: ScoredMetric) => number): number =>
-    decidingMetrics.reduce((sum, metric) => sum + metric.calibration.evidenceShare * getScore(metric), 0);
+    decidingMetrics.reduce((sum, metric) => sum + metric.calibration.evidenceWeight * getScore(metric), 0);
   const combinedScores = {
     rollbackScore: combineScores(({ rollbackScore }) => rollbackScore),
-    odds: combineScores(({ odds }) => odds),
+    evidenceScore: combineScores(({ evidenceScore }) => evidenceScore),
   };
   const findStrongestMetric = (getScore: (metric: ScoredMetric) => number): ScoredMetric | undefined =>
     decidingMetrics.toSorted(
-      (a, b) => b.calibration.evidenceShare * getScore(b) - a.calibration.evidenceShare * getScore(a),
+      (a, b) => b.calibration.evidenceWeight * getScore(b) - a.calibration.evidenceWeight * getScore(a),
     )[0];
   const { rollbackOdds, holdOdds } = context.analysis;
   const failingMetric =
@@ -97,25 +97,28 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
       ? findStrongestMetric(({ rollbackScore }) => rollbackScore)
       : undefined;
   const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
-    calibration.evidenceShare * unadjustedScore >= holdOdds;
+    calibration.evidenceWeight * unadjustedScore >= holdOdds;
   const hasUndecidedSignal = ({ strongestSignal }: ScoredMetric): boolean => strongestSignal?.needsMoreTime === true;
   const suspectMetric =
-    combinedScores.odds >= holdOdds
-      ? findStrongestMetric(({ odds }) => odds)
+    combinedScores.evidenceScore >= holdOdds
+      ? findStrongestMetric(({ evidenceScore }) => evidenceScore)
       : decidingMetrics.find((metric) => reliesOnAssumedBurstSize(metric) || hasUndecidedSignal(metric));
   return scoredMetrics.map((metric): MetricVerdict => {
     if (metric.streams.length === 0 && metric.spec.kind === 'latency') return NOT_ANALYSED_VERDICT;
     const otherMetricCount = metric.spec.dryRun ? 0 : decidingMetrics.length - 1;
-    const { rollbackScore, odds } = metric.spec.dryRun ? metric : combinedScores;
+    const { rollbackScore, evidenceScore } = metric.spec.dryRun ? metric : combinedScores;
     if (metric.spec.dryRun ? rollbackScore >= rollbackOdds : metric === failingMetric)
       return buildFailedVerdict(metric, rollbackScore, otherMetricCount, context);
-    if (metric.obviousFailure !== null) return buildObviousFailureVerdict(metric, metric.obviousFailure, context);
+    if (metric.obviousFailureStart !== null)
+      return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
     if (context.isHeldLongEnough) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
     if (metric.sharedCeilingStream !== null)
       return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
-    const isSuspect = metric.spec.dryRun ? odds >= holdOdds : metric === suspectMetric && failingMetric === undefined;
+    const isSuspect = metric.spec.dryRun
+      ? evidenceScore >= holdOdds
+      : metric === suspectMetric && failingMetric === undefined;
     return isSuspect
-      ? buildHeldVerdict(metric, odds, otherMetricCount, context)
+      ? buildHeldVerdict(metric, evidenceScore, otherMetricCount, context)
       : buildPassOrPendingVerdict(metric, otherMetricCount, context);
   });
 };
@@ -128,11 +131,11 @@ const NOT_ANALYSED_VERDICT: MetricVerdict = {
 };
 
 const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): ScoredMetric => {
-  const { analysis, steps } = context;
+  const { analysis, stepCount } = context;
   const calibration = getMetricCalibration(analysis, input.spec.name);
   const { streams } = input.state;
   const getFullSettings = ({ bound }: EvidenceStream): EvidenceSettings =>
-    buildEvidenceSettings(input.spec, calibration, steps, bound);
+    buildEvidenceSettings(input.spec, calibration, stepCount, bound);
   const isSharedCeilingBreach = (stream: EvidenceStream): boolean =>
     !isCanaryStillFailingEverything(stream, context) &&
     areBothVersionsAboveCeiling(stream.evidence, getFullSettings(stream), context);
@@ -162,7 +165,8 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
       (a, b) => rankLatencyBoundBySlowRequests(b, input.spec) - rankLatencyBoundBySlowRequests(a, input.spec),
     )[0] ?? EMPTY_STREAM;
   const slowdown = classifyMetricSlowdown(input, context);
-  const meanScore = input.state.latency === undefined ? 1 : computeMeanLatencyScore(input.state.latency);
+  const meanScore =
+    input.state.latencyProfiles === undefined ? 1 : computeMeanLatencyScore(input.state.latencyProfiles);
   const meanWeight = getMeanLatencyWeight(input);
   const addMeanScore = (score: number): number => (1 - meanWeight) * score + meanWeight * meanScore;
   const streamsScore = computeWeightedMean(computeStreamScore);
@@ -177,7 +181,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   // The user's `ceiling` is an absolute limit, which applies whatever the cause.
   const isAboveCeiling =
     getStreamSettings(strongestStream).ceiling !== null &&
-    computeEvidenceOfExceedingCeiling(strongestStream.evidence, 'subject', steps) >= analysis.rollbackOdds;
+    computeEvidenceOfExceedingCeiling(strongestStream.evidence, 'subject', stepCount) >= analysis.rollbackOdds;
   const assessment = isAboveCeiling ? CERTAIN : assessSymptoms(input, symptoms);
   const isExcused = isExcusedAssessment(assessment);
 
@@ -186,13 +190,15 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   const capRollbackScore = (odds: number): number =>
     canFailRollout(assessment) && (slowdown === null || slowdown.kind === 'lasting') ? odds : Math.min(1, odds);
   const signals = scoreSignals(input, analysis);
-  const mainWeight = signals.reduce((rest, { weight }) => rest - weight, 1);
+  const mainWeight = signals.reduce((rest, { scoreWeight }) => rest - scoreWeight, 1);
   const mainScore = mainWeight * capHoldScore(addMeanScore(streamsScore));
-  const strongestSignal = signals.toSorted((a, b) => b.weight * b.odds - a.weight * a.odds)[0];
+  const strongestSignal = signals.toSorted(
+    (a, b) => b.scoreWeight * b.evidenceScore - a.scoreWeight * a.evidenceScore,
+  )[0];
   const isSignalStrongest =
     strongestSignal !== undefined &&
-    strongestSignal.odds >= analysis.holdOdds &&
-    (mainScore <= 1 || strongestSignal.weight * strongestSignal.odds > mainScore);
+    strongestSignal.evidenceScore >= analysis.holdOdds &&
+    (mainScore <= 1 || strongestSignal.scoreWeight * strongestSignal.evidenceScore > mainScore);
   const isErrorRateSuspect = mainScore >= analysis.holdOdds || obviousFailure !== null;
   const undecidedSignal = isErrorRateSuspect ? undefined : signals.find(({ needsMoreTime }) => needsMoreTime);
   return {
@@ -202,13 +208,16 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     streams,
     strongestStream,
     mostInformativeStream,
-    odds: signals.reduce((sum, { weight, odds }) => sum + weight * odds, mainScore),
+    evidenceScore: signals.reduce(
+      (sum, { scoreWeight, evidenceScore }) => sum + scoreWeight * evidenceScore,
+      mainScore,
+    ),
     rollbackScore: signals.reduce(
-      (sum, { weight, rollbackScore }) => sum + weight * rollbackScore,
+      (sum, { scoreWeight, rollbackScore }) => sum + scoreWeight * rollbackScore,
       mainWeight * capRollbackScore(addMeanScore(computeWeightedMean(computeRollbackScore))),
     ),
     unadjustedScore: mainWeight * capHoldScore(computeWeightedMean(computeUnadjustedScore)),
-    obviousFailure: canFailRollout(assessment) ? obviousFailure : null,
+    obviousFailureStart: canFailRollout(assessment) ? obviousFailure : null,
     assessment,
     isMeanStrongest,
     strongestSignal: isSignalStrongest ? strongestSignal : (undecidedSignal ?? null),
@@ -237,14 +246,17 @@ const canFailRollout = ({ kind }: SymptomAssessment): boolean => kind === 'certa
 
 /** Scores a preset's further signals. One without evidence, or with an excuse, has at most the neutral score of 1. */
 const scoreSignals = (input: MetricInput, { minFailures }: PlannedAnalysis): readonly ScoredSignal[] =>
-  listSignalWeights(input.spec).map(([cause, weight]) => {
-    const evidence = input.signalEvidence?.find((signal) => signal.cause === cause);
-    const assessment = evidence === undefined || evidence.odds <= 1 ? CERTAIN : assessFinding(input, evidence.symptom);
-    const odds = evidence === undefined || isExcusedAssessment(assessment) ? 1 : evidence.odds;
+  listSignalWeights(input.spec).map(([cause, scoreWeight]) => {
+    const evidence = input.signalEvidence?.find((signal) => signal.signal === cause);
+    const assessment =
+      evidence === undefined || evidence.evidenceScore <= 1 ? CERTAIN : assessFinding(input, evidence.symptom);
+    const evidenceScore = evidence === undefined || isExcusedAssessment(assessment) ? 1 : evidence.evidenceScore;
     const rollbackScore =
-      canFailRollout(assessment) && (evidence?.failures ?? 0) >= minFailures ? odds : Math.min(1, odds);
+      canFailRollout(assessment) && (evidence?.failures ?? 0) >= minFailures
+        ? evidenceScore
+        : Math.min(1, evidenceScore);
     const { text = '', needsMoreTime = false } = evidence ?? {};
-    return { cause, weight, odds, rollbackScore, assessment, text, needsMoreTime };
+    return { signal: cause, scoreWeight, evidenceScore, rollbackScore, assessment, text, needsMoreTime };
   });
 
 /** The part of a latency metric's weight that the test of the mean gets. The histogram's bounds share the rest. */
@@ -269,19 +281,19 @@ const listMainSymptoms = (
   const signal = spec.kind === 'counted' ? 'errors' : 'slowness';
   const symptoms = streamIndexes
     .toReversed()
-    .map((index): Symptom => ({ signal, countName: toStreamCountName(index), route: null }));
+    .map((index): Symptom => ({ signal, countKind: toStreamCountName(index), route: null }));
   if (!isMeanSuspect) return symptoms;
   const finding = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
   const route = finding?.kind === 'mean' && finding.route !== '' ? finding.route : null;
-  return [...symptoms, { signal, countName: LATENCY_SUM_KEY, route }];
+  return [...symptoms, { signal, countKind: LATENCY_SUM_KEY, route }];
 };
 
 const classifyMetricSlowdown = (
   { spec, state, repairedShares }: MetricInput,
   { versionUnderTest, isHeldLongEnough }: AnalysisContext,
 ): SlowdownState | null => {
-  if (spec.kind !== 'latency' || state.latency === undefined) return null;
-  return classifySlowdown(spec, state.latency, {
+  if (spec.kind !== 'latency' || state.latencyProfiles === undefined) return null;
+  return classifySlowdown(spec, state.latencyProfiles, {
     bounds: state.streams.map(({ bound }) => bound),
     isSameImage: versionUnderTest === 'stable',
     isHeldLongEnough,
@@ -303,15 +315,15 @@ const areBothVersionsAboveCeiling = (
   context: AnalysisContext,
 ): boolean => {
   const { ceiling } = settings;
-  const { analysis, steps, isHeldLongEnough } = context;
-  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', steps) < analysis.rollbackOdds)
+  const { analysis, stepCount, isHeldLongEnough } = context;
+  if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', stepCount) < analysis.rollbackOdds)
     return false;
-  const start = findStepWithStrongestEvidence(evidence, steps, 'ceiling');
-  if (start === null || start.reference.requests === 0) return false;
-  if (start.reference.failures > ceiling * start.reference.requests) return true;
+  const start = findStepWithStrongestEvidence(evidence, stepCount, 'ceiling');
+  if (start === null || start.referenceCounts.requests === 0) return false;
+  if (start.referenceCounts.failures > ceiling * start.referenceCounts.requests) return true;
   const relativeScore = computeEvidenceScore(
     { ...evidence, starts: [start] },
-    { ...settings, steps: 1, ceiling: null, floor: null },
+    { ...settings, stepCount: 1, ceiling: null, floor: null },
   );
   return !isHeldLongEnough && relativeScore < analysis.holdOdds;
 };

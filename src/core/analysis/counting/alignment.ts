@@ -4,23 +4,16 @@
 // A reading holds one scrape target's counts between two scrapes. Each reading of the version under test (the subject)
 // is paired with the other version's counts (the reference) over the same time range.
 
+import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import type { OpenReading } from '../../../base/model/metric.ts';
-import {
-  addRouteCounts,
-  FAILED_KEY,
-  parseCountKey,
-  REQUESTS_KEY,
-  type RouteCounts,
-  type ScrapeReading,
-  toCountKey,
-} from '../../../base/model/readings.ts';
+import { addRouteCounts, type RouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { isClientError } from '../../../base/promql/statuses.ts';
 import type { Ms } from '../../../base/util/units.ts';
 
 type ReadingCounts = Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 
 /** The counts of both versions over the same time range. */
-export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'> {
+export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmUpPhase' | 'to'> {
   readonly subject: ReadingCounts;
   /** The counts of the version that serves as the reference. Null if it has no scrape for this time range. */
   readonly reference: ReadingCounts | null;
@@ -28,9 +21,9 @@ export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'>
    * The same counts for the evidence score, with as many failures as may have fallen into this time range. A failure
    * can then appear in two ranges, so these counts must never be shown.
    */
-  readonly cautiousReference: ReadingCounts | null;
+  readonly worstCaseReference: ReadingCounts | null;
   /** The request count of the version that serves as the reference, extrapolated to all of its scrape targets. */
-  readonly referenceRequests: number;
+  readonly totalReferenceRequests: number;
 }
 
 export interface AlignedReadings {
@@ -53,7 +46,7 @@ interface AlignmentOptions {
   readonly subject: readonly ScrapeReading[];
   readonly reference: readonly ScrapeReading[];
   /** The number of scrape targets of the reference version, which is usually stable. */
-  readonly targetCount: number;
+  readonly referenceTargetCount: number;
   readonly scrapeMs: Ms;
 }
 
@@ -180,27 +173,27 @@ const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.a
  * together are then compared together.
  */
 const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
-  [...Map.groupBy(pairs, ({ step, warmth, to }) => `${step} ${warmth} ${Math.round(to / 1000)}`).values()].flatMap(
-    ([first, ...rest]) => {
-      if (first === undefined) return [];
-      const group = [first, ...rest];
-      return {
-        ...first,
-        subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
-        reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
-        cautiousReference: sumCountsIfAny(group.flatMap(({ cautiousReference }) => cautiousReference ?? [])),
-        referenceRequests: group.reduce((sum, pair) => sum + pair.referenceRequests, 0),
-      };
-    },
-  );
+  [
+    ...Map.groupBy(pairs, ({ step, warmUpPhase, to }) => `${step} ${warmUpPhase} ${Math.round(to / 1000)}`).values(),
+  ].flatMap(([first, ...rest]) => {
+    if (first === undefined) return [];
+    const group = [first, ...rest];
+    return {
+      ...first,
+      subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
+      reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
+      worstCaseReference: sumCountsIfAny(group.flatMap(({ worstCaseReference }) => worstCaseReference ?? [])),
+      totalReferenceRequests: group.reduce((sum, pair) => sum + pair.totalReferenceRequests, 0),
+    };
+  });
 
 export const alignCanaryAndStableScrapes = (
   open: readonly OpenReading[],
-  { subject, reference, targetCount, scrapeMs }: AlignmentOptions,
+  { subject, reference, referenceTargetCount, scrapeMs }: AlignmentOptions,
 ): AlignedReadings => {
   const [subjectTargets, referenceTargets] = [groupByScrapeTarget(subject), groupByScrapeTarget(reference)];
   const pairings = open.map((reading) => {
-    const { from, to, step, warmth } = reading;
+    const { from, to, step, warmUpPhase } = reading;
     // The other version's counts are divided among the scrape targets of the version under test, so that no request
     // counts twice.
     const isActiveTarget = (targetReadings: readonly ScrapeReading[]): boolean =>
@@ -223,20 +216,20 @@ export const alignCanaryAndStableScrapes = (
     const hasLeadIn =
       from <= (subject[0]?.from ?? 0) && sameRangeCounts?.failures.every((count) => count === 0) === true;
     const referenceCounts = hasLeadIn ? sumReferenceSince(from - scrapeMs) : sameRangeCounts;
-    const cautiousReference = sumReferenceSince(hasLeadIn ? from - scrapeMs : from, true);
+    const worstCaseReference = sumReferenceSince(hasLeadIn ? from - scrapeMs : from, true);
     const isSettled =
-      coveringTargets.length >= Math.max(1, targetCount) ||
+      coveringTargets.length >= Math.max(1, referenceTargetCount) ||
       getLastScrapeTime(reference) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
-    const referenceRequests =
-      (sameRangeCounts?.requests ?? 0) * Math.max(1, targetCount / Math.max(1, coveringTargets.length));
+    const totalReferenceRequests =
+      (sameRangeCounts?.requests ?? 0) * Math.max(1, referenceTargetCount / Math.max(1, coveringTargets.length));
     const pair = {
       step,
-      warmth,
+      warmUpPhase,
       to,
       subject: reading,
       reference: referenceCounts,
-      cautiousReference,
-      referenceRequests,
+      worstCaseReference,
+      totalReferenceRequests,
     };
     return { reading, pair, isSettled };
   });

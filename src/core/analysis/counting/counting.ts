@@ -32,28 +32,30 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
   readonly cursors: Cursors;
   readonly suspectedResets: readonly SuspectedCounterReset[];
   readonly restartFingerprints: MetricState['restartFingerprints'];
-  /** The counts of each new scrape interval, oldest first. `analysed` is the subset that qualifies for analysis. */
+  /**
+   * The counts of each new scrape interval, oldest first. `analysedReadings` is the subset that qualifies for analysis.
+   */
   readonly readings: readonly ScrapeReading[];
-  readonly analysed: readonly ScrapeReading[];
+  readonly analysedReadings: readonly ScrapeReading[];
   /** The routes that are counted under their own name. */
   readonly routes: readonly string[];
   /**
    * This poll's requests and failures. For a latency metric, failures are the requests slower than its first bound.
-   * `step` counts only the scrapes since the step began, and `totals` counts every scrape.
+   * `stepCounts` counts only the scrapes since the step began, and `totals` counts every scrape.
    */
-  readonly step: RequestCounts;
+  readonly stepCounts: RequestCounts;
   readonly totals: RequestCounts;
   /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
   readonly assumedScrapes: number;
   /** The number of pods that are currently being scraped. */
-  readonly pods: number;
+  readonly scrapedPodCount: number;
   /** The time up to which every current pod has been scraped. Null if there are no pods. */
   readonly scrapedUntil: Ms | null;
   /** Whether requests are missing because a request counter decreased. */
   readonly gap: CountingGap;
   readonly failuresByPod: Readonly<Record<string, number>>;
   /** The pods whose counters decreased although they did not restart. */
-  readonly podsWithDrop: readonly string[];
+  readonly podsWithCounterDrop: readonly string[];
 }
 
 export interface CountingOptions extends NewSeriesOptions {
@@ -121,7 +123,7 @@ export const countVersionRequests = (
   const routes = metric.routes ?? signals?.routes ?? [];
   const converted = mergeIncrementsByScrape(sample, increments, { bounds, signals, routes });
   const { generatedRequests, kind } = sample;
-  const load = { version, signals, generated: generatedRequests ?? [], series: groups[0]?.series ?? [] };
+  const load = { version, signals, generatedRequests: generatedRequests ?? [], series: groups[0]?.series ?? [] };
   const userTraffic = withoutGeneratedLoad(converted.readings, progress.cursors, {
     ...load,
     isHistogram: kind === 'buckets',
@@ -143,24 +145,24 @@ export const countVersionRequests = (
     suspectedResets: trackUnexplainedCounterDrops(metric, decreases, options),
     restartFingerprints: recordContainerInstanceAfterReset(metric, decreases, options),
     readings,
-    analysed: readings.filter(
+    analysedReadings: readings.filter(
       (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
     ),
     routes: converted.routes,
-    step: sumScrapedCounts(readings.filter(({ to }) => to > stepSince)),
+    stepCounts: sumScrapedCounts(readings.filter(({ to }) => to > stepSince)),
     totals:
       signals === undefined && generatedRequests === undefined
         ? addRequestCounts(totalCounts, firstScrapeCounts)
         : totalCounts,
     assumedScrapes,
-    pods: scrapes.length,
+    scrapedPodCount: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
     gap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
       keyPrefix: `requests|${version}`,
       decreasesByPod: decreases,
     }),
     failuresByPod: bounds[0] === null ? sumFailuresByPod(readings) : {},
-    podsWithDrop: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
+    podsWithCounterDrop: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
   };
 };
 

@@ -12,7 +12,7 @@ import { listRequestSeries } from './new-series.ts';
 export const withUncountedGap = (saved: Rollout, metric: MetricState): MetricState => {
   const { traffic, stage, record, promotion } = saved;
   const { savedAt } = saved.effects;
-  const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metrics !== 'off';
+  const mayBeDraining = traffic.firstTrafficAt !== null && getStageProperties(stage).metricsMode !== 'off';
   if (metric.streams.length === 0 || !(mayBeDraining || doesCanaryServeUsers(saved, traffic.desired))) return metric;
   const findGapStart = (version: VersionRole): Ms => {
     const firstUncountedAt = metric.total[version].requests > 0 ? savedAt : (record.steps.at(-1)?.startedAt ?? savedAt);

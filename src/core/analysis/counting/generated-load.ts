@@ -1,16 +1,10 @@
 // Requests that the `load` input generates are not user traffic, so they are subtracted from the counters of the pods
 // that served them.
 
+import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
 import type { GeneratedRequest } from '../../../base/model/load.ts';
-import {
-  FAILED_KEY,
-  listCountedRoutes,
-  parseCountKey,
-  REQUESTS_KEY,
-  type ScrapeReading,
-  toCountKey,
-} from '../../../base/model/readings.ts';
+import { listCountedRoutes, type ScrapeReading } from '../../../base/model/readings.ts';
 import type { Series } from '../../../base/model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { isHttpStatusOrZero } from '../../../base/promql/statuses.ts';
@@ -19,7 +13,7 @@ import type { Cursors } from './increments.ts';
 
 interface GeneratedLoadOptions {
   readonly version: VersionRole;
-  readonly generated: readonly GeneratedRequest[];
+  readonly generatedRequests: readonly GeneratedRequest[];
   /** The raw series of the request counter. */
   readonly series: readonly Series[];
   readonly isHistogram: boolean;
@@ -45,13 +39,17 @@ type PollMemory = Record<string, Cursors[string]>;
  * Detects whether the metric counts the requests that `load` generates, because a selector or the app may exclude their
  * paths. If they are excluded, a new canary pod's counters stay below the number of requests sent to it.
  */
-const detectWhetherLoadIsCounted = (memory: PollMemory, { version, generated, series }: GeneratedLoadOptions): void => {
+const detectWhetherLoadIsCounted = (
+  memory: PollMemory,
+  { version, generatedRequests, series }: GeneratedLoadOptions,
+): void => {
   if (version !== 'canary' || memory[IS_LOAD_COUNTED_KEY] !== undefined) return;
   for (const [pod, podSeries] of Map.groupBy(series, (candidate) => candidate.pod)) {
     const lastPoints = podSeries.flatMap(({ points }) => points.slice(-1));
     const at = Math.max(0, ...lastPoints.map(([time]) => time));
     const sentCount =
-      generated.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS)?.sequenceNumber ?? 0;
+      generatedRequests.findLast((request) => request.pod === pod && request.at <= at - CLOCK_SKEW_MS)
+        ?.sequenceNumber ?? 0;
     if (sentCount >= MIN_REQUESTS_TO_DETECT_COUNTING)
       memory[IS_LOAD_COUNTED_KEY] ??= [
         at,
@@ -105,11 +103,7 @@ const subtractGeneratedRequestsFromCounters = (
  * Subtracts generated requests from a latency histogram. The latency that the pod measured for them is unknown, so
  * every bucket loses the same share.
  */
-const subtractGeneratedRequestsFromHistogram = (
-  reading: ScrapeReading,
-  maxRequests: number,
-  route: string,
-): ScrapeReading => {
+const subtractFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
   const routeRequests = reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0;
   const amount = Math.min(maxRequests, routeRequests);
   if (amount <= 0) return reading;
@@ -125,10 +119,12 @@ const subtractGeneratedRequestsFromHistogram = (
 const subtractGeneratedLoadFromScrape = (
   reading: ScrapeReading,
   memory: PollMemory,
-  { version, generated, isHistogram, signals }: GeneratedLoadOptions,
+  { version, generatedRequests, isHistogram, signals }: GeneratedLoadOptions,
 ): ScrapeReading => {
   const dropsProbes = isPresetCheckEnabled(signals, 'exclude-probes') && signals.routeLabels.length > 0;
-  const podRequests = generated.filter(({ pod, path }) => pod === reading.pod && !(dropsProbes && isProbeRoute(path)));
+  const podRequests = generatedRequests.filter(
+    ({ pod, path }) => pod === reading.pod && !(dropsProbes && isProbeRoute(path)),
+  );
   let rest = reading;
   for (const [kind, sentRequests] of Map.groupBy(podRequests, ({ path, status }) => `${status} ${path}`)) {
     const key = `load|${version}|${reading.pod}|${kind}`;
@@ -140,7 +136,7 @@ const subtractGeneratedLoadFromScrape = (
     let toSubtract = debt + newRequests.length;
     for (const route of listRoutesForPath(rest, path)) {
       const next = isHistogram
-        ? subtractGeneratedRequestsFromHistogram(rest, toSubtract, route)
+        ? subtractFromHistogram(rest, toSubtract, route)
         : subtractGeneratedRequestsFromCounters(rest, toSubtract, route, status);
       [toSubtract, rest] = [toSubtract - (rest.requests - next.requests), next];
     }
@@ -156,7 +152,7 @@ export const withoutGeneratedLoad = (
   cursors: Cursors,
   options: GeneratedLoadOptions,
 ): { readonly readings: readonly ScrapeReading[]; readonly cursors: Cursors } => {
-  if (options.generated.length === 0) return { readings, cursors };
+  if (options.generatedRequests.length === 0) return { readings, cursors };
   const memory: PollMemory = { ...cursors };
   detectWhetherLoadIsCounted(memory, options);
   const isCounted = memory[IS_LOAD_COUNTED_KEY]?.[1] !== 0;

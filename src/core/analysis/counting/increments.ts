@@ -8,7 +8,7 @@ export interface Increment {
   readonly amount: number;
   readonly pod: string | null;
   /** The id of the series that increased. */
-  readonly id: string;
+  readonly seriesId: string;
 }
 
 /**
@@ -101,8 +101,8 @@ export const extractCounterIncrements = (
       decrease === 'reset'
         ? countIncreasesAcrossReset(from, rest)
         : countMonotonicIncreases(from, rest, lowSince, options.scrapeMs);
-    for (const step of progress.steps) increments.push({ ...step, pod, id });
-    next[key] = progress.last;
+    for (const step of progress.increments) increments.push({ ...step, pod, seriesId: id });
+    next[key] = progress.lastPoint;
     if (progress.lowSince !== null) next[lowKey] = [progress.lowSince, 0];
     else if (lowSince !== null) delete next[lowKey];
   }
@@ -112,8 +112,8 @@ export const extractCounterIncrements = (
 type Point = readonly [at: Ms, value: number];
 
 interface CounterProgress {
-  readonly steps: readonly Omit<Increment, 'pod' | 'id'>[];
-  readonly last: Point;
+  readonly increments: readonly Omit<Increment, 'pod' | 'seriesId'>[];
+  readonly lastPoint: Point;
   readonly lowSince: Ms | null;
 }
 
@@ -136,21 +136,21 @@ const countMonotonicIncreases = (
   const levels = points.map(([, value]) => value);
   for (let index = levels.length - 2; index >= 0; index -= 1)
     levels[index] = Math.min(levels[index] ?? 0, levels[index + 1] ?? 0);
-  const steps: Omit<Increment, 'pod' | 'id'>[] = [];
-  let last = from;
+  const increments: Omit<Increment, 'pod' | 'seriesId'>[] = [];
+  let lastPoint = from;
   let lowSince = initialLowSince;
   for (const [index, [at, value]] of points.entries()) {
     const level = levels[index] ?? value;
-    const from = lowSince ?? last[0];
-    lowSince = value < last[1] ? (lowSince ?? at) : null;
-    if (level >= last[1]) {
-      steps.push({ from, to: at, amount: level - last[1] });
-      last = [at, level];
+    const from = lowSince ?? lastPoint[0];
+    lowSince = value < lastPoint[1] ? (lowSince ?? at) : null;
+    if (level >= lastPoint[1]) {
+      increments.push({ from, to: at, amount: level - lastPoint[1] });
+      lastPoint = [at, level];
     } else if (lowSince !== null && at - lowSince > Math.max(MAX_LAGGING_MS, 4 * scrapeMs))
-      [last, lowSince] = [[at, value], null];
-    else last = [at, last[1]];
+      [lastPoint, lowSince] = [[at, value], null];
+    else lastPoint = [at, lastPoint[1]];
   }
-  return { steps, last, lowSince };
+  return { increments, lastPoint, lowSince };
 };
 
 /**
@@ -162,12 +162,12 @@ const countIncreasesAcrossReset = (from: Point, points: Series['points']): Count
     value < (allPoints[index - 1]?.[1] ?? 0) ? [index] : [],
   );
   const [first, last] = [dropIndexes[0] ?? allPoints.length, dropIndexes.at(-1) ?? allPoints.length];
-  const steps = allPoints.flatMap(([to, value], index) => {
+  const increments = allPoints.flatMap(([to, value], index) => {
     const before = allPoints[index - 1];
     if (before === undefined || (index >= first && index < last)) return [];
     return [{ from: before[0], to, amount: index === last ? value : value - before[1] }];
   });
-  return { steps, last: allPoints.at(-1) ?? from, lowSince: null };
+  return { increments, lastPoint: allPoints.at(-1) ?? from, lowSince: null };
 };
 
 /**

@@ -92,15 +92,15 @@ export const updateShareMeasurement = (
   const readyPods = countReadyPodsByVersion(observation, firstScrapes);
   const before = metric.shareMeasurement;
   let earlierRequests = before?.earlierRequests ?? NO_REQUESTS;
-  let period = before?.period ?? { readyPods, since: stage.verifiedAt, tallies: [], unconfirmed: [] };
+  let period = before?.period ?? { readyPods, since: stage.verifiedAt, tallies: [], talliesSincePoll: [] };
   const areRequestsLost = VERSIONS.some((version) => polls[version]?.gap === 'lost');
   if (hasClusterChanged(period, observation, readyPods) || areRequestsLost || stage.verifiedAt > period.since) {
     if (!areRequestsLost) earlierRequests = sumMeasuredRequests({ earlierRequests, period });
     const since = Math.max(observation.at, stage.verifiedAt, ...firstScrapes.canary, ...firstScrapes.stable);
-    period = { readyPods, since, tallies: [], unconfirmed: [] };
+    period = { readyPods, since, tallies: [], talliesSincePoll: [] };
   }
 
-  const scrapes = [...period.unconfirmed];
+  const scrapes = [...period.talliesSincePoll];
   for (const version of VERSIONS) {
     for (const { pod, from, to, requests } of polls[version]?.readings ?? []) {
       // A pod's first scrape holds the requests of an unknown length of time.
@@ -111,10 +111,10 @@ export const updateShareMeasurement = (
   }
   const isConfirmed = ({ to }: PodRequestTally): boolean => to <= observation.at;
   const tallies = mergeTalliesByPod([...period.tallies, ...scrapes.filter(isConfirmed)]);
-  const unconfirmed = scrapes.filter((scrape) => !isConfirmed(scrape));
+  const talliesSincePoll = scrapes.filter((scrape) => !isConfirmed(scrape));
   return {
     ...metric,
-    shareMeasurement: { earlierRequests, period: { readyPods, since: period.since, tallies, unconfirmed } },
+    shareMeasurement: { earlierRequests, period: { readyPods, since: period.since, tallies, talliesSincePoll } },
   };
 };
 
@@ -137,7 +137,7 @@ export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): Bas
   if (metric.shareMeasurement === undefined) return null;
   const { earlierRequests, period } = metric.shareMeasurement;
   // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
-  const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.unconfirmed;
+  const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.talliesSincePoll;
   const tallies = mergeTalliesByPod([...period.tallies, ...latest]);
   return (
     toCanaryShare(sumMeasuredRequests({ earlierRequests, period: { ...period, tallies } })) ??

@@ -98,11 +98,11 @@ export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState
  * profiles.
  */
 export const NO_COMPARISON_STATE = {
-  recent: undefined,
-  responses: undefined,
+  recentScrapes: undefined,
+  responsesByStep: undefined,
   traffic: undefined,
   degraded: undefined,
-  latency: undefined,
+  latencyProfiles: undefined,
   warmUp: undefined,
 } as const;
 

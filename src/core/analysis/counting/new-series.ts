@@ -85,7 +85,7 @@ export const buildNewSeriesOptions = (
   const hasHistory = listRequestSeries(stable).some(({ points }) => (points[0]?.[0] ?? since) < since);
   const isResumed = sampledAt !== null && Object.keys(cursors).length === 0;
   const arePodsNew =
-    hasHistory || (!isResumed && getWorkloadKind(target).canary !== 'borrowed' && controller === undefined);
+    hasHistory || (!isResumed && getWorkloadKind(target).canarySource !== 'borrowed' && controller === undefined);
   const isCanaryPod = (pod: string | null): boolean =>
     signals === undefined ? pod?.startsWith(`${target.canaryDeployment}-`) === true : signals.podLabel !== null;
   return {

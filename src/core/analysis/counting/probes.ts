@@ -1,14 +1,9 @@
 // Health probes, metrics scrapes and the action's smoke tests are not user traffic. If no route label separates them
 // from users, their expected number is subtracted. The kubelet probes each pod at a fixed period, whatever the weight.
 
+import { FAILED_KEY, parseCountKey, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import { isProbeRoute } from '../../../base/model/http-routes.ts';
-import {
-  FAILED_KEY,
-  parseCountKey,
-  REQUESTS_KEY,
-  type ScrapeReading,
-  toCountKey,
-} from '../../../base/model/readings.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
 import { type CountedProbe, isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { getHttpStatusClass, isResponseStatus } from '../../../base/promql/statuses.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
@@ -17,7 +12,7 @@ import type { Cursors } from './increments.ts';
 /** The last round of the `checks` input. Each check sent one request to one pod. */
 export interface SmokeTestRequests {
   readonly at: Ms;
-  readonly requests: readonly { readonly path: string; readonly status: number | null }[];
+  readonly requests: readonly { readonly path: string; readonly expectedStatus: number | null }[];
 }
 
 interface ProbeOptions {
@@ -36,10 +31,10 @@ const MAX_DIRECT_READING_MS: Ms = 5_000;
 const NOT_READY_STATUS = '503';
 
 /**
- * Removes up to `maxRequests` requests from the counts of one scrape interval. A null `status` means successes. A null
- * `route` means any route, starting with the busiest.
+ * Removes up to `maxRequests` requests from the counts of one scrape interval. A null `expectedStatus` means successes.
+ * A null `route` means any route, starting with the busiest.
  */
-const subtractRequestsFromScrapeCounts = (
+const subtractRequests = (
   reading: ScrapeReading,
   maxRequests: number,
   route: string | null,
@@ -123,7 +118,7 @@ const subtractProbesAndScrapes = (
   reading: ScrapeReading,
   memory: PollMemory,
   version: VersionRole,
-  { probes: expectedProbes, scrapes }: Signals,
+  { probes: expectedProbes, scrapeCounting }: Signals,
 ): ScrapeReading => {
   const pod = `${version}|${reading.pod ?? ''}`;
   const isFirst = memory[`probed|${pod}`] === undefined;
@@ -134,11 +129,11 @@ const subtractProbesAndScrapes = (
   };
   // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
   // without any proves that this app does not count them.
-  if (scrapes === 'maybe' && reading.requests === 0 && !isFirst) {
+  if (scrapeCounting === 'maybe' && reading.requests === 0 && !isFirst) {
     if (memory['scrapes'] === undefined) markUsersAsSubtracted();
     memory['scrapes'] = [reading.to, 0];
   }
-  const perScrape = scrapes === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
+  const perScrape = scrapeCounting === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
   const probes = dropDisprovedProbes(expectedProbes, reading, memory, { pod, perScrape });
   let rest = reading;
   for (const route of new Set([...probes.map((probe) => probe.route), null])) {
@@ -152,18 +147,8 @@ const subtractProbesAndScrapes = (
       Math.min(2 * routeProbes.length, memory[key]?.[1] ?? routeProbes.length);
     const before = rest.requests;
     if (isStarting)
-      rest = subtractRequestsFromScrapeCounts(
-        rest,
-        Math.floor(toSubtract + estimateProbeCount(true)),
-        route,
-        NOT_READY_STATUS,
-      );
-    rest = subtractRequestsFromScrapeCounts(
-      rest,
-      Math.max(0, Math.floor(toSubtract) - (before - rest.requests)),
-      route,
-      null,
-    );
+      rest = subtractRequests(rest, Math.floor(toSubtract + estimateProbeCount(true)), route, NOT_READY_STATUS);
+    rest = subtractRequests(rest, Math.max(0, Math.floor(toSubtract) - (before - rest.requests)), route, null);
     // A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped at two
     // per probe, because a larger one means that the app does not count the probe at all.
     // After a pod's first direct scrape it is one per probe, because the allowance for discovery would cost it users.
@@ -184,16 +169,16 @@ const subtractSmokeTestRequests = (
   { routeLabels }: Signals,
 ): ScrapeReading => {
   let rest = reading;
-  for (const [index, { path, status }] of checks.requests.entries()) {
+  for (const [index, { path, expectedStatus }] of checks.requests.entries()) {
     const route = path.replace(/\?.*/, '');
     const isPending = reading.to >= checks.at && memory[`check|${index}`]?.[0] !== checks.at;
     if (!isPending || (routeLabels.length > 0 && isProbeRoute(route))) continue;
     const hasRouteCounts = toCountKey(REQUESTS_KEY, route) in reading.counts;
-    const next = subtractRequestsFromScrapeCounts(
+    const next = subtractRequests(
       rest,
       1,
       hasRouteCounts ? route : null,
-      status === null ? null : String(status),
+      expectedStatus === null ? null : String(expectedStatus),
     );
     if (next.requests < rest.requests) memory[`check|${index}`] = [checks.at, 0];
     rest = next;
@@ -206,12 +191,12 @@ const withPrometheusScrapeAsProbe = (signals: Signals): Signals => {
   const { directScrape, probes } = signals;
   if (directScrape === undefined) return signals;
   const scrape = { route: null, intervalMs: directScrape.prometheusMs, isStartup: false };
-  return { ...signals, scrapes: directScrape.scrapes, probes: [...probes, scrape] };
+  return { ...signals, scrapeCounting: directScrape.scrapeCounting, probes: [...probes, scrape] };
 };
 
 /** True if scrapes are subtracted although nothing has shown that the app counts them. */
-const isGuessingScrapes = ({ scrapes, areScrapesAssumed }: Signals, memory: PollMemory): boolean =>
-  areScrapesAssumed === true || (scrapes === 'maybe' && memory['scrapes'] === undefined);
+const isGuessingScrapes = ({ scrapeCounting, areScrapesAssumed }: Signals, memory: PollMemory): boolean =>
+  areScrapesAssumed === true || (scrapeCounting === 'maybe' && memory['scrapes'] === undefined);
 
 /**
  * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user

@@ -1,14 +1,14 @@
 // Merges the increments of single series into one set of counts per target and scrape, by route and status.
 
-import { isProbeRoute, MAX_NAMED_ROUTES, OTHER_ROUTES, readRouteFromLabels } from '../../../base/model/http-routes.ts';
 import {
   FAILED_KEY,
   LATENCY_SUM_KEY,
   REQUESTS_KEY,
-  type ScrapeReading,
   toCountKey,
   toSlowCountKey,
-} from '../../../base/model/readings.ts';
+} from '../../../base/model/count-keys.ts';
+import { isProbeRoute, MAX_NAMED_ROUTES, OTHER_ROUTES, readRouteFromLabels } from '../../../base/model/http-routes.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';
 import { isPresetCheckEnabled, type Signals } from '../../../base/model/signals.ts';
 import { isHttpStatusOrZero, toGrpcCodeName } from '../../../base/promql/statuses.ts';
@@ -122,11 +122,11 @@ const buildScrapeKey = ({ to, pod }: Increment): string => `${to}|${pod}`;
 const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<string, ReadonlyMap<number, number>> => {
   const buckets = new Map<string, Map<number, number>>();
   for (const increment of increments) {
-    const at = increment.id.indexOf(' ');
-    const key = `${increment.to}|${increment.id.slice(at + 1)}`;
+    const at = increment.seriesId.indexOf(' ');
+    const key = `${increment.to}|${increment.seriesId.slice(at + 1)}`;
     buckets.set(
       key,
-      (buckets.get(key) ?? new Map<number, number>()).set(Number(increment.id.slice(0, at)), increment.amount),
+      (buckets.get(key) ?? new Map<number, number>()).set(Number(increment.seriesId.slice(0, at)), increment.amount),
     );
   }
   return buckets;
@@ -153,7 +153,7 @@ export const mergeIncrementsByScrape = (
     count: (draft: DraftReading, increment: Increment, route: string) => void,
   ): void => {
     for (const increment of increments) {
-      const { pod, from, to, id } = increment;
+      const { pod, from, to, seriesId } = increment;
       const draft = drafts.get(buildScrapeKey(increment)) ?? {
         pod,
         from,
@@ -166,19 +166,19 @@ export const mergeIncrementsByScrape = (
       // the target's series.
       draft.from = Math.max(draft.from, from);
       drafts.set(buildScrapeKey(increment), draft);
-      const labels = labelsById.get(id) ?? readRouteAndStatus(id, options.signals, namedRoutes);
-      labelsById.set(id, labels);
+      const labels = labelsById.get(seriesId) ?? readRouteAndStatus(seriesId, options.signals, namedRoutes);
+      labelsById.set(seriesId, labels);
       if (labels.route !== null) count(draft, increment, labels.route);
     }
   };
   const buckets = groupBucketIncrements(sample.kind === 'buckets' ? failuresOrBuckets : []);
-  addIncrements(requests, (draft, { id, to, amount }, route) => {
-    const status = sample.kind === 'counters' ? labelsById.get(id)?.status : null;
+  addIncrements(requests, (draft, { seriesId, to, amount }, route) => {
+    const status = sample.kind === 'counters' ? labelsById.get(seriesId)?.status : null;
     draft.requests += amount;
     addRouteCount(draft, REQUESTS_KEY, route, amount);
     if (status != null) addRouteCount(draft, status, route, amount);
     if (sample.kind === 'buckets')
-      addSlowRequestCounts(draft, route, amount, buckets.get(`${to}|${id}`) ?? new Map(), options);
+      addSlowRequestCounts(draft, route, amount, buckets.get(`${to}|${seriesId}`) ?? new Map(), options);
   });
   addIncrements(sample.kind === 'counters' ? failuresOrBuckets : [], (draft, { amount }, route) => {
     draft.failures[0] = (draft.failures[0] ?? 0) + amount;

@@ -1,7 +1,8 @@
 // Finds the period in which stable's series mix requests to its old and its new version.
 
+import { FAILED_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { FAILED_KEY, REQUESTS_KEY, sumOverRoutes } from '../../../base/model/readings.ts';
+import { sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';

@@ -65,7 +65,7 @@ const listCanaryWeightTimeRanges = ({
     })),
     { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.desired.canary === ALL_TRAFFIC) },
   ];
-  for (const { since, restoredAt } of rechecks) {
+  for (const { startedAt: since, restoredAt } of rechecks) {
     const until = restoredAt ?? Number.POSITIVE_INFINITY;
     const remainingPeriods = periods.flatMap((period) => [
       { ...period, to: Math.min(period.to, since) },
@@ -151,7 +151,7 @@ const addRequestsToStepTraffic = (
  * the time until which all targets have been scraped.
  */
 export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
-  const { canary = [], stable = [] } = metric.recent?.readings ?? {};
+  const { canary = [], stable = [] } = metric.recentScrapes?.readings ?? {};
   const { controller, target, timings } = rollout.plan;
   // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
   // status, which is some seconds late.

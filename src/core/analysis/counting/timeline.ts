@@ -1,8 +1,9 @@
 // Records a metric's values over time, for the report's charts.
 
+import { LATENCY_SUM_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
-import { LATENCY_SUM_KEY, type ScrapeReading, toCountKey } from '../../../base/model/readings.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { addToTimeline, type MetricTimeline } from '../../../base/model/timeline.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';

@@ -26,14 +26,14 @@ const computeMeanScrapedMsPerPod = (verifiedReadings: readonly ScrapeReading[], 
  */
 export const updateObservedTrafficShare = (metric: MetricState, gaps: readonly CountingGap[]): MetricState => {
   const { share, shareScrapes, shareMs, pendingShare } = metric;
-  const { ms = NO_TIME } = pendingShare;
+  const { durationMs = NO_TIME } = pendingShare;
   if (gaps.includes('lost')) return { ...metric, pendingShare: NO_PENDING_SHARE };
   if (gaps.includes('open')) return metric;
   return {
     ...metric,
     share: { stable: share.stable + pendingShare.stable, canary: share.canary + pendingShare.canary },
     shareScrapes: shareScrapes + pendingShare.scrapes,
-    shareMs: shareMs && { stable: shareMs.stable + ms.stable, canary: shareMs.canary + ms.canary },
+    shareMs: shareMs && { stable: shareMs.stable + durationMs.stable, canary: shareMs.canary + durationMs.canary },
     pendingShare: NO_PENDING_SHARE,
   };
 };
@@ -50,11 +50,11 @@ export const recordRequestsForTrafficShare = (
   scrapesByPod: readonly number[],
 ): Pick<MetricState, 'pendingShare' | 'idleScrapes'> => {
   const { requests } = sumScrapedCounts(verifiedReadings);
-  const { ms = NO_TIME } = unshared;
+  const { durationMs = NO_TIME } = unshared;
   const pendingShare = {
     ...unshared,
     [version]: unshared[version] + requests,
-    ms: { ...ms, [version]: ms[version] + computeMeanScrapedMsPerPod(verifiedReadings, pods) },
+    durationMs: { ...durationMs, [version]: durationMs[version] + computeMeanScrapedMsPerPod(verifiedReadings, pods) },
   };
   if (version === 'stable' || verifiedReadings.length === 0) return { pendingShare, idleScrapes };
   return {

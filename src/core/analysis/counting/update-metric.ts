@@ -51,7 +51,7 @@ const MAX_POD_NAME_LENGTH = 253;
 export interface MetricUpdate {
   readonly metric: MetricState;
   /** The pods whose counters decreased although they did not restart. */
-  readonly podsWithDrop: readonly string[];
+  readonly podsWithCounterDrop: readonly string[];
 }
 
 /**
@@ -89,11 +89,14 @@ export const updateCounterMetric = (
   const withObservedShare = updateObservedTrafficShare(measured, [canary.gap, stable.gap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
   const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
-  const noDataReason = versionUnderTest === 'canary' ? (canary.why ?? stable.why) : (stable.why ?? canary.why);
-  const podsWithDrop = [...canary.podsWithDrop, ...stable.podsWithDrop];
+  const noDataReason =
+    versionUnderTest === 'canary'
+      ? (canary.noDataReason ?? stable.noDataReason)
+      : (stable.noDataReason ?? canary.noDataReason);
+  const podsWithCounterDrop = [...canary.podsWithCounterDrop, ...stable.podsWithCounterDrop];
   if (noDataReason !== null)
-    return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithDrop };
-  return { metric: { ...updatedMetric, noDataSince: null, noDataReason: null, sampledAt: now }, podsWithDrop };
+    return { metric: markMetricWithoutData(rollout, updatedMetric, noDataReason, now), podsWithCounterDrop };
+  return { metric: { ...updatedMetric, noDataSince: null, noDataReason: null, sampledAt: now }, podsWithCounterDrop };
 };
 
 interface Poll {
@@ -121,7 +124,7 @@ const filterVersionSamples = (
 };
 
 const NO_REQUESTS = { version: 'canary', kind: 'counters', requests: [], failures: [] } as const;
-const NOT_SCRAPED = { readings: [], targets: 0, podsWithDrop: [], counts: null } as const;
+const NOT_SCRAPED = { readings: [], targetCount: 0, podsWithCounterDrop: [], counts: null } as const;
 
 /**
  * Returns the time from which scrapes are analysed. A scrape that was stored just before the current step began, but
@@ -203,7 +206,7 @@ const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
 
 interface VersionUpdate extends MetricUpdate, ScrapedReadings {
   /** Why the version has no usable data, or null if it has. */
-  readonly why: string | null;
+  readonly noDataReason: string | null;
   readonly gap: CountingGap;
   readonly counts: PollCounts | null;
 }
@@ -216,18 +219,18 @@ const updateVersionCounts = (
 ): VersionUpdate => {
   const sample = poll.getSample(version);
   if (isVersionWithoutUsers(rollout, poll.spec, version))
-    return { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users'), why: null, gap: 'none' };
+    return { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users'), noDataReason: null, gap: 'none' };
   if (
     hasRouterDeletedIdleSeries(rollout, version, poll) ||
     (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
   )
-    return { ...NOT_SCRAPED, metric, why: null, gap: 'none' };
+    return { ...NOT_SCRAPED, metric, noDataReason: null, gap: 'none' };
   const noDataReason =
     describeUnusableSample(sample, version) ??
     describeMissingCounters(poll.spec, version, sample) ??
     describeFallingCounters(rollout, metric, version, sample);
   if (noDataReason !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
-    return { ...NOT_SCRAPED, metric, why: noDataReason ?? '', gap: 'open' };
+    return { ...NOT_SCRAPED, metric, noDataReason: noDataReason ?? '', gap: 'open' };
   const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(rollout, metric, version, poll));
   const { verifiedAt } = rollout.stage;
   const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
@@ -237,22 +240,22 @@ const updateVersionCounts = (
   );
   // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
   const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
-  const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysed: [] } : pollCounts;
+  const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysedReadings: [] } : pollCounts;
   const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
   const samples = [poll.getSample('canary'), poll.getSample('stable')];
   let next = pollCounts.gap === 'open' ? counted : closeUncountedGap(counted, version, samples);
   if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
-    next = { ...next, hasOtherBuckets: true };
+    next = { ...next, lacksLatencyBound: true };
   return {
-    why: null,
+    noDataReason: null,
     counts: pollCounts,
-    podsWithDrop: pollCounts.podsWithDrop,
+    podsWithCounterDrop: pollCounts.podsWithCounterDrop,
     gap: pollCounts.gap,
-    readings: pollCounts.analysed,
-    targets: pollCounts.pods,
+    readings: pollCounts.analysedReadings,
+    targetCount: pollCounts.scrapedPodCount,
     metric: {
       ...next,
-      ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.pods, scrapes),
+      ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.scrapedPodCount, scrapes),
       timeline: addScrapesToTimeline(rollout, poll.spec, next, version, pollCounts.readings),
     },
   };
@@ -262,14 +265,14 @@ const learnBurstSize = (
   { plan }: Rollout,
   metric: MetricState,
   version: VersionRole,
-  { analysed }: PollCounts,
+  { analysedReadings }: PollCounts,
 ): MetricState => {
   const calibration = getMetricCalibration(plan.analysis, metric.name);
   if (calibration.learnsDispersion !== true) return metric;
   const recordCounts =
     version === metric.versionUnderTest ? recordFailureBurstsOfTestedVersion : addReferenceCountsToDispersionEstimate;
   const listPodCounts = (index: number): readonly PodScrapeCounts[] =>
-    analysed.map(({ pod, to, requests, failures }) => ({
+    analysedReadings.map(({ pod, to, requests, failures }) => ({
       pod: pod ?? '',
       at: to,
       requests,
@@ -336,14 +339,14 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
     ...stream,
     total: {
       ...stream.total,
-      [version]: addRequestCounts(stream.total[version], sumScrapedCounts(pollCounts.analysed, index)),
+      [version]: addRequestCounts(stream.total[version], sumScrapedCounts(pollCounts.analysedReadings, index)),
     },
   })),
-  step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.step) },
+  step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.stepCounts) },
   total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.totals) },
   ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
-  ...(pollCounts.podsWithDrop.length > 0 && { isPartial: true }),
-  ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasSubtractedUsers: true }),
+  ...(pollCounts.podsWithCounterDrop.length > 0 && { isPartial: true }),
+  ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
   ...(version === 'canary' &&
     pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),
   ...(version === 'canary' && { failuresByPod: mergeFailuresByPod(metric.failuresByPod, pollCounts.failuresByPod) }),

@@ -37,18 +37,18 @@ export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPla
   const trials = listBacktestTrials(grid, plan);
   if (trials.length === 0) return { kind: 'impossible', why: 'short' };
   const verdicts = trials.map((trial) => ({ trial, ...replayBacktestTrial(grid, history, plan, trial) }));
-  const alarms = verdicts.filter(({ rolledBack }) => rolledBack);
-  const isTooMany = hasTooManyFalsePositives(alarms.length, trials.length);
+  const rolledBackTrials = verdicts.filter(({ rolledBack }) => rolledBack);
+  const isTooMany = hasTooManyFalsePositives(rolledBackTrials.length, trials.length);
   return {
     kind: 'replayed',
     pods: new Set(trials.map(({ pod }) => pod)).size,
-    windowMs: countTimeSlotsPerTrial(grid, plan) * plan.sampleMs,
-    releases: trials.length,
-    rolledBack: alarms.length,
+    windowMs: countTimeSlotsPerTrial(grid, plan) * plan.pollIntervalMs,
+    runCount: trials.length,
+    rollbackCount: rolledBackTrials.length,
     heldCount: verdicts.filter(({ held, rolledBack }) => held && !rolledBack).length,
-    byMetric: countByName(verdicts.flatMap(({ failedMetrics }) => failedMetrics)),
+    failedRunsByMetric: countByName(verdicts.flatMap(({ failedMetrics }) => failedMetrics)),
     remedies: isTooMany
-      ? findFalsePositiveRemedies({ grid, histories: history, plan, alarms, releases: trials.length })
+      ? findFalsePositiveRemedies({ grid, histories: history, plan, rolledBackTrials, trialCount: trials.length })
       : [],
   };
 };
@@ -87,7 +87,7 @@ const replayBacktestTrial = (
   const failedMetrics = new Set<string>();
   let held = false;
   for (let cell = from; cell < to; cell += 1) {
-    const step = findStepAtTime(plan, (cell - from) * plan.sampleMs);
+    const step = findStepAtTime(plan, (cell - from) * plan.pollIntervalMs);
     replayStreams = history.map((metric, index) =>
       (grid.metrics[index] ?? []).map((stream, at) => {
         const before = replayStreams[index]?.[at] ?? EMPTY_REPLAY_STREAM;
@@ -108,7 +108,7 @@ const replayBacktestTrial = (
     if (failing.some(({ spec }) => !spec.dryRun)) return { rolledBack: true, held, failedMetrics: [...failedMetrics] };
     // A suspect metric delays the rollout only at the end of a step, so a `held` verdict earlier in the step is not
     // counted.
-    const isStepEnd = cell + 1 === to || findStepAtTime(plan, (cell + 1 - from) * plan.sampleMs) !== step;
+    const isStepEnd = cell + 1 === to || findStepAtTime(plan, (cell + 1 - from) * plan.pollIntervalMs) !== step;
     held ||= isStepEnd && verdicts.some(({ kind }, index) => kind === 'held' && history[index]?.spec.dryRun === false);
   }
   return { rolledBack: false, held, failedMetrics: [...failedMetrics] };
@@ -197,10 +197,10 @@ const buildBacktestAnalysisContext = (
 ): AnalysisContext => ({
   analysis: {
     ...analysis,
-    metrics: Object.fromEntries(history.map(({ spec, calibration }) => [spec.name, calibration])),
+    calibrations: Object.fromEntries(history.map(({ spec, calibration }) => [spec.name, calibration])),
   },
   versionUnderTest: 'canary',
-  steps: steps.length,
+  stepCount: steps.length,
   isHeldLongEnough: false,
   isLastStep: false,
   canaryPods: 1,
@@ -215,8 +215,8 @@ interface FalsePositives {
   readonly grid: HistoryGrid;
   readonly histories: readonly MetricHistory[];
   readonly plan: BacktestPlan;
-  readonly alarms: readonly { readonly trial: Trial; readonly failedMetrics: readonly string[] }[];
-  readonly releases: number;
+  readonly rolledBackTrials: readonly { readonly trial: Trial; readonly failedMetrics: readonly string[] }[];
+  readonly trialCount: number;
 }
 
 /**
@@ -230,11 +230,11 @@ const findFalsePositiveRemedies = ({
   grid,
   histories,
   plan,
-  alarms,
-  releases,
+  rolledBackTrials,
+  trialCount,
 }: FalsePositives): readonly BacktestRemedy[] => {
   const [name = ''] =
-    Object.entries(countByName(alarms.flatMap(({ failedMetrics }) => failedMetrics))).sort(
+    Object.entries(countByName(rolledBackTrials.flatMap(({ failedMetrics }) => failedMetrics))).sort(
       ([, a], [, b]) => b - a,
     )[0] ?? [];
   const noisiestMetric = histories.find(({ spec }) => spec.name === name);
@@ -244,8 +244,9 @@ const findFalsePositiveRemedies = ({
     analysis: PlannedAnalysis = plan.analysis,
   ): number => {
     const metrics = histories.map((metric) => (metric === noisiestMetric ? change(metric) : metric));
-    return alarms.filter(({ trial }) => replayBacktestTrial(grid, metrics, { ...plan, analysis }, trial).rolledBack)
-      .length;
+    return rolledBackTrials.filter(
+      ({ trial }) => replayBacktestTrial(grid, metrics, { ...plan, analysis }, trial).rolledBack,
+    ).length;
   };
   const isStrict = plan.analysis.rollbackOdds >= ODDS_THRESHOLDS.strict.rollbackOdds;
   const tryStrictOdds = (): BacktestRemedy => ({
@@ -269,7 +270,7 @@ const findFalsePositiveRemedies = ({
   );
   const canSetFloor = noisiestMetric.spec.kind === 'counted' && noisiestMetric.spec.floor === null;
   return [isStrict ? [] : [tryStrictOdds], canSetFloor ? floors : [], phis].flatMap((group) =>
-    findFirstSufficientCandidate(group, ({ rolledBack }) => !hasTooManyFalsePositives(rolledBack, releases)),
+    findFirstSufficientCandidate(group, ({ rolledBack }) => !hasTooManyFalsePositives(rolledBack, trialCount)),
   );
 };
 
@@ -320,14 +321,14 @@ interface StreamHistory {
 export interface BacktestPlan {
   readonly steps: readonly { readonly ms: Ms }[];
   /** The time between two polls, which is also the length of a time slot in the backtest. */
-  readonly sampleMs: Ms;
+  readonly pollIntervalMs: Ms;
   readonly analysis: PlannedAnalysis;
 }
 
 /** Stable's history, divided into time slots (cells) of one poll interval each. */
 interface HistoryGrid {
   readonly pods: readonly string[];
-  readonly cells: number;
+  readonly slotCount: number;
   /**
    * Each metric's counts by time slot, in the order of the backtest's input. An error metric has one entry, and a
    * latency metric has one for each histogram bound.
@@ -368,26 +369,29 @@ const MAX_REPLAYED_TIME_SLOTS = 200_000;
  */
 const divideHistoryIntoTimeSlots = (
   history: readonly MetricHistory[],
-  { sampleMs }: BacktestPlan,
+  { pollIntervalMs }: BacktestPlan,
 ): HistoryGrid | null => {
   const { from, to, pods } = measureHistoryExtent(history);
-  const cells = Math.floor((to - from) / sampleMs);
-  if (!(cells >= 1)) return null;
+  const slotCount = Math.floor((to - from) / pollIntervalMs);
+  if (!(slotCount >= 1)) return null;
   const podIndexes = new Map(pods.map((pod, index) => [pod, index]));
   // The oldest part of the history is dropped if it does not fill a whole time slot.
-  const start = to - cells * sampleMs;
+  const start = to - slotCount * pollIntervalMs;
   const buildStreamGrid = ({ bound, intervals }: StreamHistory): StreamGrid => {
-    const [allPods, podGrids] = [createEmptyPodTimeSlots(cells), pods.map(() => createEmptyPodTimeSlots(cells))];
+    const [allPods, podGrids] = [
+      createEmptyPodTimeSlots(slotCount),
+      pods.map(() => createEmptyPodTimeSlots(slotCount)),
+    ];
     for (const tick of intervals) {
-      const cell = Math.ceil((tick.to - start) / sampleMs) - 1;
+      const cell = Math.ceil((tick.to - start) / pollIntervalMs) - 1;
       const pod = podGrids[podIndexes.get(tick.pod) ?? -1];
-      if (cell < 0 || cell >= cells || pod === undefined) continue;
+      if (cell < 0 || cell >= slotCount || pod === undefined) continue;
       addScrapeCountsToTimeSlot(pod, cell, tick);
       addScrapeCountsToTimeSlot(allPods, cell, tick);
     }
     return { bound, pods: podGrids, allPods };
   };
-  return { pods, cells, metrics: history.map(({ streams }) => streams.map(buildStreamGrid)) };
+  return { pods, slotCount, metrics: history.map(({ streams }) => streams.map(buildStreamGrid)) };
 };
 
 const measureHistoryExtent = (history: readonly MetricHistory[]) => {
@@ -421,8 +425,8 @@ const getTimeSlotCounts = (pod: PodGrid | undefined, cell: number): RequestCount
 });
 
 /** Returns the plan's length in time slots, capped at the length of the history. */
-const countTimeSlotsPerTrial = ({ cells }: HistoryGrid, { steps, sampleMs }: BacktestPlan): number =>
-  Math.min(cells, Math.max(1, Math.ceil(steps.reduce((sum, { ms }) => sum + ms, 0) / sampleMs)));
+const countTimeSlotsPerTrial = ({ slotCount }: HistoryGrid, { steps, pollIntervalMs }: BacktestPlan): number =>
+  Math.min(slotCount, Math.max(1, Math.ceil(steps.reduce((sum, { ms }) => sum + ms, 0) / pollIntervalMs)));
 
 /**
  * Lists one simulated release for each pod in each time window. With very many pods, only a sample of them is used. The
@@ -430,11 +434,11 @@ const countTimeSlotsPerTrial = ({ cells }: HistoryGrid, { steps, sampleMs }: Bac
  */
 const listBacktestTrials = (grid: HistoryGrid, plan: BacktestPlan): readonly Trial[] => {
   const length = countTimeSlotsPerTrial(grid, plan);
-  const windows = Math.floor(grid.cells / length);
+  const windows = Math.floor(grid.slotCount / length);
   const streams = grid.metrics.reduce((sum, streamGrids) => sum + streamGrids.length, 0);
   const stride = Math.max(1, Math.ceil((grid.pods.length * windows * length * streams) / MAX_REPLAYED_TIME_SLOTS));
   const pods = grid.pods.map((_, index) => index).filter((index) => index % stride === 0);
-  return Array.from({ length: windows }, (_, index) => grid.cells - (windows - index) * length).flatMap((from) =>
+  return Array.from({ length: windows }, (_, index) => grid.slotCount - (windows - index) * length).flatMap((from) =>
     pods.map((pod) => ({ pod, from, to: from + length })).filter((trial) => hasTrafficThroughoutTrial(grid, trial)),
   );
 };

@@ -58,10 +58,13 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], histor
 
   const backtest = runBacktest(
     inputs.map(({ history }) => history),
-    { steps: schedule.steps, sampleMs: plan.timings.queryIntervalMs, analysis: schedule.analysis },
+    { steps: schedule.steps, pollIntervalMs: plan.timings.queryIntervalMs, analysis: schedule.analysis },
   );
   const { granularity, splitUnit } = plan.capabilities;
-  const limits = { granularity: splitUnit === 'requests' ? granularity : null, timeoutMs: plan.timings.timeoutMs };
+  const limits = {
+    weightGranularity: splitUnit === 'requests' ? granularity : null,
+    timeoutMs: plan.timings.timeoutMs,
+  };
   const firstDeciding = inputs.find(({ history }) => !history.spec.dryRun);
   const advice = firstDeciding === undefined ? [] : suggestPlanChanges(firstDeciding.profile, schedule, limits);
   return { historyMs, metrics, backtest, advice };
@@ -70,11 +73,11 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], histor
 const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
   steps: plan.steps.map(({ weight }, index) => ({ share: weight / 10_000, ms: computeMinStepDuration(plan, index) })),
   analysis: plan.analysis,
-  sampleMs: plan.timings.queryIntervalMs,
+  pollIntervalMs: plan.timings.queryIntervalMs,
   scrapeMs: plan.timings.minWindowMs / 4,
   ...getTimingsOfDelayedProvider(plan),
   ...(plan.metrics.every(({ kind, name }) => kind === 'measured' || plan.directScrape?.metrics.includes(name)) && {
-    sampleMs: DIRECT_SCRAPE_INTERVAL_MS,
+    pollIntervalMs: DIRECT_SCRAPE_INTERVAL_MS,
     scrapeMs: DIRECT_SCRAPE_INTERVAL_MS,
   }),
 });
@@ -90,7 +93,7 @@ const getTimingsOfDelayedProvider = (plan: Plan): Partial<ForecastSchedule> => {
   });
   return provider === null
     ? {}
-    : { sampleMs: provider.bucketMs, scrapeMs: provider.bucketMs, delayMs: provider.delayMs };
+    : { pollIntervalMs: provider.bucketMs, scrapeMs: provider.bucketMs, providerDelayMs: provider.delayMs };
 };
 
 type NoForecastReason = Extract<MetricForecast, { readonly kind: 'unknown' }>['unavailableReason'];
@@ -118,7 +121,7 @@ const forecastMetric = (
     return { bound, failures, failureRatio: Math.min(1, failures / requests) };
   });
   const requestsPerSecond = (1000 * requests) / (to - from);
-  const profile: TrafficProfile = { spec, calibration, requestsPerSecond, rates: failureRates };
+  const profile: TrafficProfile = { spec, calibration, requestsPerSecond, failureRatios: failureRates };
   const { dispersion, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
   const historyStats = {
@@ -144,7 +147,7 @@ const forecastDetectionTimesAndFailedRequests = (
   steps: schedule.steps.map(({ share, ms }, index) => ({
     weight: Math.round(share * 10_000),
     durationMs: ms,
-    sights: estimateDetectionTimes(profile, schedule, index, index),
+    stepDetections: estimateDetectionTimes(profile, schedule, index, index),
   })),
   detections: estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
   totalFailureCost: estimateCostOfFullyBrokenCanary(profile, schedule),
@@ -163,7 +166,7 @@ const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample
 
 interface AdviceLimits {
   /** The smallest weight that the router can express. Null if traffic is split by pod count instead of by request. */
-  readonly granularity: BasisPoints | null;
+  readonly weightGranularity: BasisPoints | null;
   readonly timeoutMs: Ms;
 }
 
@@ -195,24 +198,24 @@ const suggestPlanChanges = (
 const suggestFirstWeight = (
   profile: TrafficProfile,
   schedule: ForecastSchedule,
-  { granularity }: AdviceLimits,
+  { weightGranularity }: AdviceLimits,
 ): ForecastAdvice | null => {
   const [first, second] = schedule.steps;
-  if (granularity === null || first === undefined) return null;
-  const perPoll = (profile.requestsPerSecond * schedule.sampleMs) / 1000;
+  if (weightGranularity === null || first === undefined) return null;
+  const perPoll = (profile.requestsPerSecond * schedule.pollIntervalMs) / 1000;
   const share = Math.min(MAX_FIRST_WEIGHT, Math.max(MIN_FIRST_WEIGHT, (10_000 * REQUESTS_PER_POLL) / perPoll));
-  const unit = Math.max(granularity, HALF_A_PERCENT);
+  const unit = Math.max(weightGranularity, HALF_A_PERCENT);
   const weight = Math.ceil(share / unit) * unit;
   if (weight >= (second?.share ?? 1) * 10_000) return null;
-  const [now, improved] = [
+  const [beforeChange, afterChange] = [
     estimateCostOfFullyBrokenCanary(profile, schedule),
     estimateCostOfFullyBrokenCanary(profile, {
       ...schedule,
       steps: [{ ...first, share: weight / 10_000 }, ...schedule.steps.slice(1)],
     }),
   ];
-  return now !== null && improved !== null && savesManyFailedRequests(now, improved)
-    ? { kind: 'first-weight', weight, now, improved }
+  return beforeChange !== null && afterChange !== null && savesManyFailedRequests(beforeChange, afterChange)
+    ? { kind: 'first-weight', weight, beforeChange, afterChange }
     : null;
 };
 
@@ -230,21 +233,23 @@ const suggestLongerInterval = (
   { timeoutMs }: AdviceLimits,
 ): ForecastAdvice | null => {
   const [first] = schedule.steps;
-  if (first === undefined || profile.rates.every(({ failureRatio }) => failureRatio === 0)) return null;
-  const now = findSmallestDetectableRegression(estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1));
+  if (first === undefined || profile.failureRatios.every(({ failureRatio }) => failureRatio === 0)) return null;
+  const beforeChange = findSmallestDetectableRegression(
+    estimateDetectionTimes(profile, schedule, 0, schedule.steps.length - 1),
+  );
   const totalMs = schedule.steps.reduce((sum, { ms }) => sum + ms, 0);
   const multipliers = INTERVAL_MULTIPLIERS.filter(
     (times) => totalMs * times <= Math.min(timeoutMs / 2, MAX_SUGGESTED_ROLLOUT_MS),
   );
   for (const goal of [2, 5]) {
-    if (now !== null && now <= goal) return null;
+    if (beforeChange !== null && beforeChange <= goal) return null;
     for (const factor of multipliers) {
       const steps = schedule.steps.map((step) => ({ ...step, ms: step.ms * factor }));
-      const improved = findSmallestDetectableRegression(
+      const afterChange = findSmallestDetectableRegression(
         estimateDetectionTimes(profile, { ...schedule, steps }, 0, steps.length - 1),
       );
-      if (improved !== null && improved <= goal)
-        return { kind: 'interval', factor, firstMs: first.ms * factor, now, improved };
+      if (afterChange !== null && afterChange <= goal)
+        return { kind: 'interval', factor, firstIntervalMs: first.ms * factor, beforeChange, afterChange };
     }
   }
   return { kind: 'little-traffic', worse: 5 };
@@ -258,12 +263,17 @@ const findSmallestDetectableRegression = (detections: readonly Detection[]): num
 
 const suggestDirectScraping = (profile: TrafficProfile, schedule: ForecastSchedule): ForecastAdvice | null => {
   if (schedule.scrapeMs < 5 * SECOND) return null;
-  const [now, improved] = [
+  const [beforeChange, afterChange] = [
     estimateCostOfFullyBrokenCanary(profile, schedule),
-    estimateCostOfFullyBrokenCanary(profile, { ...schedule, sampleMs: SECOND, scrapeMs: SECOND, delayMs: 0 }),
+    estimateCostOfFullyBrokenCanary(profile, {
+      ...schedule,
+      pollIntervalMs: SECOND,
+      scrapeMs: SECOND,
+      providerDelayMs: 0,
+    }),
   ];
-  return now !== null && improved !== null && savesManyFailedRequests(now, improved)
-    ? { kind: 'sooner', now, improved }
+  return beforeChange !== null && afterChange !== null && savesManyFailedRequests(beforeChange, afterChange)
+    ? { kind: 'sooner', beforeChange, afterChange }
     : null;
 };
 
@@ -276,7 +286,7 @@ export interface TrafficProfile {
   /** The request rate of both versions together. */
   readonly requestsPerSecond: number;
   /** Stable's failure ratio from 0 to 1. A latency metric has one entry for each bound. */
-  readonly rates: readonly { readonly bound: number | null; readonly failureRatio: number }[];
+  readonly failureRatios: readonly { readonly bound: number | null; readonly failureRatio: number }[];
 }
 
 export interface ForecastSchedule {
@@ -284,10 +294,10 @@ export interface ForecastSchedule {
   readonly steps: readonly { readonly share: number; readonly ms: Ms }[];
   readonly analysis: PlannedAnalysis;
   /** The time between two polls of the metrics. `scrapeMs` is the time between two scrapes. */
-  readonly sampleMs: Ms;
+  readonly pollIntervalMs: Ms;
   readonly scrapeMs: Ms;
   /** The reporting delay of a metrics provider with time buckets. Unset if there is no such provider. */
-  readonly delayMs?: Ms;
+  readonly providerDelayMs?: Ms;
 }
 
 const REGRESSION_SIZES: readonly RegressionFactor[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
@@ -333,8 +343,8 @@ export const estimateDetectionTimes = (
   }));
 
 /** If stable never failed, multiples of its failure ratio are meaningless, so only a total failure is forecast. */
-const listPossibleRegressions = ({ rates }: TrafficProfile): readonly RegressionFactor[] => {
-  const maxFailureRatio = Math.max(0, ...rates.map(({ failureRatio }) => failureRatio));
+const listPossibleRegressions = ({ failureRatios }: TrafficProfile): readonly RegressionFactor[] => {
+  const maxFailureRatio = Math.max(0, ...failureRatios.map(({ failureRatio }) => failureRatio));
   return REGRESSION_SIZES.filter((worse) => worse === 'all' || (maxFailureRatio > 0 && maxFailureRatio * worse < 1));
 };
 
@@ -399,7 +409,8 @@ const estimateTimeToRollback = (
     if (isDetectedBy(middle)) high = middle;
     else low = middle;
   }
-  const pollMs = Math.ceil((high + lag) / schedule.sampleMs) * schedule.sampleMs + (schedule.delayMs ?? 0);
+  const pollMs =
+    Math.ceil((high + lag) / schedule.pollIntervalMs) * schedule.pollIntervalMs + (schedule.providerDelayMs ?? 0);
   return pollMs > totalMs ? null : pollMs;
 };
 
@@ -409,18 +420,18 @@ const wouldRollBackRegression = (
   regression: SimulatedRegression,
   ms: Ms,
 ): boolean => {
-  const { spec, calibration, rates } = profile;
+  const { spec, calibration, failureRatios } = profile;
   const healthyMs = schedule.steps.slice(0, regression.firstStep).reduce((sum, step) => sum + step.ms, 0);
-  const streams = rates.map(({ bound, failureRatio }) => ({
+  const streams = failureRatios.map(({ bound, failureRatio }) => ({
     bound,
     pending: { stable: null, canary: null },
     total: ZERO_COUNTS_BY_VERSION,
     evidence: simulateExpectedEvidence(profile, schedule, regression, { bound, failureRatio }, healthyMs + ms),
   }));
   const [verdict] = analyseMetrics([{ spec, state: { streams, step: ZERO_COUNTS_BY_VERSION, failuresByPod: {} } }], {
-    analysis: { ...schedule.analysis, metrics: { [spec.name]: calibration } },
+    analysis: { ...schedule.analysis, calibrations: { [spec.name]: calibration } },
     versionUnderTest: 'canary',
-    steps: schedule.steps.length,
+    stepCount: schedule.steps.length,
     isHeldLongEnough: false,
     isLastStep: false,
     canaryPods: 1,
@@ -438,7 +449,7 @@ const simulateExpectedEvidence = (
   { spec, calibration, requestsPerSecond }: TrafficProfile,
   schedule: ForecastSchedule,
   { regressionFactor, firstStep, zScore }: SimulatedRegression,
-  { bound, failureRatio }: TrafficProfile['rates'][number],
+  { bound, failureRatio }: TrafficProfile['failureRatios'][number],
   until: Ms,
 ): Evidence => {
   const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, bound);

@@ -30,7 +30,7 @@ const MIN_LINES_OF_BUSY_STABLE = 20;
 
 type CountsByVersion = Readonly<Record<VersionRole, LogCounts>>;
 
-const NO_LOG_COUNTS: LogCounts = { errors: 0, otherLines: 0, podMs: 0 };
+const NO_LOG_COUNTS: LogCounts = { errors: 0, otherLines: 0, coveredPodMs: 0 };
 const NO_COUNTS_BY_VERSION: CountsByVersion = { canary: NO_LOG_COUNTS, stable: NO_LOG_COUNTS };
 
 export const INITIAL_LOGS_STATE: LogsState = {
@@ -39,7 +39,7 @@ export const INITIAL_LOGS_STATE: LogsState = {
   cursors: {},
   stepIndex: -1,
   step: NO_COUNTS_BY_VERSION,
-  total: NO_COUNTS_BY_VERSION,
+  totalCounts: NO_COUNTS_BY_VERSION,
   evidence: NO_EVIDENCE,
   evidenceRoseAt: 0,
   noData: null,
@@ -48,7 +48,7 @@ export const INITIAL_LOGS_STATE: LogsState = {
 
 export interface LogsContext {
   readonly step: number;
-  readonly steps: number;
+  readonly stepCount: number;
   /** The canary's share of the requests, above 0 and below 1. It is null if the work is split by pod count. */
   readonly trafficShare: number | null;
   readonly rollbackOdds: number;
@@ -56,8 +56,8 @@ export interface LogsContext {
   readonly isHeldLongEnough: boolean;
 }
 
-const buildTestSettings = ({ steps }: LogsContext): EvidenceSettings => ({
-  steps,
+const buildTestSettings = ({ stepCount }: LogsContext): EvidenceSettings => ({
+  stepCount,
   tolerance: TOLERANCE,
   dispersion: 1,
   ceiling: null,
@@ -70,14 +70,14 @@ export const getStepLogCounts = (state: LogsState, step: number): CountsByVersio
 const sumPodLogCounts = ({ pods }: VersionLogCounts, ms: Ms): LogCounts => ({
   errors: pods.reduce((sum, { errors }) => sum + errors, 0),
   otherLines: pods.reduce((sum, { otherLines }) => sum + otherLines, 0),
-  podMs: pods.length * ms,
+  coveredPodMs: pods.length * ms,
 });
 
 const addLogCounts = (a: CountsByVersion, b: CountsByVersion): CountsByVersion => {
   const addVersion = (version: VersionRole): LogCounts => ({
     errors: a[version].errors + b[version].errors,
     otherLines: a[version].otherLines + b[version].otherLines,
-    podMs: a[version].podMs + b[version].podMs,
+    coveredPodMs: a[version].coveredPodMs + b[version].coveredPodMs,
   });
   return { canary: addVersion('canary'), stable: addVersion('stable') };
 };
@@ -110,8 +110,8 @@ export const addLogsReading = (before: LogsState, reading: LogsReading, context:
     before.evidence,
     {
       step: context.step,
-      subject: { requests: counts.canary.podMs * load, failures: counts.canary.errors / divisor },
-      reference: { requests: counts.stable.podMs, failures: counts.stable.errors / divisor },
+      subject: { requests: counts.canary.coveredPodMs * load, failures: counts.canary.errors / divisor },
+      reference: { requests: counts.stable.coveredPodMs, failures: counts.stable.errors / divisor },
       referenceUpperLimit: null,
     },
     buildTestSettings(context),
@@ -122,7 +122,7 @@ export const addLogsReading = (before: LogsState, reading: LogsReading, context:
     ...readState,
     stepIndex: context.step,
     step: addLogCounts(getStepLogCounts(before, context.step), counts),
-    total: addLogCounts(before.total, counts),
+    totalCounts: addLogCounts(before.totalCounts, counts),
     evidence,
     evidenceRoseAt: hasRisen ? reading.to : before.evidenceRoseAt,
   };
@@ -132,11 +132,11 @@ const computeLogsScore = (evidence: LogsState['evidence'], context: LogsContext)
   computeEvidenceScore(evidence, buildTestSettings(context));
 
 /** Returns the errors that one pod logs in a minute, or null if no log was read. */
-export const computeErrorsPerPodMinute = ({ errors, podMs }: LogCounts): number | null =>
-  podMs === 0 ? null : (errors * 60_000) / podMs;
+export const computeErrorsPerPodMinute = ({ errors, coveredPodMs }: LogCounts): number | null =>
+  coveredPodMs === 0 ? null : (errors * 60_000) / coveredPodMs;
 
 const formatLogErrorRate = (counts: LogCounts): string =>
-  `${formatNumber(computeErrorsPerPodMinute(counts) ?? 0, '')}/min (${formatCount(counts.errors)} in ${formatDuration(counts.podMs)})`;
+  `${formatNumber(computeErrorsPerPodMinute(counts) ?? 0, '')}/min (${formatCount(counts.errors)} in ${formatDuration(counts.coveredPodMs)})`;
 
 /** Returns a text such as `canary 30/min (20 in 40s), stable 0.5/min (1 in 2m) per pod`. */
 export const formatLogErrorRates = ({ canary, stable }: CountsByVersion): string =>
@@ -145,12 +145,12 @@ export const formatLogErrorRates = ({ canary, stable }: CountsByVersion): string
 export const computeLogsVerdict = (state: LogsState, context: LogsContext): MetricVerdict => {
   const evidenceScore = computeLogsScore(state.evidence, context);
   const threshold = ROLLBACK_THRESHOLD_FACTOR * context.rollbackOdds;
-  const explanation = `${formatLogErrorRates(state.total)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}`;
+  const explanation = `${formatLogErrorRates(state.totalCounts)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}`;
   if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
   if (state.noData !== null) return { kind: 'pending', evidenceScore: null, explanation: state.noData.why };
 
   const { canary, stable } = getStepLogCounts(state, context.step);
-  if (canary.podMs === 0)
+  if (canary.coveredPodMs === 0)
     return { kind: 'pending', evidenceScore: null, explanation: 'waiting for logs from ready pods of both versions' };
   const isRising = state.readAt - state.evidenceRoseAt < HOLD_AFTER_RISE_MS;
   if (evidenceScore >= MIN_SCORE_TO_HOLD && isRising && !context.isHeldLongEnough)
@@ -159,5 +159,5 @@ export const computeLogsVerdict = (state: LogsState, context: LogsContext): Metr
     const silence = `the canary logged nothing while stable logged ${formatCount(stable.otherLines)} lines. It may be idle or stuck`;
     return { kind: 'ignored', evidenceScore: null, explanation: silence };
   }
-  return { kind: 'pass', evidenceScore, explanation: formatLogErrorRates(state.total) };
+  return { kind: 'pass', evidenceScore, explanation: formatLogErrorRates(state.totalCounts) };
 };

@@ -31,7 +31,7 @@ export const groupCanaryLogErrors = (
   const stableFingerprints = new Set(listErrorTexts(stable).map(fingerprintLogLine));
   return [...Map.groupBy(listErrorTexts(canary), fingerprintLogLine)]
     .map(([fingerprint, lines]) => ({
-      line: lines[0] ?? '',
+      firstMessage: lines[0] ?? '',
       count: lines.length,
       isNew: stable.length === 0 ? null : !stableFingerprints.has(fingerprint),
     }))

@@ -9,7 +9,7 @@ import { DEFAULT_TOLERANCE } from '../service/overdispersion-estimate.ts';
 import { describeOomKill, findCanaryOnlyOomKill } from './oom-kills.ts';
 
 const POD_TEST_SETTINGS: EvidenceSettings = {
-  steps: 1,
+  stepCount: 1,
   tolerance: DEFAULT_TOLERANCE,
   dispersion: 1,
   ceiling: null,
@@ -26,7 +26,7 @@ const NOMINAL_REQUEST_COUNT = 1e6;
  */
 const CRASH_LOOP_RESTARTS = 3;
 
-const NO_POD_FAILURES: PodFailureCounts = { pods: [], restarts: 0, unready: 0, lastTerminationReason: '' };
+const NO_POD_FAILURES: PodFailureCounts = { pods: [], restarts: 0, readinessFailures: 0, lastTerminationReason: '' };
 
 export const INITIAL_PODS_STATE: PodsState = {
   at: 0,
@@ -36,7 +36,7 @@ export const INITIAL_PODS_STATE: PodsState = {
   evidence: NO_EVIDENCE,
 };
 
-const countPodFailures = ({ restarts, unready }: PodFailureCounts): number => restarts + unready;
+const countPodFailures = ({ restarts, readinessFailures }: PodFailureCounts): number => restarts + readinessFailures;
 
 /**
  * Counts the restarts and readiness failures of a version's pods. A pod is only tracked once it has been ready, because
@@ -45,7 +45,7 @@ const countPodFailures = ({ restarts, unready }: PodFailureCounts): number => re
 const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHealth[]): PodFailureCounts => {
   const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
   const pods: TrackedPod[] = [];
-  let { restarts, unready, lastTerminationReason } = before;
+  let { restarts, readinessFailures, lastTerminationReason } = before;
   for (const { terminationReasons, createdAt: _createdAt, oomKills: _oomKills, ...pod } of observedPods) {
     const previous = trackedPods.get(pod.name);
     if (previous === undefined) {
@@ -53,12 +53,14 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
       continue;
     }
     // Containers of one pod that restart together count as one event.
-    const restartIncreases = pod.restarts.map((count, index) => count - (previous.restarts[index] ?? count));
+    const restartIncreases = pod.containerRestarts.map(
+      (count, index) => count - (previous.containerRestarts[index] ?? count),
+    );
     const newRestarts = Math.max(0, ...restartIncreases);
     const hasBecomeUnready =
       newRestarts === 0 && previous.isReady && (!pod.isReady || pod.readinessChangedAt !== previous.readinessChangedAt);
     // A crash first shows as an unready pod and later as a restart, so it must be counted only once.
-    unready += Number(hasBecomeUnready) - Number(newRestarts > 0 && previous.isCountedUnready);
+    readinessFailures += Number(hasBecomeUnready) - Number(newRestarts > 0 && previous.isCountedUnready);
     restarts += newRestarts;
     if (newRestarts > 0) lastTerminationReason = terminationReasons[restartIncreases.indexOf(newRestarts)] ?? '';
     pods.push({
@@ -67,7 +69,7 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
       isCountedUnready: !pod.isReady && newRestarts === 0 && (hasBecomeUnready || previous.isCountedUnready),
     });
   }
-  return { pods, restarts, unready, lastTerminationReason };
+  return { pods, restarts, readinessFailures, lastTerminationReason };
 };
 
 /**
@@ -104,11 +106,15 @@ export const updatePodHealthEvidence = (
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
 
-const describeRestartsAndUnreadiness = ({ restarts, unready, lastTerminationReason }: PodFailureCounts): string => {
+const describeRestartsAndUnreadiness = ({
+  restarts,
+  readinessFailures,
+  lastTerminationReason,
+}: PodFailureCounts): string => {
   const lastEnd = lastTerminationReason === '' ? '' : ` (last: ${lastTerminationReason})`;
   const clauses: string[] = [];
   if (restarts !== 0) clauses.push(`restarted ${formatTimesCount(restarts)}${lastEnd}`);
-  if (unready !== 0) clauses.push(`became unready ${formatTimesCount(unready)}`);
+  if (readinessFailures !== 0) clauses.push(`became unready ${formatTimesCount(readinessFailures)}`);
   return clauses.length === 0 ? 'stayed up' : clauses.join(' and ');
 };
 

@@ -1,7 +1,8 @@
 // Decides whether a finding against the canary needs a recheck before it causes a rollback.
 
+import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { LATENCY_SUM_KEY, REQUESTS_KEY, type RouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
+import type { RouteCounts, ScrapeReading } from '../../../base/model/readings.ts';
 import type { Doubt, Recheck, Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
@@ -71,7 +72,8 @@ export const findExplainingRecheck = (
   signal: Symptom['signal'],
 ): Recheck | undefined =>
   rechecks.findLast(
-    ({ doubt, reason, outcome }) => outcome === 'continued' && reason.metric === metric && doubt.signal === signal,
+    ({ doubt, rollbackReason, outcome }) =>
+      outcome === 'continued' && rollbackReason.metric === metric && doubt.signal === signal,
   );
 
 /** Returns since when the canary has had its weight without a recheck. Infinity means that it still lacks it. */
@@ -88,8 +90,8 @@ const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean 
  * varies as much as one, if the standard deviation of latency is twice its mean.
  */
 const computeSymptomEventSize = (counts: RouteCounts, symptom: Symptom): number => {
-  if (symptom.countName !== LATENCY_SUM_KEY) return 1;
-  const mean = countSymptom(counts, symptom) / countSymptom(counts, { ...symptom, countName: REQUESTS_KEY });
+  if (symptom.countKind !== LATENCY_SUM_KEY) return 1;
+  const mean = countSymptom(counts, symptom) / countSymptom(counts, { ...symptom, countKind: REQUESTS_KEY });
   return mean > 0 && Number.isFinite(mean) ? 4 * mean : 1;
 };
 
@@ -137,7 +139,7 @@ export const hasOtherCauseEnded = (rollout: Rollout, metric: MetricState, { doub
 const isCurrentScrape = ({ traffic, plan, stage }: Rollout, metric: MetricState, scrape: ScrapeReading): boolean => {
   if (traffic.desired.canary < ALL_TRAFFIC) return true;
   if (stage.verifiedAt !== null && scrape.from >= stage.verifiedAt) return true;
-  return scrape.to > (metric.recent?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterIntervalMs / 2;
+  return scrape.to > (metric.recentScrapes?.readings.canary.at(-1)?.to ?? 0) - plan.timings.counterIntervalMs / 2;
 };
 
 const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCounts =>
@@ -149,14 +151,14 @@ const sumCurrentServiceCounts = (rollout: Rollout, metric: MetricState): RouteCo
 const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Symptom): Doubt => {
   // During a recheck, stable also had the canary's clients.
   const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
-  const recentStable = sumScrapeReadings(metric.recent?.readings.stable.filter(isAfterRecheck) ?? []);
+  const recentStable = sumScrapeReadings(metric.recentScrapes?.readings.stable.filter(isAfterRecheck) ?? []);
   const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
   const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
   return {
     ...symptom,
     degradedLevel: computeSymptomLevel(sumCurrentServiceCounts(rollout, metric), symptom),
     healthyLevel: computeSymptomLevel(stable, symptom),
-    eventSize: computeSymptomEventSize(stable, symptom),
+    countPerEvent: computeSymptomEventSize(stable, symptom),
   };
 };
 
@@ -168,7 +170,7 @@ const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt
   if (!hasTotalRisen(doubt)) return false;
   const requests =
     computeServiceRequestRate(metric, 0) * (getRecheckDurationMs(plan, doubt) - plan.timings.counterIntervalMs);
-  const exposure = requests / (doubt.eventSize ?? 1);
+  const exposure = requests / (doubt.countPerEvent ?? 1);
   const logOdds = computePoissonLogLikelihoodRatio(
     doubt.degradedLevel * exposure,
     getPositiveHealthyLevel(doubt) * exposure,

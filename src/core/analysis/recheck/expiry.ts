@@ -12,7 +12,7 @@ import { hasOtherCauseEnded } from './doubt.ts';
 export const expireBaselines = (rollout: Rollout): Rollout => {
   let current = rollout;
   for (const [index, recheck] of (rollout.analysis.rechecks ?? []).entries()) {
-    const metric = current.analysis.metrics.find(({ name }) => name === recheck.reason.metric);
+    const metric = current.analysis.metrics.find(({ name }) => name === recheck.rollbackReason.metric);
     if (metric?.versionUnderTest !== 'canary' || !hasOtherCauseEnded(current, metric, recheck)) continue;
     const restarted = recheck.doubt.signal === 'overload' ? metric : withoutEvidence(metric);
     current = updateRollout(current, {

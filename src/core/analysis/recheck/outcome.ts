@@ -29,17 +29,17 @@ const scoreSymptomContinued = (metric: MetricState, doubt: Doubt, since: Ms, obs
   const healthy = getPositiveHealthyLevel(doubt);
   const score = (count: number, exposure: number): number =>
     (count * Math.log(doubt.degradedLevel / healthy) - exposure * (doubt.degradedLevel - healthy)) /
-    (doubt.eventSize ?? 1);
+    (doubt.countPerEvent ?? 1);
   if (doubt.signal === 'unanswered') return score(computeServiceRequestRate(metric, since) * observedMs, observedMs);
   const counts = sumServiceCounts(metric, ({ from }) => from >= since);
   return score(countSymptom(counts, doubt), countAllRequests(counts));
 };
 
 /** True if stable itself has clearly had the symptom since a time. */
-const hasStableShownSymptom = ({ recent }: MetricState, doubt: Doubt, since: Ms): boolean => {
-  const counts = sumScrapeReadings(recent?.readings.stable.filter(({ to }) => to > since) ?? []);
+const hasStableShownSymptom = ({ recentScrapes }: MetricState, doubt: Doubt, since: Ms): boolean => {
+  const counts = sumScrapeReadings(recentScrapes?.readings.stable.filter(({ to }) => to > since) ?? []);
   const allowed = 2 * getPositiveHealthyLevel(doubt) * countAllRequests(counts);
-  return scorePoissonExcess(countSymptom(counts, doubt), allowed) / (doubt.eventSize ?? 1) >= CLEAR_LOG_ODDS;
+  return scorePoissonExcess(countSymptom(counts, doubt), allowed) / (doubt.countPerEvent ?? 1) >= CLEAR_LOG_ODDS;
 };
 
 /** Returns the longest time from a confirmed weight of 0 to the outcome. */
@@ -71,12 +71,12 @@ const measureBaseline = (metric: MetricState, since: Ms): Recheck['baseline'] =>
  */
 export const findRecheckOutcome = (
   rollout: Rollout,
-  { doubt, reason }: Recheck,
+  { doubt, rollbackReason }: Recheck,
   since: Ms,
   now: Ms,
 ): Pick<Recheck, 'outcome' | 'baseline'> | null => {
   const { plan, analysis } = rollout;
-  const metric = analysis.metrics.find(({ name }) => name === reason.metric);
+  const metric = analysis.metrics.find(({ name }) => name === rollbackReason.metric);
   if (metric === undefined) return { outcome: 'stopped', baseline: null };
   const { counterIntervalMs } = plan.timings;
   const durationMs = getRecheckDurationMs(plan, doubt);
@@ -97,7 +97,7 @@ export const findRecheckOutcome = (
   const needsRecovery = isStableAffected || (mayBeOverload(rollout, doubt) && score >= MIN_LOG_ODDS_CONTINUED);
   const endsAt = since + Math.max(durationMs, needsRecovery ? MAX_DEGRADED_HOLD_MS : 0);
   if (now < endsAt) return null;
-  const lastScrapeAt = metric.recent?.readings.stable.at(-1)?.to ?? 0;
+  const lastScrapeAt = metric.recentScrapes?.readings.stable.at(-1)?.to ?? 0;
   const hasData = computeObservedMs(metric, since, counterIntervalMs) > 0 && lastScrapeAt >= endsAt - durationMs / 2;
   if (!hasData) return now < endsAt + plan.timings.noDataTimeoutMs ? null : { outcome: 'no-data', baseline: null };
 

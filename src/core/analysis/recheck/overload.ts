@@ -39,7 +39,7 @@ const MIN_DEGRADED_FAILURES = 5;
 const findBaselineFailureRatio = ({ record: { steps } }: Rollout, spec: EvidenceSpec, index: number): number | null => {
   const firstStepMetric =
     steps.length > 1 && index === 0 ? steps[0]?.metrics.find(({ name }) => name === spec.name) : undefined;
-  return spec.signals?.baseline[index] ?? firstStepMetric?.stable ?? null;
+  return spec.signals?.baselineFailureRatios[index] ?? firstStepMetric?.stable ?? null;
 };
 
 const computeDegradationThreshold = (spec: EvidenceSpec, bound: number | null, baseline: number): number | null => {
@@ -59,17 +59,17 @@ const isClearlyAbove = (counts: RequestCounts, limit: number, dispersion: number
 
 const toOverloadSymptom = (index: number): Symptom => ({
   signal: 'overload',
-  countName: toStreamCountName(index),
+  countKind: toStreamCountName(index),
   route: null,
 });
 
 /** Records since when both versions have been degraded, for a preset's metric. */
 export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
-  const { recent, degraded } = metric;
+  const { recentScrapes, degraded } = metric;
   const isApplicable =
     metric.versionUnderTest === 'canary' && rollout.phase !== 'rolling-back' && !isCountingMatchStep(rollout);
-  if (!isApplicable || recent === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
-  const at = Math.max(recent.readings.canary.at(-1)?.to ?? 0, recent.readings.stable.at(-1)?.to ?? 0);
+  if (!isApplicable || recentScrapes === undefined || !isPresetCheckEnabled(spec.signals, 'overload')) return metric;
+  const at = Math.max(recentScrapes.readings.canary.at(-1)?.to ?? 0, recentScrapes.readings.stable.at(-1)?.to ?? 0);
   if (at === 0) return metric;
   const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterIntervalMs);
   const { dispersion } = getMetricCalibration(rollout.plan.analysis, spec.name);
@@ -80,7 +80,9 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
       return [];
     const sumRecentCounts = (version: VersionRole): RequestCounts =>
       sumScrapedCounts(
-        recent.readings[version].filter(({ from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout)),
+        recentScrapes.readings[version].filter(
+          ({ from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout),
+        ),
         index,
       );
     const [canary, stable] = [sumRecentCounts('canary'), sumRecentCounts('stable')];
@@ -124,7 +126,7 @@ export const checkSharedDegradation = (
     return {
       ...failure,
       explanation: state,
-      doubt: { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel },
+      recheckCause: { ...toOverloadSymptom(index), degradedLevel: ratio, healthyLevel },
     };
   if (at - since < MAX_DEGRADED_HOLD_MS) {
     const explanation = `${state}. The weight is held until they recover, for up to ${formatDuration(MAX_DEGRADED_HOLD_MS)}`;

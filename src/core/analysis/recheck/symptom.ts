@@ -1,16 +1,14 @@
 // Measures a symptom in the whole service, which is the sum of both versions.
 
+import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
-  FAILED_KEY,
-  REQUESTS_KEY,
   type RouteCounts,
   type ScrapeReading,
   scaleRouteCounts,
   sumMatchingCounts,
   sumOverRoutes,
-  toCountKey,
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
@@ -23,19 +21,19 @@ export const CLIENT_ERRORS_KEY = 'client-errors';
 /** Returns the count name of the failed or slow requests in a metric's sequential test with this index. */
 export const toStreamCountName = (index: number): string => `stream-${index}`;
 
-export const countSymptom = (counts: RouteCounts, { countName, route }: Pick<Symptom, 'countName' | 'route'>): number =>
+export const countSymptom = (counts: RouteCounts, { countKind, route }: Pick<Symptom, 'countKind' | 'route'>): number =>
   sumMatchingCounts(counts, (name, countRoute) => {
     if (route !== null && route !== countRoute) return false;
-    if (!isClientError(name)) return name === countName;
-    return countName === CLIENT_ERRORS_KEY || countName === toStatusGroup(name);
+    if (!isClientError(name)) return name === countKind;
+    return countKind === CLIENT_ERRORS_KEY || countKind === toStatusGroup(name);
   });
 
 export const countAllRequests = (counts: RouteCounts): number => sumOverRoutes(counts, REQUESTS_KEY);
 
 /** Counts the responses that were errors, redirects or client errors, on one route or on all. */
 export const countUnsuccessfulResponses = (counts: RouteCounts, route: string | null): number =>
-  countSymptom(counts, { countName: FAILED_KEY, route }) +
-  countSymptom(counts, { countName: CLIENT_ERRORS_KEY, route });
+  countSymptom(counts, { countKind: FAILED_KEY, route }) +
+  countSymptom(counts, { countKind: CLIENT_ERRORS_KEY, route });
 
 const toStreamCounts = (failures: readonly number[]): RouteCounts =>
   Object.fromEntries(failures.map((count, index) => [toCountKey(toStreamCountName(index), ''), count]));
@@ -51,10 +49,10 @@ export const sumStableCounts = ({ counts, streams }: MetricState): RouteCounts =
 
 /** Lists the recent scrapes of each scrape target of both versions. Targets without a selected scrape have none. */
 const listScrapesByTarget = (
-  { recent }: MetricState,
+  { recentScrapes }: MetricState,
   isSelected: (scrape: ScrapeReading) => boolean,
 ): readonly (readonly ScrapeReading[])[] =>
-  Object.values(recent?.readings ?? {}).flatMap((readings) =>
+  Object.values(recentScrapes?.readings ?? {}).flatMap((readings) =>
     [...Map.groupBy(readings, ({ pod }) => pod).values()].map((scrapes) => scrapes.filter(isSelected)),
   );
 

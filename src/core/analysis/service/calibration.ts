@@ -41,7 +41,7 @@ export const calibrateMetric = (
   canaryPods: number,
   current: Sample | null = null,
   isSticky = false,
-): Omit<Calibration, 'evidenceShare'> => {
+): Omit<Calibration, 'evidenceWeight'> => {
   const latencyBounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
   const streams = (metric.kind === 'counted' ? [null] : latencyBounds).map((bound) =>
     history === null ? [] : listPodIntervals(history, bound),

@@ -58,7 +58,7 @@ const rescaleEvidence = (evidence: Evidence, factor: number): Evidence => {
     ...evidence,
     starts: evidence.starts.map((start) => ({ ...start, logRatios: scaleLogs(start.logRatios) })),
     ceiling: { subject: scaleLogs(evidence.ceiling.subject), reference: scaleLogs(evidence.ceiling.reference) },
-    floor: scaleLogs(evidence.floor),
+    floorLogRatios: scaleLogs(evidence.floorLogRatios),
     upperBoundLogRatios: scaleLogs(evidence.upperBoundLogRatios),
   };
 };

@@ -13,7 +13,7 @@ export interface PodInterval {
 
 /** A counter series, with the total (requests or failures) that it is added to or subtracted from. */
 interface SignedSeries {
-  readonly total: 'requests' | 'failures';
+  readonly contributesTo: 'requests' | 'failures';
   readonly sign: 1 | -1;
   readonly series: Series;
 }
@@ -42,8 +42,8 @@ export const listPodIntervals = (sample: Sample, bound: number | null): readonly
 const listRequestAndFailureSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
   if (sample.kind === 'counters')
     return [
-      ...sample.requests.map((series): SignedSeries => ({ total: 'requests', sign: 1, series })),
-      ...sample.failures.map((series): SignedSeries => ({ total: 'failures', sign: 1, series })),
+      ...sample.requests.map((series): SignedSeries => ({ contributesTo: 'requests', sign: 1, series })),
+      ...sample.failures.map((series): SignedSeries => ({ contributesTo: 'failures', sign: 1, series })),
     ];
   if (sample.kind !== 'buckets') return [];
   const boundBuckets = sample.buckets.filter((series) => series.bound === bound);
@@ -51,13 +51,13 @@ const listRequestAndFailureSeries = (sample: Sample, bound: number | null): read
   const infinityBuckets = sample.buckets.filter(
     (series) => series.bound === Number.POSITIVE_INFINITY && (bound === null || idsWithBound.has(series.id)),
   );
-  const requests = infinityBuckets.map((series): SignedSeries => ({ total: 'requests', sign: 1, series }));
+  const requests = infinityBuckets.map((series): SignedSeries => ({ contributesTo: 'requests', sign: 1, series }));
   if (bound === null) return requests;
   // The slow requests are all requests minus those in the bound's bucket.
   return [
     ...requests,
-    ...infinityBuckets.map((series): SignedSeries => ({ total: 'failures', sign: 1, series })),
-    ...boundBuckets.map((series): SignedSeries => ({ total: 'failures', sign: -1, series })),
+    ...infinityBuckets.map((series): SignedSeries => ({ contributesTo: 'failures', sign: 1, series })),
+    ...boundBuckets.map((series): SignedSeries => ({ contributesTo: 'failures', sign: -1, series })),
   ];
 };
 
@@ -67,13 +67,13 @@ const listRequestAndFailureSeries = (sample: Sample, bound: number | null): read
  */
 const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
   const scrapes = podSeries.reduce<Series['points']>(
-    (longest, { total, series }) =>
-      total === 'requests' && series.points.length > longest.length ? series.points : longest,
+    (longest, { contributesTo, series }) =>
+      contributesTo === 'requests' && series.points.length > longest.length ? series.points : longest,
     [],
   );
   const sums = { requests: scrapes.map(() => 0), failures: scrapes.map(() => 0) };
   const discardedIndexes = new Set<number>();
-  for (const { total, sign, series } of podSeries) {
+  for (const { contributesTo: total, sign, series } of podSeries) {
     let [index, previousIndex] = [0, 0];
     let last: Series['points'][number] | null = null;
     for (const point of series.points) {

@@ -32,7 +32,7 @@ const MIN_STANDARD_DEVIATIONS = 3;
 /** A run of consecutive time windows in stable's history whose error rates are outliers. */
 interface Episode {
   readonly firstIndex: number;
-  last: number;
+  lastIndex: number;
   deviation: number;
   isSevere: boolean;
 }
@@ -58,7 +58,8 @@ export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms
   // An incident starts and ends in the middle of a time window, so the windows before and after it are removed too.
   return intervals.filter((interval) =>
     incidents.every(
-      ({ firstIndex, last }) => getBlockIndex(interval) < firstIndex - 1 || getBlockIndex(interval) > last + 1,
+      ({ firstIndex, lastIndex }) =>
+        getBlockIndex(interval) < firstIndex - 1 || getBlockIndex(interval) > lastIndex + 1,
     ),
   );
 };
@@ -79,11 +80,11 @@ const findErrorRateOutlierPeriods = (blocks: ReadonlyMap<number, RequestCounts>)
     if (!isBeyondChance || !(isSevere || deviation > MIN_RELATIVE_DIFFERENCE * expected)) continue;
 
     const previous = episodes.at(-1);
-    if (previous?.last === index - 1) {
-      previous.last = index;
+    if (previous?.lastIndex === index - 1) {
+      previous.lastIndex = index;
       previous.deviation += deviation;
       previous.isSevere ||= isSevere;
-    } else episodes.push({ firstIndex: index, last: index, deviation, isSevere });
+    } else episodes.push({ firstIndex: index, lastIndex: index, deviation, isSevere });
   }
   return episodes;
 };

@@ -77,10 +77,13 @@ export const estimateDispersionAndTolerance = (
   // not also inflate the dispersion factor (phi).
   const adjustForPodEffect = (cell: PodBlockCounts): PodBlockCounts => ({
     ...cell,
-    requests: cell.requests * (podEffects.factors.get(cell.pod) ?? 1),
+    requests: cell.requests * (podEffects.relativeFailureRatios.get(cell.pod) ?? 1),
   });
   const widenedTolerance =
-    1 + 2 * podEffects.deviation * Math.sqrt(1 / Math.max(1, canaryPods) + 1 / podEffects.factors.size);
+    1 +
+    2 *
+      podEffects.standardDeviation *
+      Math.sqrt(1 / Math.max(1, canaryPods) + 1 / podEffects.relativeFailureRatios.size);
   return {
     dispersion: Math.max(
       phiOverTime,
@@ -190,15 +193,20 @@ const selectSignificantDispersion = (
 const estimateDispersionFromFailureSplit = (groups: readonly CellGroup[]): DispersionEstimate =>
   toDispersionEstimate(groups.reduce(addFailureSplit, EMPTY_DISPERSION_SUMS));
 
-export const EMPTY_DISPERSION_SUMS: DispersionSums = { failures: 0, deviation: 0, expected: 0, variance: 0 };
+export const EMPTY_DISPERSION_SUMS: DispersionSums = {
+  failures: 0,
+  squaredDeviation: 0,
+  expectedDeviation: 0,
+  variance: 0,
+};
 
 export const addFailureSplit = (split: DispersionSums, group: readonly RequestCounts[]): DispersionSums => {
   const { requests, failures } = sumRequestCounts(group);
   if (failures === 0) return split;
-  let [deviation, squares, cubes] = [split.deviation, 0, 0];
+  let [squaredDeviation, squares, cubes] = [split.squaredDeviation, 0, 0];
   for (const cell of group) {
     const share = cell.requests / requests;
-    deviation += (cell.failures - failures * share) ** 2;
+    squaredDeviation += (cell.failures - failures * share) ** 2;
     squares += share ** 2;
     cubes += share ** 3;
   }
@@ -206,22 +214,29 @@ export const addFailureSplit = (split: DispersionSums, group: readonly RequestCo
     2 * failures * (failures - 1) * (squares - 2 * cubes + squares ** 2) + 4 * failures * (cubes - squares ** 2);
   return {
     failures: split.failures + failures,
-    deviation,
-    expected: split.expected + failures * (1 - squares),
+    squaredDeviation,
+    expectedDeviation: split.expectedDeviation + failures * (1 - squares),
     variance: split.variance + variance,
   };
 };
 
-export const toDispersionEstimate = ({ deviation, expected, variance }: DispersionSums): DispersionEstimate =>
-  expected <= 0
+export const toDispersionEstimate = ({
+  squaredDeviation,
+  expectedDeviation,
+  variance,
+}: DispersionSums): DispersionEstimate =>
+  expectedDeviation <= 0
     ? { value: 1, standardError: 0 }
-    : { value: deviation / expected, standardError: Math.sqrt(Math.max(0, variance)) / expected };
+    : {
+        value: squaredDeviation / expectedDeviation,
+        standardError: Math.sqrt(Math.max(0, variance)) / expectedDeviation,
+      };
 
 interface PodEffects {
   /** Each pod's failure ratio as a multiple of the ratio of all pods together. */
-  readonly factors: ReadonlyMap<string, number>;
+  readonly relativeFailureRatios: ReadonlyMap<string, number>;
   /** The standard deviation of the pods' relative failure ratios, after subtracting the part that chance explains. */
-  readonly deviation: number;
+  readonly standardDeviation: number;
 }
 
 /**
@@ -246,7 +261,9 @@ const estimateLastingPodDifferences = (groups: readonly CellGroup[], dispersion:
   const squares = cells.reduce((sum, { requests }) => sum + requests ** 2, 0);
   const excessDeviation = (value - dispersion) * (totalFailures - squares / totalFailures);
   return {
-    factors: new Map(cells.map(({ pod, failures, requests }) => [pod, requests === 0 ? 1 : failures / requests])),
-    deviation: Math.sqrt((excessDeviation / squares) * (cells.length / (cells.length - 1))),
+    relativeFailureRatios: new Map(
+      cells.map(({ pod, failures, requests }) => [pod, requests === 0 ? 1 : failures / requests]),
+    ),
+    standardDeviation: Math.sqrt((excessDeviation / squares) * (cells.length / (cells.length - 1))),
   };
 };

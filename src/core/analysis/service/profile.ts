@@ -1,8 +1,9 @@
 // Measures the service's warm-up and routed share during a rollout, for the next release.
 
+import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { LatencySpec } from '../../../base/model/metric-spec.ts';
-import { REQUESTS_KEY, sumOverRoutes } from '../../../base/model/readings.ts';
+import { sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ServiceProfile } from '../../../base/model/service-profile.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
@@ -17,11 +18,11 @@ const MIN_COLD_REQUESTS = 30;
 const MAX_MEASURED_WARM_UP_MS: Ms = 600_000;
 
 /** Returns how long the newest pods have been slow, 0 if they are fast, or null if that is not known yet. */
-const measureWarmUpMs = (spec: LatencySpec, { latency, warmUp }: MetricState): Ms | null => {
-  if (latency?.duringShortWarmUp === undefined || warmUp === undefined) return null;
-  if (sumOverRoutes(latency.duringShortWarmUp, REQUESTS_KEY) < MIN_COLD_REQUESTS) return null;
-  if (!isSlowNow(spec, latency)) return 0;
-  return Math.round(Math.min(MAX_MEASURED_WARM_UP_MS, Math.max(0, latency.updatedAt - warmUp.since)));
+const measureWarmUpMs = (spec: LatencySpec, { latencyProfiles, warmUp }: MetricState): Ms | null => {
+  if (latencyProfiles?.duringShortWarmUp === undefined || warmUp === undefined) return null;
+  if (sumOverRoutes(latencyProfiles.duringShortWarmUp, REQUESTS_KEY) < MIN_COLD_REQUESTS) return null;
+  if (!isSlowNow(spec, latencyProfiles)) return 0;
+  return Math.round(Math.min(MAX_MEASURED_WARM_UP_MS, Math.max(0, latencyProfiles.updatedAt - warmUp.since)));
 };
 
 /** Updates the rollout's measurements of the service from the state of its metrics. */

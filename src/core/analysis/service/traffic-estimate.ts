@@ -31,12 +31,12 @@ export const checkTrafficIsSufficient = (
   const rate = computeRequestRate(history);
   if (rate === null) return;
   const shortage =
-    spec.analysis.isPerStep === true
+    spec.analysis.isMinRequestsPerStep === true
       ? describeStepTrafficShortage(rate, spec)
       : describeRolloutTrafficShortage(rate, spec);
   if (shortage === null) return;
   const advice = appendGeneratedLoadAdvice(shortage.advice, spec);
-  report('metrics-low-traffic', { where, message: shortage.message, advice, cannotSucceed: true });
+  report('metrics-low-traffic', { where, message: shortage.message, advice, failsHealthyRelease: true });
 };
 
 /**

@@ -119,9 +119,9 @@ export const selectProbesCountedByApp = (
 export const detectWhetherScrapesAreCounted = (
   history: Sample | null,
   signals: Signals,
-): Pick<Signals, 'scrapes' | 'areScrapesAssumed'> => {
+): Pick<Signals, 'scrapeCounting' | 'areScrapesAssumed'> => {
   const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, null);
-  if (intervals.length === 0) return { scrapes: 'maybe' };
+  if (intervals.length === 0) return { scrapeCounting: 'maybe' };
   const estimateProbeCount = (ms: Ms): number =>
     withoutStartupProbes(signals.probes).reduce((sum, { intervalMs }) => sum + ms / intervalMs, 0);
   const nonProbeRequestsPerScrape =
@@ -133,11 +133,11 @@ export const detectWhetherScrapesAreCounted = (
   const idleWindows = windows.filter(
     ({ durationMs, scrapes, requests }) => Math.abs(requests - estimateProbeCount(durationMs) - scrapes) < 1,
   );
-  if (!doRequestsAlwaysCoverProbes(intervals, signals.probes, 1)) return { scrapes: 'not-counted' };
+  if (!doRequestsAlwaysCoverProbes(intervals, signals.probes, 1)) return { scrapeCounting: 'not-counted' };
   if (idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length || Math.abs(nonProbeRequestsPerScrape - 1) < 0.1)
-    return { scrapes: 'counted' };
+    return { scrapeCounting: 'counted' };
   const isBusy = nonProbeRequestsPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;
-  return isBusy ? { scrapes: 'counted', areScrapesAssumed: true } : { scrapes: 'not-counted' };
+  return isBusy ? { scrapeCounting: 'counted', areScrapesAssumed: true } : { scrapeCounting: 'not-counted' };
 };
 
 const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 0) - (points[0]?.[1] ?? 0);
@@ -188,7 +188,7 @@ export const withoutProbesInHistory = (history: Sample, signals: Signals | undef
   );
   for (const route of new Set([...signals.probes.map((probe) => probe.route), null])) {
     const probes = withoutStartupProbes(signals.probes).filter((probe) => probe.route === route);
-    const perScrape = route === null && signals.scrapes === 'counted' ? 1 : 0;
+    const perScrape = route === null && signals.scrapeCounting === 'counted' ? 1 : 0;
     const candidates = listRequestSeries(sample).filter(
       (series) => route === null || getSeriesRoute(series, signals) === route,
     );

@@ -19,7 +19,7 @@ const WARM_UP_REQUESTS_PER_POD = 20;
 /** Limits the size of the saved state. Further pods are treated as if the series did not name them. */
 const MAX_TRACKED_PODS = 200;
 
-const classifyWarmUp = (ageMs: Ms, requestsPerPod: number, measuredMs: Ms | undefined): OpenReading['warmth'] => {
+const classifyWarmUp = (ageMs: Ms, requestsPerPod: number, measuredMs: Ms | undefined): OpenReading['warmUpPhase'] => {
   if (ageMs < MIN_WARM_UP_MS || requestsPerPod < WARM_UP_REQUESTS_PER_POD) return 'cold';
   if (measuredMs === undefined) return ageMs < DEFAULT_WARM_UP_MS ? 'started' : 'warm';
   if (ageMs < Math.min(MAX_WARM_UP_MS, WARM_UP_MARGIN * measuredMs)) return 'started';
@@ -40,21 +40,21 @@ export const trackPodWarmUp = (
   const subject = getVersionUnderTest(rollout);
   const measuredMs = subject === 'canary' ? serviceProfile?.warmUpMs : undefined;
   const podPrefix = `${subject === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  const pods = Math.max(1, rollout.observation?.[subject]?.ready ?? before?.pods ?? 1);
-  const hasNewPods = before === undefined || pods > before.pods;
+  const readyPods = Math.max(1, rollout.observation?.[subject]?.ready ?? before?.readyPods ?? 1);
+  const hasNewPods = before === undefined || readyPods > before.readyPods;
   const version = hasNewPods ? { since: now, requests: 0 } : { since: before.since, requests: before.requests };
   const byPod = new Map(Object.entries(before?.byPod ?? {}));
 
   const labelled = readings.map((reading): Omit<OpenReading, 'step'> => {
     const { pod, from, to, requests } = reading;
-    const versionWarmth = classifyWarmUp(from - version.since, version.requests / pods, measuredMs);
+    const versionWarmth = classifyWarmUp(from - version.since, version.requests / readyPods, measuredMs);
     if (to > version.since) version.requests += requests;
     if (pod === null || !pod.startsWith(podPrefix) || (!byPod.has(pod) && byPod.size >= MAX_TRACKED_PODS))
-      return { ...reading, warmth: versionWarmth };
+      return { ...reading, warmUpPhase: versionWarmth };
     // A pod's warm-up begins with its first user, and not with its first scrape.
     const served = byPod.get(pod) ?? { since: from, requests: 0 };
     if (requests > 0) byPod.set(pod, { since: served.since, requests: served.requests + requests });
-    return { ...reading, warmth: classifyWarmUp(from - served.since, served.requests, measuredMs) };
+    return { ...reading, warmUpPhase: classifyWarmUp(from - served.since, served.requests, measuredMs) };
   });
-  return { warmUp: { ...version, pods, byPod: Object.fromEntries(byPod) }, labelled };
+  return { warmUp: { ...version, readyPods, byPod: Object.fromEntries(byPod) }, labelled };
 };

@@ -16,8 +16,8 @@ import {
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { getVersionUnderTest } from '../counting/metric-state.ts';
 
-const parseMetricPromql = ({ query, provider, endpoint }: MeasuredSpec): Expression | null =>
-  provider === undefined && endpoint === undefined ? parsePromql(query) : null;
+const parseMetricPromql = ({ query, provider, directSource }: MeasuredSpec): Expression | null =>
+  provider === undefined && directSource === undefined ? parsePromql(query) : null;
 
 /** Returns the time from which a version's series are relevant, or null if the query's full range applies. */
 const findEarliestQueryRangeStart = (
@@ -46,19 +46,19 @@ export const shortenQueryRanges = (
 ): ShortenedQuery | null => {
   const expression = parseMetricPromql(spec);
   const rangeSelectors = listCanaryOrStableRangeSelectors(expression).filter(({ durationMs }) => durationMs > 0);
-  const at = findEarliestQueryRangeStart(rollout, spec, version, expression, rangeSelectors);
-  if (at === null) return null;
-  const seconds = Math.max(1, Math.floor((now - at) / 1_000));
+  const periodStart = findEarliestQueryRangeStart(rollout, spec, version, expression, rangeSelectors);
+  if (periodStart === null) return null;
+  const seconds = Math.max(1, Math.floor((now - periodStart) / 1_000));
   const tooLongRanges = rangeSelectors.filter(({ durationMs }) => durationMs >= (seconds + 1) * 1_000);
   if (tooLongRanges.length === 0) return null;
   const query = tooLongRanges.reduceRight(
-    (text, { at: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
+    (text, { durationOffsets: [from, to] }) => `${text.slice(0, from)}${seconds}s${text.slice(to)}`,
     spec.query,
   );
   const earlierSelectors = tooLongRanges.map(
     ({ selector, durationMs }) => `${selector}[${Math.floor(durationMs / 1_000) - seconds}s]`,
   );
-  return { query, at, earlier: [...new Set(earlierSelectors)] };
+  return { query, periodStart, cutOffSelectors: [...new Set(earlierSelectors)] };
 };
 
 /**
@@ -111,4 +111,4 @@ const computeQueryRangeShareWithCanaryData = (
 
 /** Returns the result of the query with shortened ranges if there is one, and otherwise the original sample. */
 export const preferShortenedRangeSample = (sample: Sample | undefined): Sample | undefined =>
-  sample?.kind === 'value' ? (sample.shortened ?? sample) : sample;
+  sample?.kind === 'value' ? (sample.shortenedRangeSample ?? sample) : sample;

@@ -91,7 +91,7 @@ export interface MeasurementCounts {
   /** The number of failed measurements in the whole rollout. */
   readonly failedInRollout: number;
   /** The reason why the last measurement failed. Null if it passed. */
-  readonly why: string | null;
+  readonly lastFailureReason: string | null;
   readonly versionUnderTest: VersionRole;
 }
 
@@ -104,14 +104,14 @@ const formatVersionValueLabel = (subject: VersionRole): string => `${subject} va
  */
 const evaluateFailedChecks = (
   limit: number,
-  { measurements, failedInRollout, why, versionUnderTest }: MeasurementCounts,
+  { measurements, failedInRollout, lastFailureReason, versionUnderTest }: MeasurementCounts,
 ): MetricVerdict => {
   const count = `failed check ${failedInRollout} of ${limit}`;
-  if (why !== null)
+  if (lastFailureReason !== null)
     return {
       kind: failedInRollout >= limit ? 'failed' : 'held',
       evidenceScore: null,
-      explanation: `${formatVersionValueLabel(versionUnderTest)} ${why} (${count})`,
+      explanation: `${formatVersionValueLabel(versionUnderTest)} ${lastFailureReason} (${count})`,
     };
   if (measurements === 0) return { kind: 'pending', evidenceScore: null, explanation: 'not measured yet' };
   const note =
@@ -127,7 +127,7 @@ export const analyseThresholdMetric = (spec: MeasuredSpec, counts: MeasurementCo
   if (counts.failedInStep > spec.failureLimit) {
     const toleranceNote =
       spec.failureLimit === 0 ? '' : ` (${counts.failedInStep} failed measurements, ${spec.failureLimit} tolerated)`;
-    const why = counts.why ?? 'was outside its thresholds earlier';
+    const why = counts.lastFailureReason ?? 'was outside its thresholds earlier';
     return {
       kind: 'failed',
       evidenceScore: null,
@@ -157,10 +157,14 @@ const TERMINATION_GRACE_MS: Ms = 30_000;
  */
 const explainOldVersionInQuery = (
   { plan, stage }: Rollout,
-  { query, provider, endpoint }: MeasuredSpec,
+  { query, provider, directSource }: MeasuredSpec,
   now: Ms,
 ): string | null => {
-  if (provider !== undefined || endpoint !== undefined || findPlaceholders(query).some(({ name }) => name === 'pods'))
+  if (
+    provider !== undefined ||
+    directSource !== undefined ||
+    findPlaceholders(query).some(({ name }) => name === 'pods')
+  )
     return null;
   const lookback = classifyQueryLookback(query);
   const isRecorded = listExpressionSelectors(parsePromql(query)).some(({ metric }) =>

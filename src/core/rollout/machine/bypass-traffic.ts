@@ -15,7 +15,7 @@ import { sumCounterIncreases } from '../../analysis/samples.ts';
 export interface BypassTraffic {
   readonly perSecond: number;
   /** The canary weight at which the rate was measured. */
-  readonly at: BasisPoints;
+  readonly measuredAtWeight: BasisPoints;
 }
 
 /**
@@ -40,7 +40,7 @@ const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
  * Returns the metric to query for requests that bypass the route. It is queried only while stable is being updated and
  * the route sends it no traffic.
  */
-export const listMetricsForBypassTrafficQuery = ({ plan, stage, traffic, promotion }: Rollout): readonly string[] => {
+export const listBypassMetrics = ({ plan, stage, traffic, promotion }: Rollout): readonly string[] => {
   const metric = findRequestCountMetric(plan);
   const isStableUnrouted =
     hasStageFlag(stage, 'awaitsUpdatedStable') && traffic.verified?.canary === ALL_TRAFFIC && !promotion.isUndoing;
@@ -64,7 +64,7 @@ export const getBypassTrafficQueryDueTime = ({ stage, plan }: Rollout): Ms =>
   2 * Math.max(1_000, plan.timings.counterIntervalMs);
 
 /** Returns the start of the time range in which to query for requests that bypass the route. */
-export const getBypassTrafficQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
+export const getBypassQueryStart = (rollout: Rollout, now: Ms): Ms =>
   Math.min(now, getBypassTrafficCountingStartTime(rollout, now));
 
 /**
@@ -72,7 +72,7 @@ export const getBypassTrafficQueryRangeStart = (rollout: Rollout, now: Ms): Ms =
  * one, because each query covers the whole time range.
  */
 export const recordBypassTraffic = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
-  const [name] = listMetricsForBypassTrafficQuery(rollout);
+  const [name] = listBypassMetrics(rollout);
   const sample = samples.find(({ metric, version }) => metric === name && version === 'stable');
   const since = getBypassTrafficCountingStartTime(rollout, now);
   const intervalMs = Math.max(1_000, rollout.plan.timings.counterIntervalMs);
@@ -136,12 +136,12 @@ export const findBypassTraffic = ({ plan, analysis: { bypassedRequests }, record
   if (bypassedRequests !== null) {
     if (bypassedRequests.requests < MIN_BYPASS_REQUESTS || doSessionsStayOnStable(plan.target, ALL_TRAFFIC))
       return null;
-    return { perSecond: bypassedRequests.requests / (bypassedRequests.ms / 1000), at: ALL_TRAFFIC };
+    return { perSecond: bypassedRequests.requests / (bypassedRequests.ms / 1000), measuredAtWeight: ALL_TRAFFIC };
   }
   const lastPassedStep = record.steps.findLast(({ verdict }) => verdict === 'passed');
   if (lastPassedStep === undefined || doSessionsStayOnStable(plan.target, lastPassedStep.weight)) return null;
   const perSecond = estimateRequestRateBypassingRoute(plan, lastPassedStep);
-  return perSecond === 0 ? null : { perSecond, at: lastPassedStep.weight };
+  return perSecond === 0 ? null : { perSecond, measuredAtWeight: lastPassedStep.weight };
 };
 
 /** Builds the warning about requests that bypassed the route and reached stable. Returns null if none were seen. */
@@ -152,9 +152,9 @@ export const describeBypassTraffic = (rollout: Rollout): string | null => {
   if (rollout.plan.target.selectors !== undefined)
     return `${rate} still reached stable after the selector switch, on open connections or through another Service. These clients got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
   const explanation =
-    bypass.at === ALL_TRAFFIC
+    bypass.measuredAtWeight === ALL_TRAFFIC
       ? 'bypassed the route and reached stable while the canary weight was 100%'
-      : `bypassed the route and reached stable, in addition to its weight of ${formatWeight(ALL_TRAFFIC - bypass.at)}`;
+      : `bypassed the route and reached stable, in addition to its weight of ${formatWeight(ALL_TRAFFIC - bypass.measuredAtWeight)}`;
   return `${rate} ${explanation}. These requests were not split, and got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
 };
 

@@ -157,8 +157,8 @@ export const recordDelayedSamples = (
   const isOld =
     subjectSample?.kind === 'value' &&
     (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedTimeBucketEnd(rollout, before));
-  const { metric, podsWithDrop } = isOld
-    ? { metric: before, podsWithDrop: [] }
+  const { metric, podsWithCounterDrop } = isOld
+    ? { metric: before, podsWithCounterDrop: [] }
     : recordSamples((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));
   const getDataEnd = (version: VersionRole): Ms =>
     Math.max(before.bucketsReadUntil?.[version] ?? 0, getNewestSampleTime(getSample(version)));
@@ -177,7 +177,7 @@ export const recordDelayedSamples = (
   }
   return {
     metric: { ...analysedMetric, bucketsReadUntil, nextQueryAt: getNextBucketCompleteTime(provider, queriedAt) },
-    podsWithDrop,
+    podsWithCounterDrop,
   };
 };
 

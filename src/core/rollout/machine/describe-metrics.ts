@@ -49,7 +49,7 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
   const rates: string[] = [];
   for (const version of versions) {
     const { requests, failures } = state.step[version];
-    const atLeast = state.hasOtherBuckets && version === state.versionUnderTest ? 'at least ' : '';
+    const atLeast = state.lacksLatencyBound && version === state.versionUnderTest ? 'at least ' : '';
     if (requests > 0) rates.push(`${version} ${atLeast}${formatRate(failures, requests)}${slowSuffix}`);
     else if (isVersionRouted(rollout, version)) rates.push(`${version} ${missingText}`);
   }

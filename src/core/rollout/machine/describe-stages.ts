@@ -17,7 +17,7 @@ const toStageStart = (rollout: Rollout): StageStart => ({
   isUndoing: rollout.promotion.isUndoing,
   allTrafficText: formatAllTrafficPhrase(rollout),
   endOfStepsText: describeEndOfSteps(rollout),
-  recheckReason: rollout.analysis.rechecks?.at(-1)?.reason.text ?? '',
+  recheckReason: rollout.analysis.rechecks?.at(-1)?.rollbackReason.text ?? '',
 });
 
 /** Returns the log line for the start of the current stage, or null if the stage has none. */
@@ -34,5 +34,5 @@ const describeEndOfSteps = (rollout: Rollout): string => {
 
 /** True if the start of the current stage is logged only at `debug` level. */
 export const isStageLoggedAtDebugLevel = (rollout: Rollout): boolean =>
-  hasStageFlag(rollout.stage, 'isRoutine') ||
+  hasStageFlag(rollout.stage, 'logsAtDebugLevel') ||
   (rollout.stage.name === 'scale' && !needsCanaryScaleUp(toStageStart(rollout)));

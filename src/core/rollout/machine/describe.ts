@@ -139,8 +139,7 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, dryRunFailure, nam
   if (dryRunFailure !== null && previousState?.dryRunFailure === null)
     return `Dry run, would have rolled back. ${name}: ${dryRunFailure.explanation}`;
   const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
-  if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'hidesSuspectMetrics'))
-    return null;
+  if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'omitsHoldWarning')) return null;
   return `Holding the weight. ${name}: ${verdict.explanation}`;
 };
 

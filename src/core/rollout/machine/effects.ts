@@ -149,7 +149,7 @@ const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
   if (hasOpenEffect(rollout, 'observe') || !needsClusterPoll(rollout) || now < getPollDueTime(rollout, now))
     return rollout;
   const depth = selectClusterPollDetailLevel(rollout, now);
-  const stage = findStageDefinition(rollout)?.watchedStage(rollout) ?? null;
+  const stage = findStageDefinition(rollout)?.getPolledOperation(rollout) ?? null;
   return addOpenEffect(rollout, { kind: 'observe', desired: rollout.traffic.desired, stage, depth }, now);
 };
 
@@ -209,7 +209,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     stage.retryAt,
     stage.since + timings.settleMs,
     changedAt + timings.settleMs,
-    stage.since + timings.revertWaitMs,
+    stage.since + timings.gitOpsRevertWaitMs,
     verifiedAt + timings.finalHoldMs,
     verifiedAt + computeMinStepDuration(plan, 'return'),
     verifiedAt + getRecheckDurationMs(plan, rollout.analysis.rechecks?.at(-1)?.doubt),

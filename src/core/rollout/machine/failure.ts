@@ -73,7 +73,7 @@ const isAutoscalerMinimumNotYetPinned = ({ plan, phase, stage }: Rollout): boole
 
 /** True if the user's own canary Deployment has a different image than the one being released. */
 const hasUnexpectedCanaryImage = ({ plan }: Rollout, canary: VersionStatus): boolean =>
-  getWorkloadKind(plan.target).canary === 'borrowed' &&
+  getWorkloadKind(plan.target).canarySource === 'borrowed' &&
   plan.target.images.some(
     ({ container, image }) =>
       !isSameImage(canary.images.find((candidate) => candidate.container === container)?.image, image),
@@ -94,7 +94,7 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
     return createFailureReason('stable-changed', `${describeStableWorkload(target)} was deleted during the rollout`);
   if (!isStableOnOldVersion(rollout.plan, observation.stable)) {
     const earlyUpdateHint =
-      observation.stable.isReleased === true && getWorkloadKind(target).updatesStable
+      observation.stable.hasNewVersion === true && getWorkloadKind(target).updatesStable
         ? '. Stable now runs the new version, and keeps it. To update stable from a deploy step, use `until: promotion`'
         : '';
     return createFailureReason(
@@ -127,7 +127,7 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   ) {
     return createFailureReason(
       'route-changed',
-      formatRouteChangedMessage(observation.changedBy, observation.trafficProblem),
+      formatRouteChangedMessage(observation.routeChangedBy, observation.trafficProblem),
     );
   }
   return null;
@@ -191,14 +191,14 @@ const checkServiceEndpoints = (
 ): Reason | null => {
   const { canaryService, service } = plan.target;
   if (canaryService === null) return null;
-  if (canary?.endpoints === 0)
+  if (canary?.readyEndpoints === 0)
     return createFailureReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
   if (!hasStageFlag(stage, 'holdsStep') || verification?.kind !== 'pending' || verification.areWeightsApplied !== true)
     return null;
   // The routine poll during a step does not read EndpointSlices, so it cannot show which Service has no endpoints. The
   // decision is left to the full poll that follows at once.
-  if (canary?.endpoints === null) return null;
-  if (stable?.endpoints === 0)
+  if (canary?.readyEndpoints === null) return null;
+  if (stable?.readyEndpoints === 0)
     return createFailureReason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`);
   return createFailureReason(
     'weight-not-confirmed',
@@ -207,7 +207,7 @@ const checkServiceEndpoints = (
 };
 
 const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
-  if (getStageProperties(rollout.stage).metrics !== 'analysed' || rollout.promotion.isUndoing) return null;
+  if (getStageProperties(rollout.stage).metricsMode !== 'analysed' || rollout.promotion.isUndoing) return null;
   if (rollout.promotion.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
   const verdict = findMetricFailure(rollout, now) ?? checkPodAnalysis(rollout);
   if (verdict === null) return null;
@@ -227,7 +227,7 @@ const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
 const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageDefinition): ReasonCode =>
   plan.capabilities.splitUnit === 'pods' && hasStageFlag(stage, 'setsStepWeight')
     ? 'canary-not-ready'
-    : definition.code;
+    : definition.failureCode;
 
 /**
  * How long a rollback, or a promotion that has begun, waits for an unreachable API server. Replacing a control plane
@@ -264,7 +264,7 @@ const checkStageFailure = (rollout: Rollout, definition: StageDefinition, now: M
   const { stage } = rollout;
   if (stage.retryAt === RETRY_NEVER)
     return createFailureReason(
-      stage.problemCode ?? definition.code,
+      stage.problemCode ?? definition.failureCode,
       stage.problem ?? `Stage ${definition.name} was rejected`,
     );
   const stallLimitMs = shouldWaitOutApiOutage(rollout) ? MAX_API_OUTAGE_MS : MAX_TASK_STALL_MS;

@@ -57,7 +57,7 @@ const looksWorseAtFullLoad = ({ plan }: Rollout, { versionUnderTest, streams }: 
  * `finalHoldMs` into it. With little traffic, it is enough that a whole scrape interval has been read since then.
  */
 const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: Ms): boolean => {
-  const { recent, sampledAt, streams } = metric;
+  const { recentScrapes, sampledAt, streams } = metric;
   const { finalHoldMs, counterIntervalMs } = rollout.plan.timings;
   const dueAt = verifiedAt + finalHoldMs;
   const responses = assessFullLoad(rollout, metric, verifiedAt);
@@ -67,7 +67,7 @@ const wasScrapedAtWeight = (rollout: Rollout, metric: MetricState, verifiedAt: M
   if ((sampledAt ?? 0) >= dueAt + counterIntervalMs) return true;
   if (responses === 'unclear') return false;
   const subject = getVersionUnderTest(rollout);
-  const readings = recent?.readings[subject] ?? [];
+  const readings = recentScrapes?.readings[subject] ?? [];
   // A scrape only becomes evidence once the other version has been scraped too.
   if (streams.some(({ evidence }) => evidence.subject.requests === 0)) return false;
   const requests = readings.reduce((sum, { from, to, requests }) => {

@@ -38,7 +38,7 @@ const canLogsAffectRollout = (rollout: Rollout): boolean =>
 
 const buildLogsContext = ({ plan, step, traffic, analysis }: Rollout): LogsContext => ({
   step,
-  steps: plan.steps.filter(canCompareLogsAtWeight).length,
+  stepCount: plan.steps.filter(canCompareLogsAtWeight).length,
   trafficShare: plan.capabilities.splitUnit === 'pods' ? null : traffic.desired.canary / ALL_TRAFFIC,
   rollbackOdds: plan.analysis.rollbackOdds,
   isHeldLongEnough: analysis.suspectedMs >= plan.timings.noDataTimeoutMs,

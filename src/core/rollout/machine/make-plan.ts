@@ -44,7 +44,7 @@ export interface PlanInputs {
   readonly stableReplicas: number;
   readonly stableTemplateHash: string;
   readonly fromImages: Plan['fromImages'];
-  readonly uids: Plan['uids'];
+  readonly lockedObjectUids: Plan['lockedObjectUids'];
   readonly fieldOwners?: Plan['fieldOwners'];
   readonly originalRoutes: Json;
   /**
@@ -62,7 +62,7 @@ export interface PlanInputs {
   /** The configured metrics, with presets expanded. */
   readonly metrics: readonly MetricSpec[];
   /** The calibration from stable's history, for each metric that uses the sequential test. */
-  readonly calibrations: Readonly<Record<string, Omit<Calibration, 'evidenceShare'>>>;
+  readonly calibrations: Readonly<Record<string, Omit<Calibration, 'evidenceWeight'>>>;
   /** The number of objects that one routine poll of the cluster reads during a step. */
   readonly readsPerPoll: number;
   /** The user's smoke tests, with their ports resolved. */
@@ -114,7 +114,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     fromImages: inputs.fromImages,
     stableReplicas: inputs.stableReplicas,
     stableTemplateHash: inputs.stableTemplateHash,
-    uids: inputs.uids,
+    lockedObjectUids: inputs.lockedObjectUids,
     ...(inputs.fieldOwners !== undefined && { fieldOwners: inputs.fieldOwners }),
     originalRoutes: inputs.originalRoutes,
     timings: computePlanTimings(spec, inputs),
@@ -297,19 +297,19 @@ const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Pla
   const parts = computeMetricWeights(metrics);
   const byName = Object.entries(calibrations).map(([name, calibration]) => [
     name,
-    { ...calibration, evidenceShare: parts[name] ?? 0 },
+    { ...calibration, evidenceWeight: parts[name] ?? 0 },
   ]);
   return {
     ...ODDS_THRESHOLDS[sensitivity],
     minFailures: MIN_FAILURES_FOR_ROLLBACK,
     minRequests,
-    ...(spec.isPerStep !== true && { carriesRequestsOver: true }),
+    ...(spec.isMinRequestsPerStep !== true && { carriesRequestsOver: true }),
     requireEvidence,
     ignoreFirstMs,
     mode,
     pods: spec.pods === 'dry-run' ? 'dry-run' : mode,
     ...(spec.logs !== undefined && { logs: spec.logs }),
-    metrics: Object.fromEntries(byName),
+    calibrations: Object.fromEntries(byName),
   };
 };
 
@@ -324,7 +324,7 @@ const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
     noDataTimeoutMs: spec.noDataTimeoutMs,
     verifyTimeoutMs: Math.max(60_000, 4 * inputs.settleMs),
     settleMs: inputs.settleMs,
-    revertWaitMs: Math.max(inputs.settleMs, inputs.revertWaitMs),
+    gitOpsRevertWaitMs: Math.max(inputs.settleMs, inputs.revertWaitMs),
     pollIntervalMs: Math.max(
       MIN_POLL_INTERVAL_MS,
       Math.ceil((inputs.readsPerPoll * 60_000) / MAX_POLL_REQUESTS_PER_MINUTE),
@@ -344,5 +344,5 @@ export const estimateMinRolloutDuration = (plan: Plan): Ms => {
     getLoadStageDurationMs(plan),
   );
   const laterStages = (plan.capabilities.supportsAllTraffic ? 2 : 0) + Number(isCanaryAnalysedAtFullLoad(plan));
-  return stepsMs + plan.timings.revertWaitMs + laterStages * computeMinStepDuration(plan, 'return');
+  return stepsMs + plan.timings.gitOpsRevertWaitMs + laterStages * computeMinStepDuration(plan, 'return');
 };

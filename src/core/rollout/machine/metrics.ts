@@ -58,7 +58,7 @@ export const recordMetricSamples = (
   const ownPodSamples = samples.map((sample) => withoutOtherVersionPods(sample, rollout.plan.target));
   const results = rollout.analysis.metrics.map((metric): MetricUpdate => {
     const spec = rollout.plan.metrics.find(({ name }) => name === metric.name);
-    if (spec === undefined || !names.includes(metric.name)) return { metric, podsWithDrop: [] };
+    if (spec === undefined || !names.includes(metric.name)) return { metric, podsWithCounterDrop: [] };
     const { metric: current, answers: getSample } = excludeEarlierCanarySamples(rollout, metric, spec, (version) =>
       ownPodSamples.find((sample) => sample.metric === metric.name && sample.version === version),
     );
@@ -68,7 +68,7 @@ export const recordMetricSamples = (
     };
     const recordSamples = (getSample: SampleLookup): MetricUpdate =>
       spec.kind === 'measured'
-        ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), podsWithDrop: [] }
+        ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), podsWithCounterDrop: [] }
         : updateCounterMetric(rollout, rescheduledMetric, spec, getSample, now);
     if (spec.provider !== undefined)
       return recordDelayedSamples(rollout, rescheduledMetric, spec.provider, {
@@ -77,20 +77,20 @@ export const recordMetricSamples = (
         now,
         recordSamples,
       });
-    const { metric: next, podsWithDrop } = recordSamples(getSample);
+    const { metric: next, podsWithCounterDrop } = recordSamples(getSample);
     return {
       metric: {
         ...trackUncountedServerErrors(rollout, next, spec, getSample),
         nextQueryAt: Math.max(next.nextQueryAt, now + getRetryAfterMs(samples)),
       },
-      podsWithDrop,
+      podsWithCounterDrop,
     };
   });
 
   let updatedRollout = withQueryAssumptionWarnings(withProviderLagWarning(rollout), samples, now);
   updatedRollout = updateRollout(updatedRollout, { analysis: { metrics: results.map(({ metric }) => metric) } });
   updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
-  const podsWithDecreasedCounters = results.flatMap(({ podsWithDrop }) => podsWithDrop);
+  const podsWithDecreasedCounters = results.flatMap(({ podsWithCounterDrop }) => podsWithCounterDrop);
   updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
   if (rollout.phase !== 'rolling-back') updatedRollout = expireBaselines(updatedRollout);
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
@@ -261,7 +261,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const verdicts = analyseMetrics(inputs, {
     analysis: plan.analysis,
     versionUnderTest,
-    steps: countAnalysedSteps(rollout, versionUnderTest),
+    stepCount: countAnalysedSteps(rollout, versionUnderTest),
     step: getEvidenceStepIndex(rollout, versionUnderTest),
     isHeldLongEnough: suspectedMs >= plan.timings.noDataTimeoutMs,
     fullLoadStep: plan.steps.length,
@@ -352,7 +352,7 @@ const recordQueryMeasurement = (
     measurements,
     failedInStep,
     failedInRollout,
-    why: isFailed ? result.why : null,
+    lastFailureReason: isFailed ? result.why : null,
     versionUnderTest,
   });
   const counts = { value, measurements, failedInStep, failedInRollout, verdict };

@@ -46,7 +46,7 @@ export const estimateTrafficShare = (
   rollout: Rollout,
 ): {
   readonly share: BasisPoints;
-  readonly canary: number;
+  readonly canaryRequests: number;
   readonly requests: number;
   readonly scrapes: number;
 } | null => {
@@ -57,7 +57,7 @@ export const estimateTrafficShare = (
   if (requests === 0 || state.shareScrapes === 0 || canaryShare === null) return null;
   const { canary } = state.share;
   const share = Math.round(canaryShare * ALL_TRAFFIC);
-  return { share, canary, requests, scrapes: state.shareScrapes };
+  return { share, canaryRequests: canary, requests, scrapes: state.shareScrapes };
 };
 
 /**
@@ -129,7 +129,7 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   }
   // A canary without requests is not reported here if the metric comes from a preset. Presets have their own check for
   // that, and its message also lists the other possible causes.
-  if (!isPreset && observed.canary === 0 && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
+  if (!isPreset && observed.canaryRequests === 0 && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
     return buildUnconfirmedReason(
       `The canary weight is ${formatWeight(rollout.traffic.desired.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,
     );

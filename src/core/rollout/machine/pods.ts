@@ -108,7 +108,7 @@ export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
   if (pods === undefined) return false;
   // A rollback reads the pods only after the traffic has returned, so that it is not delayed.
   if (mayOomKillExplainRollback(rollout)) return stage.name === 'drain' && (pods.needsRead || pods.at < stage.since);
-  if (getStageProperties(stage).metrics !== 'analysed' || !isPodAnalysisActive(rollout)) return false;
+  if (getStageProperties(stage).metricsMode !== 'analysed' || !isPodAnalysisActive(rollout)) return false;
   // Any poll after the last step may be the last one before automatic rollback ends.
   if (hasStageFlag(stage, 'followsLastStep')) return true;
   if (!hasStageFlag(stage, 'holdsStep')) return pods.needsRead;

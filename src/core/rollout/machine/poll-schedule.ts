@@ -43,7 +43,7 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
  */
 const getPollIntervalWhileRouteSettlesMs = ({ stage, effects: { polledAt }, plan: { timings } }: Rollout): Ms => {
   const from = getStageChangeTime(stage);
-  const leftMs = from + (stage.name === 'settle' ? timings.revertWaitMs : timings.settleMs) - polledAt;
+  const leftMs = from + (stage.name === 'settle' ? timings.gitOpsRevertWaitMs : timings.settleMs) - polledAt;
   return polledAt - from < 1_000 ? 1_000 : Math.max(1_000, Math.min(timings.pollIntervalMs, leftMs - 900));
 };
 
@@ -55,7 +55,7 @@ const needsEndpointSlicePollForBackendError = ({ stage, observation }: Rollout):
   hasStageFlag(stage, 'holdsStep') &&
   observation?.verification?.kind === 'pending' &&
   observation.verification.areWeightsApplied === true &&
-  observation.canary?.endpoints === null;
+  observation.canary?.readyEndpoints === null;
 
 /** True if a counter decreased, and a poll must check whether its pod restarted. */
 const hasSuspectedCounterReset = ({ analysis }: Rollout): boolean =>
@@ -66,7 +66,7 @@ export const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
   const isChangeExpected = !hasStageFlag(rollout.stage, 'holdsStep') || rollout.stage.write.kind === 'done';
   const isFirstPollAfterChange =
     findFreshObservation(rollout) === null && rollout.effects.polledAt <= changedAt && isChangeExpected;
-  const settledAt = rollout.stage.since + rollout.plan.timings.revertWaitMs;
+  const settledAt = rollout.stage.since + rollout.plan.timings.gitOpsRevertWaitMs;
   // The `settle` stage ends with the first poll after its wait, so that poll is sent at once.
   const isFinalSettlePoll =
     rollout.stage.name === 'settle' && now >= settledAt && rollout.effects.polledAt <= settledAt;

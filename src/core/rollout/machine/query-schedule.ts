@@ -8,11 +8,7 @@ import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts'
 import type { Ms } from '../../../base/util/units.ts';
 import { getMinRateWindowMs } from '../../analysis/timing.ts';
 import { isBaselineStep, usesStableBaseline } from '../../analysis/verdicts.ts';
-import {
-  getBypassTrafficQueryDueTime,
-  getBypassTrafficQueryRangeStart,
-  listMetricsForBypassTrafficQuery,
-} from './bypass-traffic.ts';
+import { getBypassQueryStart, getBypassTrafficQueryDueTime, listBypassMetrics } from './bypass-traffic.ts';
 import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './drain-counters.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import {
@@ -44,7 +40,7 @@ const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState
 const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
   const { stage, observation } = rollout;
   if (stage.verifiedAt === null || !hasStageFlag(stage, 'hasConstantWeight') || observation === null) return [];
-  if (isBaselineStep(rollout) || listMetricsForBypassTrafficQuery(rollout).length > 0) return [];
+  if (isBaselineStep(rollout) || listBypassMetrics(rollout).length > 0) return [];
   const dueTimes: MetricDueTime[] = [];
   for (const spec of rollout.plan.metrics) {
     const state = rollout.analysis.metrics.find(({ name }) => name === spec.name);
@@ -60,8 +56,8 @@ const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
   if (rollout.observation === null) return [];
   const hasHadRequests = rollout.traffic.firstTrafficAt !== null || rollout.traffic.desired.mirror > 0;
   if (!hasHadRequests && !isBaselineStep(rollout)) return [];
-  const bypassMetrics = listMetricsForBypassTrafficQuery(rollout);
-  if (bypassMetrics.length === 0 && getStageProperties(rollout.stage).metrics === 'off') return [];
+  const bypassMetrics = listBypassMetrics(rollout);
+  if (bypassMetrics.length === 0 && getStageProperties(rollout.stage).metricsMode === 'off') return [];
 
   const dueTimes: MetricDueTime[] = [];
   for (const spec of rollout.plan.metrics) {
@@ -93,8 +89,8 @@ export const findDueMetricsQuery = (rollout: Rollout, now: Ms): SampleRequest | 
   const metrics = selectDueMetrics(listMetricDueTimes(rollout), now);
   if (metrics.length === 0) return findDueScrapeTimeQuery(rollout, now);
   const { minWindowMs } = rollout.plan.timings;
-  if (listMetricsForBypassTrafficQuery(rollout).length > 0)
-    return { metrics, windowMs: minWindowMs, from: getBypassTrafficQueryRangeStart(rollout, now) };
+  if (listBypassMetrics(rollout).length > 0)
+    return { metrics, windowMs: minWindowMs, from: getBypassQueryStart(rollout, now) };
   if (shouldReadDrainCounters(rollout))
     return { metrics, windowMs: minWindowMs, from: getDrainQueryRangeStart(rollout) };
 

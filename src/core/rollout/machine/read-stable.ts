@@ -34,7 +34,7 @@ const wasUpdatedStableRejected = ({ promotion: { haltReason } }: Rollout): boole
 const finishOrUndoHaltedPromotion = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason, promotion } = rollout;
   if (reason === null) return finishPromotion(rollout, now);
-  const wasInterrupted = observation.stable?.isReleased === true && promotion.haltReason?.code === 'cancelled';
+  const wasInterrupted = observation.stable?.hasNewVersion === true && promotion.haltReason?.code === 'cancelled';
   const canFinish = (observation.progress?.kind === 'done' || wasInterrupted) && !wasUpdatedStableRejected(rollout);
   if (reason.code === 'superseded' && canFinish) return finishPromotion(rollout, now);
   return undoPromotion(rollout, reason, now);
@@ -51,7 +51,7 @@ const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observa
   if (observation.progress?.kind === 'done' && (reason === null || !wasUpdatedStableRejected(rollout)))
     return finishPromotion(rollout, now);
   const { stable } = observation;
-  const runsOtherVersion = stable !== null && stable.isReleased !== true;
+  const runsOtherVersion = stable !== null && stable.hasNewVersion !== true;
   if (reason?.isRevert === true && runsOtherVersion) return undoPromotion(rollout, reason, now);
   const waitsForSync = reason?.code === 'superseded' && haltReason === undefined;
   const stopReason = (waitsForSync ? null : reason) ?? checkHoldExpired(rollout, now);
@@ -60,7 +60,7 @@ const continuePromotionAfterUserDeploy = (rollout: Rollout, observation: Observa
   // only if a user then asks again to undo the promotion.
   if (runsOtherVersion && (isStableOnOldVersion(rollout.plan, stable) || haltReason !== undefined))
     return undoPromotion(rollout, stopReason, now);
-  if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.control.isSampleOnly)
+  if (stopReason.code === 'hold-expired' && stable?.hasNewVersion === true && !rollout.control.isSampleOnly)
     return waitForDeployStep(rollout, now);
   const text = runsOtherVersion
     ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'

@@ -20,11 +20,11 @@ export const findDoubtToRecheck = (rollout: Rollout, reason: Reason): Doubt | nu
   const spec = rollout.plan.metrics.find(({ name }) => name === reason.metric);
   // A provider that reports in time buckets would show the result of a recheck only minutes later.
   if (spec === undefined || spec.provider !== undefined) return null;
-  return rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.doubt ?? null;
+  return rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.recheckCause ?? null;
 };
 
-export const startRecheck = (rollout: Rollout, doubt: Doubt, reason: Reason, now: Ms): Rollout => {
-  const recheck: Recheck = { doubt, reason, since: now, outcome: null, restoredAt: null, baseline: null };
+export const startRecheck = (rollout: Rollout, doubt: Doubt, rollbackReason: Reason, now: Ms): Rollout => {
+  const recheck: Recheck = { doubt, rollbackReason, startedAt: now, outcome: null, restoredAt: null, baseline: null };
   const rechecks = [...(rollout.analysis.rechecks ?? []), recheck];
   // While the canary scales up for the promotion, it still has the last step's weight. That step is then repeated.
   const phase = rollout.traffic.desired.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
@@ -41,7 +41,7 @@ export const startRecheck = (rollout: Rollout, doubt: Doubt, reason: Reason, now
  */
 export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason | null => {
   const isBlocked = hasStageFlag(stage, 'isRecheck') && stage.write.kind === 'none' && stage.problem !== null;
-  return isBlocked ? (analysis.rechecks?.at(-1)?.reason ?? null) : null;
+  return isBlocked ? (analysis.rechecks?.at(-1)?.rollbackReason ?? null) : null;
 };
 
 /**
@@ -51,7 +51,7 @@ export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason |
 const isNewVersionAtFault = ({ plan }: Rollout, recheck: Recheck, previous: Recheck | undefined): boolean => {
   if (recheck.outcome === 'stopped') return true;
   if (recheck.outcome !== 'recovered' || previous?.outcome !== 'recovered') return false;
-  return recheck.since - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterIntervalMs;
+  return recheck.startedAt - (previous.restoredAt ?? 0) <= MAX_OVERLOAD_RETURN_MS + 2 * plan.timings.counterIntervalMs;
 };
 
 /** Returns the rollout at the start of the last step that had its weight, even if the next was about to begin. */
@@ -63,15 +63,15 @@ const restartLatestStep = (rollout: Rollout): Rollout => {
   return updateRollout(rollout, { step, record: { steps } });
 };
 
-const describeConfirmedFinding = ({ outcome, reason }: Recheck): string =>
+const describeConfirmedFinding = ({ outcome, rollbackReason }: Recheck): string =>
   outcome === 'recovered'
-    ? `${reason.text}. The service recovered both times that the weight was set to 0, so the new version probably overloads a shared dependency`
-    : `${reason.text}. A recheck at weight 0 found no other cause`;
+    ? `${rollbackReason.text}. The service recovered both times that the weight was set to 0, so the new version probably overloads a shared dependency`
+    : `${rollbackReason.text}. A recheck at weight 0 found no other cause`;
 
-const describeDismissedFinding = ({ outcome, reason }: Recheck): string =>
+const describeDismissedFinding = ({ outcome, rollbackReason }: Recheck): string =>
   outcome === 'continued'
-    ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${reason.text}`
-    : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${reason.text}`;
+    ? `The rollout went on, because this problem continued at weight 0. Its likely cause is a client, a change in traffic or an outside incident. ${rollbackReason.text}`
+    : `The service recovered at weight 0, and the weight was restored to see whether this problem returns. ${rollbackReason.text}`;
 
 /** Restores the weight and starts the step again if the recheck dismissed its finding. Otherwise rolls back. */
 export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
@@ -80,11 +80,11 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   const earlierRechecks = rollout.analysis.rechecks?.slice(0, -1) ?? [];
   const finished = updateRollout(rollout, { analysis: { rechecks: [...earlierRechecks, recheck] } });
   if (recheck.outcome === 'no-data') {
-    const text = `${recheck.reason.text}. A recheck at weight 0 got no data, so another cause is possible`;
-    return rollBackOrHalt(finished, { ...recheck.reason, text }, now);
+    const text = `${recheck.rollbackReason.text}. A recheck at weight 0 got no data, so another cause is possible`;
+    return rollBackOrHalt(finished, { ...recheck.rollbackReason, text }, now);
   }
   if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1)))
-    return rollBackOrHalt(finished, { ...recheck.reason, text: describeConfirmedFinding(recheck) }, now);
+    return rollBackOrHalt(finished, { ...recheck.rollbackReason, text: describeConfirmedFinding(recheck) }, now);
 
   // At full load, the problem counted against the canary alone. Only new evidence can show that it has returned.
   const isEvidenceStale = recheck.outcome === 'recovered' && rollout.phase === 'promoting';

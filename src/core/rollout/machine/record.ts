@@ -10,7 +10,7 @@ import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts'
 import { addWeightChange } from '../../../base/model/timeline.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { listMetricsForBypassTrafficQuery, recordBypassTraffic } from './bypass-traffic.ts';
+import { listBypassMetrics, recordBypassTraffic } from './bypass-traffic.ts';
 import { recordDrainCounters, shouldReadDrainCounters } from './drain-counters.ts';
 import { recordLogsReading } from './logs.ts';
 import { recordMetricSamples, recordPodRestarts } from './metrics.ts';
@@ -83,8 +83,7 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
         },
       });
     case 'sampled':
-      if (listMetricsForBypassTrafficQuery(rollout).length > 0)
-        return recordBypassTraffic(rollout, event.samples, event.now);
+      if (listBypassMetrics(rollout).length > 0) return recordBypassTraffic(rollout, event.samples, event.now);
       if (effect.kind !== 'query') return rollout;
       if (effect.readsScrapeTimes === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
       if (shouldReadDrainCounters(rollout))
@@ -186,7 +185,7 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
       ...stage,
       problem: outcome.reason,
       problemCode: outcome.code,
-      attempts: stage.attempts + 1,
+      writeRetries: stage.writeRetries + 1,
       retryAt: isPermanentRejection(rollout, outcome) ? RETRY_NEVER : now + getWriteRetryDelayMs(stage),
     },
     traffic: { rollbackRejections: rollout.traffic.rollbackRejections + refusals },
@@ -200,8 +199,8 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
 const isPermanentRejection = ({ phase }: Rollout, outcome: Exclude<WriteOutcome, { kind: 'done' }>): boolean =>
   outcome.kind === 'refused' && outcome.final && (phase !== 'rolling-back' || outcome.code === 'lock-lost');
 
-const getWriteRetryDelayMs = ({ attempts }: Stage): Ms =>
-  WRITE_RETRY_DELAYS_MS[Math.min(attempts, WRITE_RETRY_DELAYS_MS.length - 1)] ?? 0;
+const getWriteRetryDelayMs = ({ writeRetries }: Stage): Ms =>
+  WRITE_RETRY_DELAYS_MS[Math.min(writeRetries, WRITE_RETRY_DELAYS_MS.length - 1)] ?? 0;
 
 /**
  * Schedules the rollback patch again. A rollback patch that is already in flight is not enough, because it may have
@@ -233,7 +232,7 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const observation = findFreshObservation(rollout);
   if (stage.write.kind === 'none' || observation === null || needsRollbackByServiceSelector(rollout)) return rollout;
   const isHealthy = hasStageFlag(stage, 'rollsBackTraffic') || (observation.canary?.ready ?? 0) > 0;
-  const isUndone = hasStageFlag(stage, 'repeatsUndoneShift') && !observation.hasDesiredTraffic && isHealthy;
+  const isUndone = hasStageFlag(stage, 'resendsRevertedSplit') && !observation.hasDesiredTraffic && isHealthy;
   const isRouteUnrestored = stage.name === 'restore-route' && !observation.isRouteRestored;
   const isCanaryUndersized = (observation.canary?.replicas ?? 0) < getStageCanaryReplicas(rollout);
   if (!isUndone && !isRouteUnrestored && !isCanaryUndersized) return rollout;
@@ -241,7 +240,7 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
     ...stage,
     write: { kind: 'none' },
     verifiedAt: null,
-    attempts: stage.attempts + 1,
+    writeRetries: stage.writeRetries + 1,
     retryAt: now + getWriteRetryDelayMs(stage),
   };
   return { ...rollout, stage: retryStage };

@@ -37,7 +37,7 @@ export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null
   since: now,
   write: { kind: 'none' },
   wasPolled: false,
-  attempts: 0,
+  writeRetries: 0,
   problem: null,
   problemCode: null,
   retryAt: now,

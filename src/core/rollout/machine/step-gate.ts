@@ -209,11 +209,11 @@ const isAwaitingFirstScrape = ({ analysis, stage, plan }: Rollout, name: string)
 export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
   // A failure without doubt comes first, because it needs no recheck.
   const metrics = listMetricsThatCanFailRollout(rollout).toSorted(
-    ([, a], [, b]) => Number(a.verdict.doubt !== undefined) - Number(b.verdict.doubt !== undefined),
+    ([, a], [, b]) => Number(a.verdict.recheckCause !== undefined) - Number(b.verdict.recheckCause !== undefined),
   );
   for (const [spec, state] of metrics) {
     // A doubt can only be rechecked once the canary has its weight back from the previous recheck.
-    if (state.verdict.doubt !== undefined && getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY) continue;
+    if (state.verdict.recheckCause !== undefined && getLastRecheckEnd(rollout) === Number.POSITIVE_INFINITY) continue;
     if (state.verdict.kind === 'failed') {
       const { explanation, cause } = state.verdict;
       const code = cause === 'no-users' ? 'metric-no-data' : 'metric-failed';

@@ -76,11 +76,11 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     };
   }
   if (spec.kind === 'latency' && hasOnlyMeanLatency(spec, metric)) {
-    const means = compareMeanLatency(metric.latency?.recent ?? {});
+    const means = compareMeanLatency(metric.latencyProfiles?.decayedCounts ?? {});
     const unitMs = getMsPerHistogramUnit(spec);
     const values = means && {
-      [metric.versionUnderTest]: means.subject * (unitMs ?? 1),
-      [getOtherVersion(metric.versionUnderTest)]: means.reference * (unitMs ?? 1),
+      [metric.versionUnderTest]: means.subjectMean * (unitMs ?? 1),
+      [getOtherVersion(metric.versionUnderTest)]: means.referenceMean * (unitMs ?? 1),
     };
     const unit = unitMs === null ? spec.unit : 'ms';
     return { ...common, canary: null, stable: null, ...values, unit, requests: null, failures: null };

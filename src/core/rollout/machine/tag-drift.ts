@@ -39,7 +39,7 @@ const findWhyDigestIsIncomparable = (
 };
 
 interface UnanalysedImage {
-  readonly id: string;
+  readonly imageId: string;
   readonly incomparableReason: IncomparableReason | null;
 }
 
@@ -71,11 +71,11 @@ const listUnanalysedImages = (
   if (version === null || analysed === null || analysed.imageIds.length === 0) return [];
   return version.imageIds
     .filter((id) => !analysed.imageIds.some((imageId) => isSameImageId(imageId, id)))
-    .map((id) => ({ id, incomparableReason: findWhyDigestIsIncomparable(version, analysed, id) }));
+    .map((imageId) => ({ imageId, incomparableReason: findWhyDigestIsIncomparable(version, analysed, imageId) }));
 };
 
 const findFirstDriftedImage = (images: readonly UnanalysedImage[]): string | null =>
-  images.find(({ incomparableReason }) => incomparableReason === null)?.id ?? null;
+  images.find(({ incomparableReason }) => incomparableReason === null)?.imageId ?? null;
 
 /**
  * Returns the id of an image that stable runs and that was not analysed. Returns null if the digests match or cannot be
@@ -161,7 +161,7 @@ export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
   for (const why of ['platform', 'kind'] as const) {
     const imageTexts = images
       .filter(({ incomparableReason }) => incomparableReason === why)
-      .map(({ id }) => formatImageWithPlatforms(observation, id));
+      .map(({ imageId }) => formatImageWithPlatforms(observation, imageId));
     if (imageTexts.length === 0) continue;
     const text = `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatTruncatedList(imageTexts)}`;
     if (!warnings.includes(text)) newWarnings.push(text);

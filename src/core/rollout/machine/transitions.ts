@@ -65,7 +65,7 @@ export const isStableUnableToTakeTraffic = (
 ): boolean =>
   observation !== null &&
   findStableRequirement(plan) === null &&
-  ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.endpoints === 0) &&
+  ((observation.stable?.replicas ?? 0) === 0 || observation.stable?.readyEndpoints === 0) &&
   traffic.desired.canary > 0 &&
   (observation.canary?.ready ?? 0) > 0;
 

@@ -17,7 +17,7 @@ const canRollBack = (
   cache: ObjectCache,
 ): boolean => {
   const refs = [...listCanaryServiceRefs(target), ...target.routes, workload.getCanaryRef(target)];
-  return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(cache.get(ref), guard));
+  return stage.writeRetries === 0 && refs.every((ref) => !isRollbackDisabled(cache.get(ref), guard));
 };
 
 /**

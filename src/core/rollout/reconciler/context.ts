@@ -37,9 +37,9 @@ export interface ReconcileContext
     | 'workload'
     | 'watchdog'
     | 'provider'
-    | 'workflows'
-    | 'jobs'
-    | 'load'
+    | 'workflowClient'
+    | 'jobChecks'
+    | 'loadSender'
     | 'clock'
     | 'readsLogs'
     | 'log'
@@ -73,10 +73,10 @@ export interface JobDependencies extends RouteSupport {
   readonly readsLogs?: boolean;
   readonly presets: readonly Preset[];
   /** The client for workflow checks. Unset if the job has no GitHub token. */
-  readonly workflows?: Workflows;
+  readonly workflowClient?: Workflows;
   /** The Kubernetes Jobs that this workflow job's own `checks` input lists. */
-  readonly jobs?: readonly JobCheck[];
-  readonly load?: LoadSender;
+  readonly jobChecks?: readonly JobCheck[];
+  readonly loadSender?: LoadSender;
   readonly wholeRelease?: WholeReleaseDriver;
   readonly clock: Clock;
   /** Fires when a person or the runner cancels the run. The rollback is then sent at once. */
@@ -85,7 +85,7 @@ export interface JobDependencies extends RouteSupport {
   /** Called when the lock has been acquired. From then on, the action's post step has work to do. */
   readonly onLocked: (target: { readonly namespace: string; readonly deployment: string }) => void;
   /** Receives a snapshot of the rollout at each milestone, such as a new step or phase. */
-  readonly progress: (rollout: Rollout) => void;
+  readonly onMilestone: (rollout: Rollout) => void;
   /** Receives the rollout's state after every event. */
   readonly watch?: ((rollout: Rollout) => void) | undefined;
   readonly notifier?: Notifier | null;
@@ -96,7 +96,7 @@ export interface JobDependencies extends RouteSupport {
 /** The configuration of one Deployment, with its overrides from `services`, and the adapters that depend on it. */
 export interface MemberSettings {
   readonly spec: Spec | ControlSpec;
-  readonly adapters: Pick<JobDependencies, 'provider' | 'watchdog' | 'jobs' | 'load' | 'readsLogs'>;
+  readonly adapters: Pick<JobDependencies, 'provider' | 'watchdog' | 'jobChecks' | 'loadSender' | 'readsLogs'>;
   readonly providerPermissions: readonly Permission[];
   readonly providerNotes: readonly Finding[];
 }
@@ -124,9 +124,9 @@ export const createReconcileContext = (
   workload: findWorkloadAdapter(dependencies, plan) ?? dependencies.workload,
   watchdog: dependencies.watchdog,
   provider: dependencies.provider,
-  ...(dependencies.workflows === undefined ? {} : { workflows: dependencies.workflows }),
-  jobs: dependencies.jobs ?? [],
-  ...(dependencies.load === undefined ? {} : { load: dependencies.load }),
+  ...(dependencies.workflowClient === undefined ? {} : { workflowClient: dependencies.workflowClient }),
+  jobChecks: dependencies.jobChecks ?? [],
+  ...(dependencies.loadSender === undefined ? {} : { loadSender: dependencies.loadSender }),
   ...(dependencies.wholeRelease === undefined ? {} : { wholeRelease: dependencies.wholeRelease }),
   clock: dependencies.clock,
   readsLogs: dependencies.readsLogs !== false,

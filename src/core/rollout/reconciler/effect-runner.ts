@@ -40,7 +40,7 @@ export const startEffectRunner = (
   const running: RunningEffects = new Map();
   const stopWatches = new AbortController();
   const load = createLoadGenerator(context, initialRollout.plan, stopWatches.signal);
-  const loopState: LoopState = { cache: ObjectCache.EMPTY, open: [], writtenSplits: null, load };
+  const loopState: LoopState = { cache: ObjectCache.EMPTY, openEffects: [], writtenSplits: null, load };
   const logEvent = createProgressLogger(context.log, clock.now());
   let current = initialRollout;
   const watches = [
@@ -60,7 +60,7 @@ export const startEffectRunner = (
       if (rollout === current || isTerminalPhase(current.phase)) return;
       logEvent(current, event, rollout, recorded);
       current = rollout;
-      loopState.open = rollout.effects.pending;
+      loopState.openEffects = rollout.effects.pending;
       abortClosedEffects(running, rollout.effects.pending);
       for (const effect of rollout.effects.pending.filter(({ id }) => !running.has(id))) {
         const stop = new AbortController();
@@ -73,7 +73,7 @@ export const startEffectRunner = (
     },
     stop: async () => {
       stopWatches.abort();
-      loopState.open = [];
+      loopState.openEffects = [];
       abortClosedEffects(running, []);
       await Promise.all(watches);
     },

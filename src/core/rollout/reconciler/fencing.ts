@@ -55,13 +55,13 @@ export const buildTakeOwnershipPatch = (
 export const buildDisableRollbackPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
-  { holder, rollbackPatch }: FencingGuard,
+  { holder, rollbackToken }: FencingGuard,
 ): WriteRequest | null => {
   const object = cache.get(ref);
-  if (object === null || readFencingToken(object, rollbackPatch) !== rollbackPatch.value) return null;
+  if (object === null || readFencingToken(object, rollbackToken) !== rollbackToken.value) return null;
   return JsonPatch.request(ref, [
-    ...buildFencingTokenTests(object, [holder, rollbackPatch]),
-    JsonPatch.remove(buildFencingTokenPath(object.kind, rollbackPatch)),
+    ...buildFencingTokenTests(object, [holder, rollbackToken]),
+    JsonPatch.remove(buildFencingTokenPath(object.kind, rollbackToken)),
   ]);
 };
 
@@ -72,11 +72,11 @@ export const buildDisableRollbackPatch = (
 export const buildReleaseOwnershipPatch = (
   cache: ObjectCache,
   ref: ObjectRef,
-  { holder, rollbackPatch }: FencingGuard,
+  { holder, rollbackToken }: FencingGuard,
 ): WriteRequest | null => {
   const object = cache.get(ref);
   if (object === null || readFencingToken(object, holder) !== holder.value) return null;
-  const ownTokens = [holder, rollbackPatch].filter((token) => readFencingToken(object, token) === token.value);
+  const ownTokens = [holder, rollbackToken].filter((token) => readFencingToken(object, token) === token.value);
   return JsonPatch.request(ref, [
     ...buildFencingTokenTests(object, ownTokens),
     ...ownTokens.map((token) => JsonPatch.remove(buildFencingTokenPath(object.kind, token))),
@@ -91,7 +91,7 @@ const buildFencingTokenTests = (object: KubeObject, tokens: readonly FencingToke
  * that value, so they can no longer succeed.
  */
 export const isRollbackDisabled = (object: KubeObject | null, guard: FencingGuard): boolean =>
-  object !== null && readFencingToken(object, guard.rollbackPatch) !== guard.rollbackPatch.value;
+  object !== null && readFencingToken(object, guard.rollbackToken) !== guard.rollbackToken.value;
 
 /** Returns a list with the canary's Service, or an empty list if the rollout needs none. */
 export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): readonly ObjectRef[] =>
@@ -102,11 +102,7 @@ export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): rea
  * stable's pods. Like every rollback patch, it tests the annotation that allows a rollback. Returns null if the
  * selector is already stable's, or if either Service is missing.
  */
-export const buildPatchPointingCanaryServiceAtStable = (
-  cache: ObjectCache,
-  target: Target,
-  guard: FencingGuard,
-): WriteRequest | null => {
+export const buildLastResortPatch = (cache: ObjectCache, target: Target, guard: FencingGuard): WriteRequest | null => {
   // With `route: selector`, no user traffic goes through the canary Service, so pointing it at stable would not help.
   if (target.canaryService === null || target.service === null || target.selectors !== undefined) return null;
   const ref = createObjectRef(SERVICE, target.namespace, target.canaryService);
@@ -120,7 +116,7 @@ export const buildPatchPointingCanaryServiceAtStable = (
   )
     return null;
   return JsonPatch.request(ref, [
-    JsonPatch.test(buildFencingTokenPath('Service', guard.rollbackPatch), guard.rollbackPatch.value),
+    JsonPatch.test(buildFencingTokenPath('Service', guard.rollbackToken), guard.rollbackToken.value),
     JsonPatch.add('/spec/selector', selector),
   ]);
 };
@@ -137,7 +133,7 @@ export const withoutFencingTokenTests = (
   { guard }: { readonly guard: FencingGuard },
 ): WriteRequest => {
   if (request.contentType !== 'application/json-patch+json' || !Array.isArray(request.body)) return request;
-  const paths = [guard.holder, guard.rollbackPatch].map((token) => buildFencingTokenPath(request.ref.kind, token));
+  const paths = [guard.holder, guard.rollbackToken].map((token) => buildFencingTokenPath(request.ref.kind, token));
   const body = request.body.filter((operation: unknown) => !isTestOperationOnPaths(operation, paths));
   return { ...request, body };
 };

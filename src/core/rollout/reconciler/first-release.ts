@@ -28,7 +28,7 @@ import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
 import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { type FirstRelease, type JobResult, type ReleaseSubject, toJobResult } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
-import { buildRejectedRunOutcome } from '../../../base/model/rejection.ts';
+import { toRejectedOutcome } from '../../../base/model/rejection.ts';
 import type { Spec } from '../../../base/model/spec.ts';
 import type { PodNote } from '../../../base/ports/reporter.ts';
 import type { StateStore } from '../../../base/ports/state-store.ts';
@@ -63,13 +63,13 @@ interface FirstReleaseEnd {
 }
 
 /**
- * The Deployment that a first release created. `spec` is its serialised spec at creation, or null if another client has
- * changed it since.
+ * The Deployment that a first release created. `serialisedSpec` is its serialised spec at creation, or null if another
+ * client has changed it since.
  */
 interface CreatedDeployment {
   readonly ref: ObjectRef;
   readonly uid: string | undefined;
-  readonly spec: string | null;
+  readonly serialisedSpec: string | null;
 }
 
 const POLL_INTERVAL_MS: Ms = 1_000;
@@ -106,7 +106,7 @@ export const runFirstRelease = (
     }
     const creation = response.value;
     if (creation.kind === 'rejected')
-      return toJobResult(buildRejectedRunOutcome(creation.code, `Could not create ${name}: ${creation.why}`, subject));
+      return toJobResult(toRejectedOutcome(creation.code, `Could not create ${name}: ${creation.why}`, subject));
     return buildResult(
       await awaitDeploymentReadyOrDeleteIt(input, prepared.request, creation.deployment, checkLockLoss),
     );
@@ -137,7 +137,10 @@ export const recoverFirstRelease = async (
   // Readiness is checked against the live Deployment's own pod template.
   const request = { ...workloadRequest, version: { ...version, template: getPodTemplate(live) } };
   // A generation above 1 means that another client has changed the spec, so the Deployment must not be deleted.
-  const created = { ...toCreatedDeployment(ref, live), ...(live.metadata.generation !== 1 && { spec: null }) };
+  const created = {
+    ...toCreatedDeployment(ref, live),
+    ...(live.metadata.generation !== 1 && { serialisedSpec: null }),
+  };
   return runWhileHoldingLease(input, async (checkLockLoss) => {
     if (readFencingToken(live, buildFirstReleaseLabel('')) !== hashManifestTemplate(version.manifest)) {
       await deleteUnreadyFirstDeployment(input, request, created);
@@ -180,7 +183,7 @@ const createFirstReleaseResultBuilder = (
     const times = { startedAt, finishedAt: clock.now() };
     return {
       outcome: { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role: null },
-      pods,
+      failedPods: pods,
     };
   };
 };
@@ -226,7 +229,7 @@ const serialiseSpecWithoutReplicas = (object: KubeObject): string => {
 const toCreatedDeployment = (ref: ObjectRef, object: KubeObject): CreatedDeployment => ({
   ref,
   uid: object.metadata.uid,
-  spec: serialiseSpecWithoutReplicas(object),
+  serialisedSpec: serialiseSpecWithoutReplicas(object),
 });
 
 type CreationResult =
@@ -400,7 +403,7 @@ const deleteCreatedDeploymentUnlessChanged = async (
     if (readResult.kind !== 'ok') return readResult.kind === 'missing' ? ok('deleted') : problem(readResult.message);
     const { uid, resourceVersion } = readResult.value.metadata;
     if (uid !== created.uid) return ok('deleted');
-    if (serialiseSpecWithoutReplicas(readResult.value) !== created.spec) return ok('changed');
+    if (serialiseSpecWithoutReplicas(readResult.value) !== created.serialisedSpec) return ok('changed');
     const preconditions = { uid: uid ?? '', resourceVersion: resourceVersion ?? '' };
     // With foreground deletion, the Deployment disappears only after its pods have.
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions, propagationPolicy: 'Foreground' };

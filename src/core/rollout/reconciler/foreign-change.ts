@@ -48,7 +48,7 @@ const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: Fenc
 };
 
 /**
- * Returns a message if another client changed the rollout's entries in a route, and the `planned` requests would
+ * Returns a message if another client changed the rollout's entries in a route, and the `plannedWrites` requests would
  * overwrite that change. Returns null otherwise.
  *
  * The check runs before the write, because polls are seconds apart and could miss the change. Each object is checked
@@ -61,11 +61,11 @@ export const findForeignRouteChange = (
   {
     cache,
     writtenSplits,
-    planned,
+    plannedWrites,
   }: {
     readonly cache: ObjectCache;
     readonly writtenSplits: WrittenSplits;
-    readonly planned: Result<readonly WriteRequest[], string>;
+    readonly plannedWrites: Result<readonly WriteRequest[], string>;
   },
 ): string | null => {
   if (writtenSplits === null || !shouldCheckRouteForExternalChange(rollout, intent)) return null;
@@ -74,8 +74,10 @@ export const findForeignRouteChange = (
     listRequestObjectKeys(router.planTraffic(cache, target, traffic, guard, originalRoutes)),
   );
   const hasOwnSplit = (key: string): boolean => keysToPatchBySplit.some((keys) => keys !== null && !keys.includes(key));
-  const isChanged = planned.ok
-    ? listRequestObjectKeys(planned)?.some((key) => !hasOwnSplit(key) && !isClaimedByAnotherRun(cache, key, guard))
+  const isChanged = plannedWrites.ok
+    ? listRequestObjectKeys(plannedWrites)?.some(
+        (key) => !hasOwnSplit(key) && !isClaimedByAnotherRun(cache, key, guard),
+      )
     : keysToPatchBySplit.every((keys) => keys === null);
   if (isChanged !== true) return null;
   const current = router.readTraffic(cache, target, originalRoutes);

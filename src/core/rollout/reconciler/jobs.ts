@@ -25,7 +25,7 @@ import { findFailedCheck } from '../machine/phases/workflows.ts';
 import type { ReconcileContext } from './context.ts';
 import { buildWorkflowInputs } from './workflow-checks.ts';
 
-type JobCheckContext = Pick<ReconcileContext, 'cluster' | 'jobs'>;
+type JobCheckContext = Pick<ReconcileContext, 'cluster' | 'jobChecks'>;
 
 const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_ERROR_LENGTH = 500;
@@ -46,13 +46,13 @@ const toCheckErrorOutcome = ({ kind, message }: CallProblem): WorkflowOutcome =>
 });
 
 const startJobCheck = async (
-  { cluster, jobs }: JobCheckContext,
+  { cluster, jobChecks }: JobCheckContext,
   plan: Plan,
   { file, step }: RequestedCheck,
   signal: AbortSignal,
 ): Promise<WorkflowOutcome> => {
   const { target } = plan;
-  const check = jobs?.find((candidate) => candidate.file === file);
+  const check = jobChecks?.find((candidate) => candidate.file === file);
   if (check === undefined)
     return { kind: 'unasked', why: `this job does not have its manifest. ${MISSING_MANIFEST_ADVICE}`, final: true };
   const state = await cluster.read(
@@ -63,8 +63,8 @@ const startJobCheck = async (
   const order = {
     target,
     step,
-    values: buildJobValues(plan, step),
-    stateUid: state.value.metadata.uid ?? '',
+    placeholderValues: buildJobValues(plan, step),
+    stateConfigMapUid: state.value.metadata.uid ?? '',
   };
   const response = await cluster.send(buildCheckJobCreateRequest(check, order), { dryRun: false, signal });
   if (response.kind !== 'ok' && response.kind !== 'conflict') return toCheckErrorOutcome(response);
@@ -106,7 +106,7 @@ export const pollJobCheck = async (
  * otherwise null.
  */
 export const findMissingJobManifest = (
-  { jobs = [] }: Pick<JobCheckContext, 'jobs'>,
+  { jobChecks = [] }: Pick<JobCheckContext, 'jobChecks'>,
   rollout: Rollout,
 ): string | null => {
   const { plan, step, phase, control } = rollout;
@@ -117,14 +117,14 @@ export const findMissingJobManifest = (
     )
   )
     return null;
-  const isStillToStart = ({ file, at }: PlannedWorkflow): boolean => {
+  const isStillToStart = ({ file, trigger }: PlannedWorkflow): boolean => {
     const startedChecks = workflows.filter((candidate) => candidate.file === file && candidate.state !== 'asked');
-    return at === 'start'
+    return trigger === 'start'
       ? startedChecks.length === 0 && step <= 0
       : !startedChecks.some((candidate) => candidate.step === plan.steps.length - 1);
   };
   const missingCheck = plan.workflows?.find(
-    (check) => isJobCheck(check) && isStillToStart(check) && !jobs.some(({ file }) => file === check.file),
+    (check) => isJobCheck(check) && isStillToStart(check) && !jobChecks.some(({ file }) => file === check.file),
   );
   return missingCheck === undefined
     ? null

@@ -12,7 +12,7 @@ import {
 import type { KubeObject, ObjectCache, WriteRequest } from '../../../base/kube/objects.ts';
 import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
-import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
+import { pickRunAttempt } from '../../../base/model/run-order.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -50,7 +50,7 @@ const buildLastReleaseRecord = (
     // A re-run of a rollback that is incomplete must complete it.
     const isRollback = isRollbackRelease(target) && rollout.wholeRelease?.failure === undefined;
     return {
-      ...(isRollback ? buildLastRollbackFields(previous, run) : pickWorkflowRunAttemptFields(run)),
+      ...(isRollback ? buildLastRollbackFields(previous, run) : pickRunAttempt(run)),
       ...(isTemplateOnly && { templateOnlyAt: Math.round(clock.now()) }),
       ...(Object.keys(profile).length > 0 && { profile }),
     };

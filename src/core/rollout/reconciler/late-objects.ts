@@ -20,14 +20,14 @@ import { listRouterCreatedRefs } from './router-objects.ts';
 const wasCreatedByPreviousLockHolder = (
   cache: ObjectCache,
   ref: ObjectRef,
-  { holder, rollbackPatch }: FencingGuard,
+  { holder, rollbackToken }: FencingGuard,
 ): boolean => {
   const object = cache.get(ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
   const token = readFencingToken(object, holder);
   return (
     object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-    readFencingToken(object, rollbackPatch) === rollbackPatch.value &&
+    readFencingToken(object, rollbackToken) === rollbackToken.value &&
     token !== null &&
     token !== holder.value
   );
@@ -53,7 +53,7 @@ const buildObjectAdoptionPatch = (
 ): WriteRequest | null => {
   const claim = buildTakeOwnershipPatch(cache, ref, [guard.holder]);
   if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
-  return { ...claim, body: [...claim.body, JsonPatch.remove(buildFencingTokenPath(ref.kind, guard.rollbackPatch))] };
+  return { ...claim, body: [...claim.body, JsonPatch.remove(buildFencingTokenPath(ref.kind, guard.rollbackToken))] };
 };
 
 const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];

@@ -32,7 +32,7 @@ const MAX_REQUESTS_IN_FLIGHT = 150;
  */
 const REQUEST_RETENTION_MS: Ms = 180_000;
 
-type LoadContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'load'>;
+type LoadContext = Pick<ReconcileContext, 'cluster' | 'workload' | 'clock' | 'loadSender'>;
 
 export interface LoadGenerator {
   /**
@@ -54,7 +54,7 @@ interface GeneratorState {
   readonly stopSignal: AbortSignal;
   readonly podLists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<PodListResult> }>;
   /** For each pod, when it got its first generated request, and how many it has responded to. */
-  readonly pods: Map<string, { readonly since: Ms; answered: number }>;
+  readonly statsByPod: Map<string, { readonly since: Ms; answered: number }>;
   /**
    * The number of requests sent so far, for each `load` entry and version. It selects the next pod in round-robin
    * order.
@@ -72,8 +72,8 @@ interface GeneratorState {
    * Resolves once all earlier `load` rounds have been reported. Rounds are reported in order. Otherwise the rounds that
    * finish quickly could pass a step while a round with a hanging request is still open.
    */
-  reported: Promise<unknown>;
-  generated: GeneratedRequest[];
+  reportQueue: Promise<unknown>;
+  generatedRequests: GeneratedRequest[];
   inFlight: number;
   pausedUntil: Ms;
 }
@@ -122,24 +122,24 @@ type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly version
 
 const sendLoadRequest = async (
   state: GeneratorState,
-  request: number,
+  requestIndex: number,
   version: VersionRole,
   pods: readonly KubeObject[],
 ): Promise<RequestAttempt> => {
-  const { clock, load: sender } = state.context;
-  const { port = '', path = '' } = state.load.requests[request] ?? {};
-  const turn = state.sentCounts.get(`${request} ${version}`) ?? 0;
-  state.sentCounts.set(`${request} ${version}`, turn + 1);
+  const { clock, loadSender: sender } = state.context;
+  const { port = '', path = '' } = state.load.requests[requestIndex] ?? {};
+  const turn = state.sentCounts.get(`${requestIndex} ${version}`) ?? 0;
+  state.sentCounts.set(`${requestIndex} ${version}`, turn + 1);
   const target = findLoadTarget(state.target, port, version, pods[turn % pods.length]);
   if (target === null)
     return { kind: 'unsent', version: version, why: `the ${version} pods have no port named ${port}` };
   if (sender === undefined) return { kind: 'unsent', version: version, why: 'this job cannot send requests' };
   const pod = target.kind === 'pod' ? target.name : null;
   const at = clock.now();
-  const podStats = state.pods.get(pod ?? version) ?? { since: at, answered: 0 };
-  state.pods.set(pod ?? version, podStats);
+  const podStats = state.statsByPod.get(pod ?? version) ?? { since: at, answered: 0 };
+  state.statsByPod.set(pod ?? version, podStats);
   state.inFlight += 1;
-  const response = await sender.send(state.load, request, target, state.stopSignal);
+  const response = await sender.send(state.load, requestIndex, target, state.stopSignal);
   state.inFlight -= 1;
   const now = clock.now();
   if (response.kind === 'unsent') {
@@ -148,7 +148,7 @@ const sendLoadRequest = async (
   }
   if (response.kind === 'response' && pod !== null) {
     podStats.answered += 1;
-    state.generated.push({
+    state.generatedRequests.push({
       pod,
       at: now,
       sequenceNumber: podStats.answered,
@@ -158,7 +158,15 @@ const sendLoadRequest = async (
   }
   // Stable's pods count as warm, because they were running before the rollout.
   const podAgeMs = version === 'stable' ? Number.POSITIVE_INFINITY : at - podStats.since;
-  return { kind: 'completed', request, version: version, pod, response, latencyMs: Math.max(0, now - at), podAgeMs };
+  return {
+    kind: 'completed',
+    requestIndex,
+    version: version,
+    pod,
+    response,
+    latencyMs: Math.max(0, now - at),
+    podAgeMs,
+  };
 };
 
 /**
@@ -172,11 +180,12 @@ const summariseLoadRound = async (
   cache: ObjectCache,
 ): Promise<LoadRound> => {
   const completed = attempts.filter((attempt) => attempt.kind === 'completed');
-  const isPossiblePodLoss = ({ pod, request, response }: CompletedRequest): boolean =>
+  const isPossiblePodLoss = ({ pod, requestIndex, response }: CompletedRequest): boolean =>
     pod !== null &&
     // A 4xx status may also come from the API server's proxy, for a pod that is gone. A HEAD response has no body to
     // show that, so for HEAD a 4xx also counts as a possibly lost pod.
-    (response.kind !== 'response' || response.status >= (state.load.requests[request]?.method === 'HEAD' ? 400 : 500));
+    (response.kind !== 'response' ||
+      response.status >= (state.load.requests[requestIndex]?.method === 'HEAD' ? 400 : 500));
   const now = state.context.clock.now();
   const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ version }) => version))];
   const lists = await Promise.all(suspectVersions.map((version) => listVersionPods(state, version, cache, now)));
@@ -206,7 +215,7 @@ const dropLoadResultsIfCanaryMissesRequests = (
   state.attempts.push(
     comparedAttempts.map((attempt) => ({
       version: attempt.version,
-      why: attempt.kind === 'completed' ? null : attempt.why,
+      unsentReason: attempt.kind === 'completed' ? null : attempt.why,
     })),
   );
   if (state.attempts.length > MAX_COMPARED_ROUNDS) state.attempts.shift();
@@ -285,7 +294,7 @@ const sendLoadRound = async (
         roundAttempts,
       ),
     );
-    state.reported = Promise.all([round, state.reported]).then(([ended]) => state.endedRounds.push(ended));
+    state.reportQueue = Promise.all([round, state.reportQueue]).then(([ended]) => state.endedRounds.push(ended));
   }
   await clock.sleepUntil(at + LOAD_ROUND_MS, signal);
 };
@@ -303,13 +312,13 @@ export const createLoadGenerator = (
     load,
     stopSignal,
     podLists: new Map(),
-    pods: new Map(),
+    statsByPod: new Map(),
     sentCounts: new Map(),
     canaryCredits: [],
     endedRounds: [],
     attempts: [],
-    reported: Promise.resolve(),
-    generated: [],
+    reportQueue: Promise.resolve(),
+    generatedRequests: [],
     inFlight: 0,
     pausedUntil: 0,
   };
@@ -317,9 +326,9 @@ export const createLoadGenerator = (
     next: async (share, cache, signal) => {
       await sendLoadRound(state, share, cache, signal);
       const oldest = context.clock.now() - REQUEST_RETENTION_MS;
-      state.generated = state.generated.filter(({ at }) => at >= oldest);
+      state.generatedRequests = state.generatedRequests.filter(({ at }) => at >= oldest);
       return state.endedRounds.splice(0);
     },
-    annotate: (sample) => ({ ...sample, generatedRequests: [...state.generated] }),
+    annotate: (sample) => ({ ...sample, generatedRequests: [...state.generatedRequests] }),
   };
 };

@@ -80,9 +80,9 @@ export const buildClusterPollResult = (
       canaryPods: workload.listPods(cache, target, 'canary').filter(mayPodBeRunning).length,
     }),
     desiredTraffic: poll.desired,
-    traffic: traffic.ok ? traffic.value : null,
+    observedTraffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
-    changedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
+    routeChangedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
     hasDesiredTraffic: asWanted,
     verification: router.verify(cache, target, poll.desired, originalRoutes),
     progress: poll.stage === null ? null : workload.readProgress(cache, target, poll.stage),
@@ -97,7 +97,7 @@ const buildCanaryStatus = (canary: VersionStatus, startFailure: string | null, p
   ...withoutStalePodData(canary, poll),
   ...(startFailure !== null && { startFailure }),
   // The routine poll during a step does not read EndpointSlices, so the canary's endpoint count is unknown.
-  endpoints: poll.depth === 'light' ? null : canary.endpoints,
+  readyEndpoints: poll.depth === 'light' ? null : canary.readyEndpoints,
 });
 
 /**

@@ -78,7 +78,7 @@ export const readPodDiagnostics = async (
   // Stable's logs are read only if the canary logged errors that must be compared with them.
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
   const errors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
-  return { weight: rollout.record.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
+  return { lastStepWeight: rollout.record.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
 };
 
 /**

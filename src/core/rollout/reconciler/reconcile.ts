@@ -39,7 +39,7 @@ export async function* runReconcileLoop(
   const store = rollout.members === undefined ? context.store : withSharedSaves(context.store, () => rollout);
   const runners = listMembers(rollout).map((member, index) =>
     startEffectRunner({ ...getMemberContext(context, member), store }, member, (event) =>
-      events.push(event.kind === 'lock-lost' ? { event } : { member: index, event }),
+      events.push(event.kind === 'lock-lost' ? { event } : { memberIndex: index, event }),
     ),
   );
   for (const event of initialEvents) broadcast(event);
@@ -65,7 +65,7 @@ const applyEventAndRunEffects = (
   memberEvent: MemberEvent,
   runners: readonly EffectRunner[],
 ): Rollout => {
-  const { member: recipientIndex, event } = memberEvent;
+  const { memberIndex: recipientIndex, event } = memberEvent;
   const recipient = recipientIndex === undefined ? undefined : listMembers(rollout)[recipientIndex];
   const recorded = recipient && recordRolloutEvent(recipient, event);
   const members = applyMemberEvent(listMembers(rollout), memberEvent, recorded);

@@ -57,7 +57,7 @@ export const reserveDeployments = async (
 
 export interface ReleaseState {
   /** The Deployment that has the state, or null if it is the one that was asked for. */
-  readonly owner: string | null;
+  readonly ownerDeployment: string | null;
   readonly store: StateStore;
   readonly state: Awaited<ReturnType<StateStore['load']>>;
 }
@@ -65,8 +65,9 @@ export interface ReleaseState {
 /** Loads a Deployment's state. For a reserved Deployment, that is the state of the release that reserved it. */
 export const loadReleaseState = async (ownStore: StateStore): Promise<ReleaseState> => {
   const state = await ownStore.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
-  if (state.kind !== 'open' || state.saved.kind !== 'reserved') return { owner: null, store: ownStore, state };
+  if (state.kind !== 'open' || state.saved.kind !== 'reserved')
+    return { ownerDeployment: null, store: ownStore, state };
   const { owner } = state.saved;
   const store = ownStore.openOther(owner);
-  return { owner, store, state: await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS)) };
+  return { ownerDeployment: owner, store, state: await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS)) };
 };

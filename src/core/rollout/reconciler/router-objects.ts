@@ -83,11 +83,11 @@ const buildNameTakenFinding = (ref: ObjectRef, { metadata }: KubeObject): Findin
  * Removes the annotation or label that allows a rollback from a create request. Objects that are created during a
  * promotion must not have it, because rollback is never re-enabled.
  */
-export const withoutRollbackToken = (request: WriteRequest, { rollbackPatch }: FencingGuard): WriteRequest => {
+export const withoutRollbackToken = (request: WriteRequest, { rollbackToken }: FencingGuard): WriteRequest => {
   if (request.verb !== 'create' || !isRecord(request.body)) return request;
   const field = getFencingTokenField(request.ref.kind);
   const metadata = asRecord(request.body['metadata']);
-  const tokens = Object.entries(asRecord(metadata[field])).filter(([key]) => key !== rollbackPatch.key);
+  const tokens = Object.entries(asRecord(metadata[field])).filter(([key]) => key !== rollbackToken.key);
   const body = { ...request.body, metadata: { ...metadata, [field]: Object.fromEntries(tokens) } };
   return { ...request, body: body as Json };
 };

@@ -31,7 +31,7 @@ import { executeWriteIntent } from './write.ts';
  */
 export interface LoopState {
   cache: ObjectCache;
-  open: readonly Effect[];
+  openEffects: readonly Effect[];
   writtenSplits: WrittenSplits;
   readonly load: LoadGenerator | null;
 }
@@ -183,7 +183,7 @@ const executeQueryEffect = async (
  */
 const selectRawQueryMode = (rollout: Rollout, { readsScrapeTimes }: SampleRequest): RawQueryMode => {
   if (readsScrapeTimes === true) return { readsScrapeTimes };
-  return shouldReadDrainCounters(rollout) ? { isCounter: true } : null;
+  return shouldReadDrainCounters(rollout) ? { readsRawCounters: true } : null;
 };
 
 const queryMetricSamples = async (
@@ -196,9 +196,9 @@ const queryMetricSamples = async (
   if (context.provider === null) return [];
   const { metrics, target } = rollout.plan;
   const queriedMetrics = metrics.filter(({ name }) => effect.metrics.includes(name));
-  const raw = selectRawQueryMode(rollout, effect);
+  const rawQueryMode = selectRawQueryMode(rollout, effect);
   const now = context.clock.now();
-  const options = { windowMs: effect.windowMs, raw, during: { rollout, now } } as const;
+  const options = { windowMs: effect.windowMs, rawQueryMode, samplingContext: { rollout, now } } as const;
   const queries = bindMetricQueries(queriedMetrics, context.workload, cache, target, options);
   const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
   const samples = await context.provider.sample(queries, effect.from, now, signal);
@@ -288,7 +288,7 @@ const writeToCluster = async (
   };
   const isWriteStillWanted = (): boolean =>
     isLockStillValid(context) &&
-    loopState.open.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
+    loopState.openEffects.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
   if (effect.kind === 'write') {
     const wholeReleaseOutcome = await runWholeReleaseTasks(context, rollout, effect.intent, isWriteStillWanted);
     if (wholeReleaseOutcome !== null) return wholeReleaseOutcome;

@@ -23,7 +23,7 @@ import { removeWatchdog } from './watchdog.ts';
  * rolls back, and releases the lock at the end.
  */
 export const runRolloutToEnd = async (
-  input: Pick<JobDependencies, 'progress' | 'watch' | 'notifier' | 'holder'> & { readonly store: StateStore },
+  input: Pick<JobDependencies, 'onMilestone' | 'watch' | 'notifier' | 'holder'> & { readonly store: StateStore },
   context: ReconcileContext,
   initialRollout: Rollout,
   initialEvents: readonly RolloutEvent[] = [],
@@ -51,7 +51,7 @@ export const runRolloutToEnd = async (
       milestone !== lastReported.milestone ||
       (waits !== lastReported.waits && now - lastReported.at >= WAIT_REPORT_INTERVAL_MS);
     if (!shouldReport) continue;
-    input.progress(withMessagesOfAllMembers(next));
+    input.onMilestone(withMessagesOfAllMembers(next));
     lastReported = { milestone, waits, at: now };
   }
   const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), input.holder, context, rollout);
@@ -60,7 +60,7 @@ export const runRolloutToEnd = async (
   const { pods, ...diagnostics } = (await (rollbackPodReport ?? finalStepPodReport)) ?? { pods: [] };
   return {
     outcome: { kind: 'finished', rollout: updateRollout(rollout, { record: { warnings } }), ...diagnostics },
-    pods,
+    failedPods: pods,
   };
 };
 

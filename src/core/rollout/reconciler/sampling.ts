@@ -31,7 +31,10 @@ const buildPlaceholderValues = (
 });
 
 /** The raw data to fetch for a `query` metric instead of its value, or null to fetch the value. */
-export type RawQueryMode = Pick<Extract<BoundQuery, { kind: 'measured' }>, 'isCounter' | 'readsScrapeTimes'> | null;
+export type RawQueryMode = Pick<
+  Extract<BoundQuery, { kind: 'measured' }>,
+  'readsRawCounters' | 'readsScrapeTimes'
+> | null;
 
 type CommonQueryFields = Pick<BoundQuery, 'metric' | 'version' | 'replicaLabels' | 'pods'>;
 
@@ -44,7 +47,7 @@ const buildMetricQueryForVersion = (
   const isCanary = common.version === 'canary';
   switch (spec.kind) {
     case 'counted': {
-      const { requests, failures } = (isCanary ? spec.canary : null) ?? spec;
+      const { requests, failures } = (isCanary ? spec.canarySelectors : null) ?? spec;
       return { ...common, kind: 'counted', requests: fillPlaceholders(requests), failures: fillPlaceholders(failures) };
     }
     case 'latency': {
@@ -79,8 +82,8 @@ const withScrapeTargetSelectors = (
 ): BoundQuery => {
   if (query.kind !== 'measured' || spec.kind !== 'measured' || classifyQueryLookback(spec.query) === 'range')
     return query;
-  const scrapeTargets = buildScrapeTargetSelectors(spec.query).map(fillPlaceholders);
-  return scrapeTargets.length > 0 ? { ...query, scrapeTargets } : query;
+  const scrapeTimeSelectors = buildScrapeTargetSelectors(spec.query).map(fillPlaceholders);
+  return scrapeTimeSelectors.length > 0 ? { ...query, scrapeTimeSelectors } : query;
 };
 
 /**
@@ -112,10 +115,14 @@ const withRolloutQueryOptions = (
   return {
     ...query,
     ...(cut !== null && {
-      shortened: { ...cut, query: fillPlaceholders(cut.query), earlier: cut.earlier.map(fillPlaceholders) },
+      shortened: {
+        ...cut,
+        query: fillPlaceholders(cut.query),
+        cutOffSelectors: cut.cutOffSelectors.map(fillPlaceholders),
+      },
     }),
-    ...(shouldAwaitScrapeTarget(spec, query.version, during) && { needsTarget: true }),
-    ...((spec.min ?? 0) > 0 && { failsAtZero: true }),
+    ...(shouldAwaitScrapeTarget(spec, query.version, during) && { needsScrapedTarget: true }),
+    ...((spec.min ?? 0) > 0 && { hasPositiveMin: true }),
   };
 };
 
@@ -128,8 +135,8 @@ export const bindMetricQueries = (
   options: {
     readonly windowMs: Ms;
     readonly versions?: readonly VersionRole[];
-    readonly raw?: RawQueryMode;
-    readonly during?: SamplingContext;
+    readonly rawQueryMode?: RawQueryMode;
+    readonly samplingContext?: SamplingContext;
   },
 ): readonly BoundQuery[] => {
   const pods = workload.podsExpression(cache, target);
@@ -144,29 +151,29 @@ export const bindMetricQueries = (
         ...(spec.kind !== 'measured' &&
           spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
       };
-      const endpoint = spec.endpoint && bindEndpointPlaceholders(spec.endpoint, values);
-      if (endpoint !== undefined)
+      const directSource = spec.directSource && bindEndpointPlaceholders(spec.directSource, values);
+      if (directSource !== undefined)
         return {
           ...buildMetricQueryForVersion(
             spec,
             common,
-            (text) => bindEndpointQueryPlaceholders(endpoint, text, values),
-            options.raw ?? null,
+            (text) => bindEndpointQueryPlaceholders(directSource, text, values),
+            options.rawQueryMode ?? null,
           ),
-          endpoint,
+          directSource,
         };
       if (spec.provider !== undefined)
         return {
-          ...buildMetricQueryForVersion(spec, common, (text) => text, options.raw ?? null),
+          ...buildMetricQueryForVersion(spec, common, (text) => text, options.rawQueryMode ?? null),
           provider: { ...spec.provider, values },
         };
       const fillPlaceholders = (text: string): string => bindPlaceholders(text, values);
       const query = withScrapeTargetSelectors(
-        buildMetricQueryForVersion(spec, common, fillPlaceholders, options.raw ?? null),
+        buildMetricQueryForVersion(spec, common, fillPlaceholders, options.rawQueryMode ?? null),
         spec,
         fillPlaceholders,
       );
-      return withRolloutQueryOptions(query, spec, fillPlaceholders, options.during);
+      return withRolloutQueryOptions(query, spec, fillPlaceholders, options.samplingContext);
     }),
   );
 };

@@ -112,11 +112,12 @@ const buildFailedSmokeOutcome = ({ path }: PlannedCheck, why: string): SmokeOutc
  * only users should see.
  */
 const evaluateSmokeResponse = (check: PlannedCheck, status: number, body: string): SmokeOutcome => {
-  const isExpectedStatus = check.status === null ? status >= 200 && status < 400 : status === check.status;
+  const isExpectedStatus =
+    check.expectedStatus === null ? status >= 200 && status < 400 : status === check.expectedStatus;
   if (!isExpectedStatus)
-    return buildFailedSmokeOutcome(check, `got status ${status}, expected ${check.status ?? '200 to 399'}`);
-  if (check.body !== null && !body.includes(check.body))
-    return buildFailedSmokeOutcome(check, `the response body does not contain \`${check.body}\``);
+    return buildFailedSmokeOutcome(check, `got status ${status}, expected ${check.expectedStatus ?? '200 to 399'}`);
+  if (check.expectedBodyText !== null && !body.includes(check.expectedBodyText))
+    return buildFailedSmokeOutcome(check, `the response body does not contain \`${check.expectedBodyText}\``);
   return PASSED;
 };
 

@@ -41,7 +41,7 @@ export interface TakeoverOptions {
   /**
    * The cause to record if the rollout is opened only to sample its metrics (`checks`), and must be paused for that.
    */
-  readonly pausedBy?: string;
+  readonly pauseCause?: string;
   /**
    * The stage that moves all traffic to the only version with ready pods. It is set if a halted rollout is reopened
    * only for that.
@@ -76,7 +76,7 @@ export type TakeoverResult =
 
 /** The decision to leave a rollout alone after reading its state, with the reason. */
 export interface TakeoverRefusal {
-  readonly declined: string;
+  readonly declineReason: string;
 }
 
 type TakeoverInput = Pick<JobDependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
@@ -113,9 +113,9 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
   const router = input.routers.find(({ name }) => name === saved.rollout.plan.target.router);
   const rollout = withNeedsReadyStable(saved.rollout, router?.capabilities);
   const decision = decideOptions(rollout);
-  if ('declined' in decision) {
+  if ('declineReason' in decision) {
     await releaseLockOnce('keep');
-    return { kind: 'declined', why: decision.declined };
+    return { kind: 'declined', why: decision.declineReason };
   }
   const context = connect(input, rollout, acquired.token);
   if (context === null || hasEndedForGood(rollout)) {
@@ -186,13 +186,13 @@ const hasEndedForGood = ({ phase, control }: Rollout): boolean => isTerminalPhas
 
 const applyTakeoverOptions = (
   saved: Rollout,
-  { stopReason, isSampleOnly = false, until, pausedBy, failover }: TakeoverOptions,
+  { stopReason, isSampleOnly = false, until, pauseCause, failover }: TakeoverOptions,
   now: Ms,
 ): Rollout => {
   const isFailoverOfOtherMember = failover !== undefined && failover.deployment !== saved.plan.target.deployment;
   if (hasEndedForGood(saved) || isFailoverOfOtherMember) return saved;
   const reopenedRollout = reopenSavedRollout(saved, stopReason, now);
-  const paused = reopenedRollout.control.paused ?? (pausedBy === undefined ? null : { by: pausedBy, since: now });
+  const paused = reopenedRollout.control.paused ?? (pauseCause === undefined ? null : { by: pauseCause, since: now });
   const rollout = updateRollout(reopenedRollout, { control: { isSampleOnly, paused } });
   if (failover !== undefined) return startFailover(rollout, failover.stage, failover.versions, now);
   return until == null ? rollout : withUntilGate(rollout, until);

@@ -6,7 +6,7 @@ import type { VersionRole } from '../../../base/util/units.ts';
 export interface LoadAttempt {
   readonly version: VersionRole;
   /** Why the request did not get through, or null if it did. */
-  readonly why: string | null;
+  readonly unsentReason: string | null;
 }
 
 /** The number of recent load rounds whose attempts are compared. */
@@ -22,10 +22,10 @@ const SIGNIFICANCE_LEVEL = 0.001;
  * chance. Returns null otherwise.
  */
 export const describeCanaryOnlyRequestLoss = (attempts: readonly LoadAttempt[]): string | null => {
-  const lostAttempts = attempts.filter(({ why }) => why !== null);
+  const lostAttempts = attempts.filter(({ unsentReason }) => unsentReason !== null);
   const canaryAttempts = attempts.filter(({ version }) => version === 'canary').length;
   if (lostAttempts.length === 0 || lostAttempts.some(({ version }) => version === 'stable')) return null;
   if ((canaryAttempts / attempts.length) ** lostAttempts.length >= SIGNIFICANCE_LEVEL) return null;
   const counts = `${formatCount(lostAttempts.length)} of ${formatCount(canaryAttempts)}`;
-  return `only the canary's requests go missing, ${counts}: ${lostAttempts.at(-1)?.why}`;
+  return `only the canary's requests go missing, ${counts}: ${lostAttempts.at(-1)?.unsentReason}`;
 };

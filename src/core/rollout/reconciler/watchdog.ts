@@ -9,7 +9,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../../base/ports/watchdog.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ReconcileContext } from './context.ts';
-import { buildPatchPointingCanaryServiceAtStable } from './fencing.ts';
+import { buildLastResortPatch } from './fencing.ts';
 import { listObjectsToPoll } from './observe.ts';
 
 const POLL_INTERVAL_MS: Ms = 30_000;
@@ -31,13 +31,13 @@ export const buildWatchdogStartRequests = (
   plan: Plan,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
-  const lastResort = buildPatchPointingCanaryServiceAtStable(cache, plan.target, guard);
+  const fallbackSelectorPatch = buildLastResortPatch(cache, plan.target, guard);
   const rollbackPatches = [...router.planDeferredRollback(cache, plan.target, guard)];
   // The watchdog's patches are fixed when it starts, so they cannot target the route rule for `match`, which is added
   // and removed later. To return those requests to stable, the watchdog points the canary Service, which always exists,
   // at stable's pods.
-  if (hasMatchStep(plan.target) && lastResort !== null) rollbackPatches.push(lastResort);
-  return watchdog?.start(cache, { plan, guard, rollbackPatches, lastResort }) ?? [];
+  if (hasMatchStep(plan.target) && fallbackSelectorPatch !== null) rollbackPatches.push(fallbackSelectorPatch);
+  return watchdog?.start(cache, { plan, guard, rollbackPatches, fallbackSelectorPatch }) ?? [];
 };
 
 /**
@@ -53,7 +53,7 @@ export const buildWatchdogDryRun = (
     plan,
     guard,
     rollbackPatches: router.planDeferredRollback(cache, plan.target, guard),
-    lastResort: null,
+    fallbackSelectorPatch: null,
   };
   return watchdog?.planCreation(orders, 'dry-run') ?? [];
 };

@@ -43,24 +43,26 @@ const CANCEL_RETRY_MS = 2_000;
 
 /** Starts, polls or cancels the run of a workflow check. */
 export const pollWorkflowCheck = async (
-  context: Pick<ReconcileContext, 'workflows' | 'clock'>,
+  context: Pick<ReconcileContext, 'workflowClient' | 'clock'>,
   { plan, checks: { workflows: requestedChecks = [] } }: Pick<Rollout, 'plan' | 'checks'>,
   { file, step, cancels }: Extract<Effect, { kind: 'workflow' }>,
   signal: AbortSignal,
 ): Promise<WorkflowOutcome> => {
-  const { workflows, clock } = context;
+  const { workflowClient, clock } = context;
   const plannedCheck = plan.workflows?.find((candidate) => candidate.file === file);
   const requestedCheck = requestedChecks.find((candidate) => candidate.file === file && candidate.step === step);
   if (plannedCheck === undefined || requestedCheck === undefined)
     return { kind: 'unasked', why: 'it is not part of the plan', final: true };
-  if (workflows === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
+  if (workflowClient === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
   const dispatch = buildWorkflowDispatch(plan, plannedCheck, step);
   if (!cancels)
-    return requestedCheck.state === 'asked' ? workflows.start(dispatch) : workflows.poll(dispatch, requestedCheck.run);
-  let outcome = await workflows.cancel(dispatch, requestedCheck.run);
+    return requestedCheck.state === 'asked'
+      ? workflowClient.start(dispatch)
+      : workflowClient.poll(dispatch, requestedCheck.run);
+  let outcome = await workflowClient.cancel(dispatch, requestedCheck.run);
   for (let tries = 1; tries < MAX_CANCEL_ATTEMPTS && outcome.kind !== 'cancelled'; tries += 1) {
     await clock.sleepUntil(clock.now() + CANCEL_RETRY_MS, signal);
-    outcome = await workflows.cancel(dispatch, requestedCheck.run);
+    outcome = await workflowClient.cancel(dispatch, requestedCheck.run);
   }
   return outcome;
 };

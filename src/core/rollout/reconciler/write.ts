@@ -22,7 +22,7 @@ import { findWhyStableUpdateWouldFail } from './commit-check.ts';
 import type { ReconcileContext } from './context.ts';
 import {
   buildDisableRollbackPatch,
-  buildPatchPointingCanaryServiceAtStable,
+  buildLastResortPatch,
   buildReleaseOwnershipPatch,
   buildTakeOwnershipPatch,
   isRollbackDisabled,
@@ -104,7 +104,7 @@ export const buildRequestsForIntent = (
     ok(dropNullRequests(listObjectsNeedingOwnershipMarks(context, rollout, cache).map(buildRequest)));
   switch (intent.kind) {
     case 'claim':
-      return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.rollbackPatch]));
+      return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder, guard.rollbackToken]));
     case 'hold':
       return planForFencedObjects((ref) => buildTakeOwnershipPatch(cache, ref, [guard.holder]));
     case 'commit':
@@ -121,7 +121,7 @@ export const buildRequestsForIntent = (
     case 'rollback':
       return ok(router.planRollback(cache, target, guard, originalRoutes));
     case 'last-resort':
-      return ok(dropNullRequests([buildPatchPointingCanaryServiceAtStable(cache, target, guard)]));
+      return ok(dropNullRequests([buildLastResortPatch(cache, target, guard)]));
     case 'restore-route':
       return ok(router.restore(cache, target, originalRoutes, guard));
     case 'whole-release':
@@ -168,12 +168,12 @@ const planWriteRequests = (
     const why = `${formatObjectRef(foreignObject)} already exists and does not belong to this rollout, but the canary route needs that name`;
     return problem(buildRejectedWriteOutcome('object-exists', why, true));
   }
-  const planned = buildRequestsForIntent(context, rollout, intent, cache);
-  const changeMessage = findForeignRouteChange(context, rollout, intent, { cache, writtenSplits, planned });
+  const plannedWrites = buildRequestsForIntent(context, rollout, intent, cache);
+  const changeMessage = findForeignRouteChange(context, rollout, intent, { cache, writtenSplits, plannedWrites });
   if (changeMessage !== null)
     return problem(isWanted() ? buildRejectedWriteOutcome('route-changed', changeMessage, true) : CANCELLED_OUTCOME);
-  if (planned.ok) return planned;
-  return problem(buildRejectedWriteOutcome('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
+  if (plannedWrites.ok) return plannedWrites;
+  return problem(buildRejectedWriteOutcome('refused-by-cluster', plannedWrites.problem, !isRollbackWrite(intent)));
 };
 
 /**

@@ -60,11 +60,11 @@ export const buildJsonPatchWithLockTest = (
   ]);
 
 export const buildSetImageOperations = (
-  { list, index, name, image }: ContainerEntry,
+  { podSpecField, index, name, image }: ContainerEntry,
   newImage: string,
 ): readonly PatchOperation[] => {
   if (image === newImage) return [];
-  const path = `/spec/template/spec/${list}/${index}`;
+  const path = `/spec/template/spec/${podSpecField}/${index}`;
   return [
     JsonPatch.test(`${path}/name`, name),
     JsonPatch.test(`${path}/image`, image),

@@ -23,7 +23,7 @@ export interface PeakDemand {
   /** The part of the peak that comes on top of the pods that are already running. */
   readonly added: PodResources & { readonly pods: number };
   /** The requests and limits of one pod of the new version. */
-  readonly pod: PodResources;
+  readonly perPodResources: PodResources;
 }
 
 /**
@@ -59,27 +59,27 @@ export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | 
   const stablePod = computePodResources(
     getPodSpec({ spec: listVersionPods(cache, plan.target, 'stable')[0]?.['spec'] ?? stable.template['spec'] }),
   );
-  const pod = computePodResources(getCanaryPodSpec(cache, plan.target, stable));
+  const perPodResources = computePodResources(getCanaryPodSpec(cache, plan.target, stable));
   const addedCanaryPods = Math.max(0, computeMaxCanaryReplicas(plan) - (plan.target.existingCanary?.replicas ?? 0));
   const previewPods = plan.target.preview?.pod == null ? 0 : 1;
   const addedPods = addedCanaryPods + previewPods + surge;
   const computeAddedResources = (part: keyof PodResources): ResourceAmounts => {
     const growth = clampNegativeResourceAmounts(
-      addResourceAmounts(pod[part], multiplyResourceAmounts(stablePod[part], -1)),
+      addResourceAmounts(perPodResources[part], multiplyResourceAmounts(stablePod[part], -1)),
     );
     return addResourceAmounts(
-      multiplyResourceAmounts(pod[part], addedPods),
+      multiplyResourceAmounts(perPodResources[part], addedPods),
       multiplyResourceAmounts(growth, plan.stableReplicas),
     );
   };
   return {
     pods: plan.stableReplicas + computeMaxCanaryReplicas(plan) + previewPods + surge,
     requests: addResourceAmounts(
-      multiplyResourceAmounts(pod.requests, computeMaxCanaryReplicas(plan) + previewPods + surge),
-      multiplyResourceAmounts(maxResourceAmounts(stablePod.requests, pod.requests), plan.stableReplicas),
+      multiplyResourceAmounts(perPodResources.requests, computeMaxCanaryReplicas(plan) + previewPods + surge),
+      multiplyResourceAmounts(maxResourceAmounts(stablePod.requests, perPodResources.requests), plan.stableReplicas),
     ),
     added: { pods: addedPods, requests: computeAddedResources('requests'), limits: computeAddedResources('limits') },
-    pod,
+    perPodResources,
   };
 };
 

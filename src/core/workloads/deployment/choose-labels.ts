@@ -87,8 +87,8 @@ export const chooseCanaryLabelChanges = (
   );
   const constraints: LabelConstraints = {
     labels: withoutTrackingMetadata(stable.labels),
-    prefer: listSelectorKeys(stable.selector),
-    keep: sharedSelectors,
+    preferredKeys: listSelectorKeys(stable.selector),
+    mustMatch: sharedSelectors,
     avoid: [...otherServices, ...deployments],
   };
   let result = findMinimalLabelChanges(constraints);

@@ -8,7 +8,7 @@ import { buildAnnotationPointer } from '../../../base/kube/json-patch.ts';
 import {
   findControllerOwnerRef,
   getApiGroup,
-  HORIZONTAL_POD_AUTOSCALER,
+  HPA_KIND,
   type KubeObject,
   SCALED_OBJECT,
 } from '../../../base/kube/objects.ts';
@@ -133,10 +133,10 @@ const buildCanaryHpaCopy = (discovery: Discovery, hpa: KubeObject, maximum: numb
     ([key]) => !key.startsWith(HPA_V1_ANNOTATION_PREFIX),
   );
   return {
-    ref: createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, name),
+    ref: createObjectRef(HPA_KIND, request.namespace, name),
     body: toJson({
-      apiVersion: HORIZONTAL_POD_AUTOSCALER.apiVersion,
-      kind: HORIZONTAL_POD_AUTOSCALER.kind,
+      apiVersion: HPA_KIND.apiVersion,
+      kind: HPA_KIND.kind,
       metadata: {
         name,
         namespace: request.namespace,
@@ -166,7 +166,7 @@ const planHpaAutoscaling = (
   const maximum = spec?.maxReplicas ?? initialReplicas;
   checkHpaCanHoldStableSize(discovery, scaler, { minimum, maximum, start: initialReplicas }, report);
   const fields = listHpaReplicaBoundsToOverride({ minimum, maximum }, initialReplicas, request.splitUnit);
-  const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
+  const ref = createObjectRef(HPA_KIND, request.namespace, scaler.object.metadata.name);
   // The canary gets no autoscaler with `route: replicas`, where its pod count sets its weight, or if the user owns the
   // canary Deployment.
   const isCopied = request.splitUnit === 'requests' && request.canaryDeployment === null;

@@ -128,7 +128,7 @@ const summarizeRunningImages = (
 
 interface Endpoint {
   /** Identifies the pod, so that it is counted once. A dual-stack pod has one endpoint for each IP family. */
-  readonly id: string;
+  readonly podKey: string;
   readonly pod: { readonly uid: string; readonly name: string };
 }
 
@@ -143,7 +143,7 @@ const listReadyEndpoints = (slices: readonly KubeObject[]): readonly Endpoint[] 
     .filter(({ conditions }) => conditions?.ready !== false && conditions?.terminating !== true)
     .map(({ targetRef, addresses }) => {
       const { uid = '', name = '' } = targetRef ?? {};
-      return { id: uid || (addresses?.[0] ?? ''), pod: { uid, name } };
+      return { podKey: uid || (addresses?.[0] ?? ''), pod: { uid, name } };
     });
 
 const isServiceSwitchedToCanary = (cache: ObjectCache, target: Target): boolean => {
@@ -170,7 +170,7 @@ const countReadyEndpoints = (cache: ObjectCache, target: Target, role: VersionRo
   if (slices === null) return null;
   const endpoints = listReadyEndpoints(slices);
   const isShared = target.canaryService === null || (role === 'stable' && target.subsets !== undefined);
-  if (!isShared) return new Set(endpoints.map(({ id }) => id)).size;
+  if (!isShared) return new Set(endpoints.map(({ podKey }) => podKey)).size;
   const podUids = new Set(listVersionPods(cache, target, role).map(({ metadata }) => metadata.uid ?? '-'));
   const otherVersionPodUids = new Set(
     listVersionPods(cache, target, role === 'stable' ? 'canary' : 'stable').map(({ metadata }) => metadata.uid ?? '-'),
@@ -181,7 +181,7 @@ const countReadyEndpoints = (cache: ObjectCache, target: Target, role: VersionRo
       podUids.has(pod.uid) ||
       (!otherVersionPodUids.has(pod.uid) && namePrefixes.some((prefix) => isPodNameGeneratedFrom(pod.name, prefix))),
   );
-  return new Set(versionEndpoints.map(({ id }) => id)).size;
+  return new Set(versionEndpoints.map(({ podKey }) => podKey)).size;
 };
 
 /**
@@ -235,18 +235,21 @@ const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: Ve
 export const readVersionStatus = (cache: ObjectCache, target: Target, role: VersionRole): VersionStatus | null => {
   const deployment = findVersionDeployment(cache, target, role);
   if (deployment === null) return null;
-  const [template, restartFreeHash] = [hashPodTemplate(deployment.template), hashWithoutRestarts(deployment.template)];
+  const [templateHash, restartFreeHash] = [
+    hashPodTemplate(deployment.template),
+    hashWithoutRestarts(deployment.template),
+  ];
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,
     // `readyReplicas` is used even if the Deployment's status is from an older generation. After a scale-up it is still
     // valid, because scaling up removes no ready pod.
     ready: isCanaryOnOtherVersion(deployment, target, role) ? 0 : deployment.status.ready,
-    endpoints: countReadyEndpoints(cache, target, role),
+    readyEndpoints: countReadyEndpoints(cache, target, role),
     rolledOut: isDeploymentRolledOut(deployment),
-    template,
-    ...(restartFreeHash !== template && { restartFreeHash }),
-    ...(role === 'stable' && hasReleasedVersion(deployment, target) && { isReleased: true }),
+    templateHash,
+    ...(restartFreeHash !== templateHash && { restartFreeHash }),
+    ...(role === 'stable' && hasReleasedVersion(deployment, target) && { hasNewVersion: true }),
     images: listContainerImages(deployment),
     ...summarizeRunningImages(cache, target, role),
     problem: describeDeploymentProblem(deployment, listVersionPods(cache, target, role)),

@@ -28,12 +28,8 @@ import {
   type PlannedRequests,
   planObjectDeletion,
 } from '../base/requests.ts';
-import { planCreationOfCanaryResourceCopies, planDeletionOfCanaryResourceCopies } from './canary/copied-resources.ts';
-import {
-  buildCanaryServiceSelector,
-  buildCreateCanaryDeploymentRequest,
-  buildCreateCanaryServiceRequest,
-} from './canary/copy.ts';
+import { planCopyDeletion, planCreationOfCanaryResourceCopies } from './canary/copied-resources.ts';
+import { buildCanaryService, buildCanaryServiceSelector, buildCreateCanaryDeploymentRequest } from './canary/copy.ts';
 import {
   findVersionDeployment,
   getDeploymentRef,
@@ -43,12 +39,7 @@ import {
 import { readVersionStatus } from './observe.ts';
 import { buildExistingCanarySelector, planExistingCanaryRestore, planExistingCanaryUpdate } from './pair/pair-plan.ts';
 import { planPreviewCreation, planPreviewRemoval } from './preview/pod.ts';
-import {
-  planAutoscalerMinimumRaise,
-  planAutoscalerOverridePatch,
-  planAutoscalerRestore,
-  planCanaryMinReplicasRaise,
-} from './scaling.ts';
+import { planAutoscalerRestore, planCanaryMinReplicasRaise, planMinimumRaise, planOverridePatch } from './scaling.ts';
 
 const buildObjectMissingError = (ref: ObjectRef): PlannedRequests => problem(`${formatObjectRef(ref)} does not exist.`);
 
@@ -100,7 +91,7 @@ const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: Fe
     return problem(`${formatObjectRef(stableRef)} no longer selects any pods.`);
   const selector = findCanaryServiceSelector(cache, target, stableService);
   if (selector === null) return buildObjectMissingError(getDeploymentRef(target, 'canary'));
-  return ok([buildCreateCanaryServiceRequest(stableService, { name: target.canaryService, selector }, target, guard)]);
+  return ok([buildCanaryService(stableService, { name: target.canaryService, selector }, target, guard)]);
 };
 
 const planCanaryScaleUp = (
@@ -279,15 +270,15 @@ const planRequestsForStage = (
         guard,
       );
     case 'remove-copies':
-      return planDeletionOfCanaryResourceCopies(cache, target, guard);
+      return planCopyDeletion(cache, target, guard);
     case 'preview':
       return planPreviewCreation(cache, target, guard);
     case 'remove-preview':
       return planPreviewRemoval(cache, target, guard);
     case 'hold-autoscaler':
-      return planAutoscalerOverridePatch(cache, target, guard);
+      return planOverridePatch(cache, target, guard);
     case 'raise-autoscaler':
-      return planAutoscalerMinimumRaise(cache, target, guard);
+      return planMinimumRaise(cache, target, guard);
     case 'release-autoscaler':
       return planAutoscalerRestore(cache, target, guard);
     case 'remove-service':

@@ -38,7 +38,7 @@ const formatPodProblemSuffix = (versionStatus: VersionStatus): string =>
 
 const describeProgressDeadlineFailure = (deployment: Deployment, versionStatus: VersionStatus): string | null => {
   const { status } = deployment;
-  if (!status.isObserved) return null;
+  if (!status.isGenerationObserved) return null;
   const message = findConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
   return message === null ? null : toSanitizedPodError(versionStatus.problem ?? message);
 };
@@ -54,12 +54,12 @@ const describeMissingReadyPods = (
   deployment: Deployment,
   desiredPods: number,
 ): string | null => {
-  const { ready, available, isObserved } = deployment.status;
+  const { ready, available, isGenerationObserved } = deployment.status;
   if (ready < desiredPods) return `${ready} of ${desiredPods} pods ready${formatPodProblemSuffix(status)}`;
   if (available < desiredPods) return `${available} of ${desiredPods} pods ready for minReadySeconds`;
-  if (!isObserved) return `the Deployment controller to observe ${deployment.name}`;
-  if (status.endpoints !== null && status.endpoints < desiredPods) {
-    return `${status.endpoints} of ${desiredPods} pods in the endpoints of Service ${getVersionServiceName(target, version) ?? ''}`;
+  if (!isGenerationObserved) return `the Deployment controller to observe ${deployment.name}`;
+  if (status.readyEndpoints !== null && status.readyEndpoints < desiredPods) {
+    return `${status.readyEndpoints} of ${desiredPods} pods in the endpoints of Service ${getVersionServiceName(target, version) ?? ''}`;
   }
   return null;
 };
@@ -72,7 +72,7 @@ const describePendingCanaryUpdate = (deployment: Deployment, target: Target, rep
   const { status } = deployment;
   if (!hasReleasedVersion(deployment, target))
     return `the new image in ${formatObjectRef(getDeploymentRef(target, 'canary'))}`;
-  if (!status.isObserved) return `the Deployment controller to observe ${deployment.name}`;
+  if (!status.isGenerationObserved) return `the Deployment controller to observe ${deployment.name}`;
   if (replicas === 0 && status.replicas > 0) return `${status.replicas} pods of the previous version to terminate`;
   return status.updated < deployment.replicas
     ? `${status.updated} of ${deployment.replicas} pods on the new image`
@@ -129,7 +129,7 @@ const getStableUpdateProgress = (
     );
   }
   const { status, replicas } = deployment;
-  if (!status.isObserved) return createPending(`the Deployment controller to observe ${deployment.name}`);
+  if (!status.isGenerationObserved) return createPending(`the Deployment controller to observe ${deployment.name}`);
   const pendingUpdate =
     status.updated < replicas
       ? `${status.updated} of ${replicas} pods updated${formatPodProblemSuffix(versionStatus)}`

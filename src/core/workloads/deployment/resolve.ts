@@ -60,7 +60,7 @@ const reportNameTaken = (discovery: Discovery, kind: string, object: KubeObject,
   if (object.metadata.deletionTimestamp !== undefined) {
     const message = `${where} is still being deleted.`;
     const advice = 'Re-run the job once it is deleted.';
-    report('canary-name-terminating', { where, message, advice, clearsUp: 'perhaps' });
+    report('canary-name-terminating', { where, message, advice, expectedRecovery: 'perhaps' });
   } else if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
     // The existing copy of a policy may belong to another rollout that is still running, because one policy can cover
     // the pods of several Deployments. The advice is therefore to wait before deleting it.
@@ -149,7 +149,7 @@ export const resolveDeploymentTarget: Workload['resolve'] = (cache, request) => 
     ...(adopted === null ? buildSelectorFieldForBothVersions(releasedStable, labelOverrides) : {}),
     images: version.images,
     template: adopted === null ? version.template : null,
-    ...(version.manifest === undefined ? {} : { manifestHash: version.manifest }),
+    ...(version.manifestHash === undefined ? {} : { manifestHash: version.manifestHash }),
     copiedResources: scaling.copiedResources,
     autoscaler: scaling.autoscaler,
     ...(scaling.hpa !== undefined && { hpa: scaling.hpa }),

@@ -4,12 +4,7 @@
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { type FencingGuard, readFencingToken } from '../../../base/kube/fencing-tokens.ts';
 import { getValueAtPointer, JsonPatch, type PatchOperation, splitJsonPointer } from '../../../base/kube/json-patch.ts';
-import {
-  HORIZONTAL_POD_AUTOSCALER,
-  type KubeObject,
-  type ObjectCache,
-  type WriteRequest,
-} from '../../../base/kube/objects.ts';
+import { HPA_KIND, type KubeObject, type ObjectCache, type WriteRequest } from '../../../base/kube/objects.ts';
 import { formatObjectRef, type ReadRef } from '../../../base/kube/refs.ts';
 import type { StageProgress } from '../../../base/model/observation.ts';
 import type { PinnedAutoscaler, Target } from '../../../base/model/target.ts';
@@ -44,10 +39,7 @@ const isAutoscalerFieldOverridden = ({ path, current, pinnedValue }: PinnedField
 const isValueSetByRollout = ({ current, pinnedValue, earlierValues = [] }: PinnedFieldState): boolean =>
   [pinnedValue, ...earlierValues].some((value) => areJsonValuesEqual(current, value));
 
-const readOverriddenAutoscalerFields = (
-  object: KubeObject,
-  { fields }: PinnedAutoscaler,
-): readonly PinnedFieldState[] =>
+const readOverriddenFields = (object: KubeObject, { fields }: PinnedAutoscaler): readonly PinnedFieldState[] =>
   fields.map((field) => ({ ...field, current: toJson(getValueAtPointer(object, field.path)) }));
 
 /** Returns the last segment of a JSON Pointer, such as `minReplicas`. */
@@ -79,15 +71,11 @@ const addAnnotationsMapIfMissing = (
  * Plans the patch that overrides the autoscaler's fields, such as `minReplicas`, for the duration of the rollout. The
  * patch first tests their original values. A deleted autoscaler is skipped, because it scales nothing.
  */
-export const planAutoscalerOverridePatch = (
-  cache: ObjectCache,
-  { autoscaler }: Target,
-  guard: FencingGuard,
-): PlannedRequests => {
+export const planOverridePatch = (cache: ObjectCache, { autoscaler }: Target, guard: FencingGuard): PlannedRequests => {
   if (autoscaler === null) return ok([]);
   const object = cache.get(autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const unpinnedFields = readOverriddenAutoscalerFields(object, autoscaler).filter(
+  const unpinnedFields = readOverriddenFields(object, autoscaler).filter(
     (field) => !isAutoscalerFieldOverridden(field),
   );
   const changedField = unpinnedFields.find(({ current, originalValue }) => !areJsonValuesEqual(current, originalValue));
@@ -114,14 +102,10 @@ export const planAutoscalerOverridePatch = (
  * Plans the patch that raises `minReplicas` of stable's autoscaler. If the rollout has not changed that autoscaler
  * before, the same patch adds the annotation that marks it as locked by this run.
  */
-export const planAutoscalerMinimumRaise = (
-  cache: ObjectCache,
-  { autoscaler }: Target,
-  guard: FencingGuard,
-): PlannedRequests => {
+export const planMinimumRaise = (cache: ObjectCache, { autoscaler }: Target, guard: FencingGuard): PlannedRequests => {
   const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const [field] = readOverriddenAutoscalerFields(object, autoscaler).filter(
+  const [field] = readOverriddenFields(object, autoscaler).filter(
     (candidate) => !isAutoscalerFieldOverridden(candidate),
   );
   if (field === undefined) return ok([]);
@@ -157,7 +141,7 @@ export const planAutoscalerRestore = (
   const { ref } = autoscaler;
   const object = cache.get(ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
-  const fieldsToRestore = readOverriddenAutoscalerFields(object, autoscaler).filter(isValueSetByRollout);
+  const fieldsToRestore = readOverriddenFields(object, autoscaler).filter(isValueSetByRollout);
   if (fieldsToRestore.length === 0) return ok([]);
   if (readFencingToken(object, guard.holder) !== guard.holder.value)
     return problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed`);
@@ -172,7 +156,7 @@ export const planAutoscalerRestore = (
 export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscaler }: Target): readonly string[] => {
   const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null) return [];
-  return readOverriddenAutoscalerFields(object, autoscaler)
+  return readOverriddenFields(object, autoscaler)
     .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.originalValue))
     .map(
       ({ path, current, originalValue, pinnedValue }) =>
@@ -187,7 +171,7 @@ export const getAutoscalerOverrideProgress = (
 ): StageProgress => {
   const object = autoscaler === null ? null : cache.get(autoscaler.ref);
   if (autoscaler === null || object === null) return PROGRESS_DONE;
-  const fields = readOverriddenAutoscalerFields(object, autoscaler);
+  const fields = readOverriddenFields(object, autoscaler);
   const isDone =
     stage === 'hold-autoscaler' ? fields.every(isAutoscalerFieldOverridden) : !fields.some(isValueSetByRollout);
   const desiredState = stage === 'hold-autoscaler' ? 'held' : 'released';
@@ -204,7 +188,7 @@ export const planCanaryMinReplicasRaise = (
   replicas: number,
   guard: FencingGuard,
 ): readonly WriteRequest[] => {
-  const ref = copiedResources.find(({ ref: { kind } }) => kind === HORIZONTAL_POD_AUTOSCALER.kind)?.ref;
+  const ref = copiedResources.find(({ ref: { kind } }) => kind === HPA_KIND.kind)?.ref;
   const object = ref === undefined ? null : cache.get(ref);
   if (ref === undefined || object === null || object.metadata.deletionTimestamp !== undefined) return [];
   const { spec } = asBuiltInKind('HorizontalPodAutoscaler', object);

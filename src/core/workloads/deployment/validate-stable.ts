@@ -119,10 +119,10 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment, repo
   const podProblemSuffix = podProblem === null ? '' : ` (${podProblem})`;
   const options =
     mayStableBecomeReadyByItself(discovery, stable) && arePodsOnlyStarting(pods)
-      ? ({ clearsUp: 'perhaps' } as const)
+      ? ({ expectedRecovery: 'perhaps' } as const)
       : {};
   const about = (state: string) => ({ where, message: `${where} ${state}${podProblemSuffix}.`, ...options });
-  const isRollingOut = !status.isObserved || status.updated < replicas || status.replicas > status.updated;
+  const isRollingOut = !status.isGenerationObserved || status.updated < replicas || status.replicas > status.updated;
 
   if (stable.object.metadata.deletionTimestamp !== undefined) {
     report('stable-terminating', { ...about('is being deleted'), advice: 'Recreate it first.' });

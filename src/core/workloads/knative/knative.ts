@@ -55,7 +55,7 @@ const REVISION_ONLY_FIELDS = new Set([
 const MAX_POD_NAME_LENGTH = 63;
 
 const buildSamplePodRequest = ({ namespace, canaryDeployment, revisions }: Target): WriteRequest => {
-  const { metadata, spec } = asRecord(revisions?.released);
+  const { metadata, spec } = asRecord(revisions?.newVersion);
   const ref = createObjectRef(POD, namespace, truncateNameWithHash(`${canaryDeployment}-sample`, MAX_POD_NAME_LENGTH));
   const { labels, annotations } = asRecord(metadata);
   return {

@@ -51,7 +51,7 @@ const planPinTrafficToStable = (service: KubeObject, target: Target, guard: Fenc
     (entry, index): Json =>
       index === stable
         ? pinTrafficEntryToRevision(entry, target.revisions?.stable ?? '', entry.percent)
-        : toJson(entry.fields),
+        : toJson(entry.rawEntry),
   );
   return buildKnativeServicePatchWithLockTest(service, target, guard, [JsonPatch.add('/spec/traffic', traffic)]);
 };
@@ -70,18 +70,18 @@ const planKnativeTemplateReplacement = (
 const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests => {
   const where = formatObjectRef(buildKnativeServiceRef(target));
   const currentTemplate = getKnativeTemplate(service);
-  if (isSameKnativeTemplate(currentTemplate, target.revisions?.released)) return ok([]);
+  if (isSameKnativeTemplate(currentTemplate, target.revisions?.newVersion)) return ok([]);
   // Changes by others are looked for only after this run has locked the Knative Service. Before that, the write is only
   // a dry run, and an unexpected template is the new one as a webhook rewrote it.
   if (readFencingToken(service, guard.holder) === guard.holder.value) {
-    if (!isSameKnativeTemplate(currentTemplate, target.revisions?.previous))
+    if (!isSameKnativeTemplate(currentTemplate, target.revisions?.previousVersion))
       return problem(`the template of ${where} was changed outside this rollout`);
     if (!isTrafficPinnedInSpec(service, target))
       return problem(
         `${where} would send all traffic to a new revision, because \`latestRevision: true\` was restored outside this rollout`,
       );
   }
-  return planKnativeTemplateReplacement(service, target, guard, target.revisions?.released ?? null);
+  return planKnativeTemplateReplacement(service, target, guard, target.revisions?.newVersion ?? null);
 };
 
 /**
@@ -89,8 +89,8 @@ const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingG
  * is kept.
  */
 const planKnativeTemplateRestore = (service: KubeObject, target: Target, guard: FencingGuard): PlannedRequests =>
-  isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released)
-    ? planKnativeTemplateReplacement(service, target, guard, target.revisions?.previous ?? null)
+  isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.newVersion)
+    ? planKnativeTemplateReplacement(service, target, guard, target.revisions?.previousVersion ?? null)
     : ok([]);
 
 /**

@@ -40,13 +40,13 @@ const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
   const service = cache.get(buildKnativeServiceRef(target));
   const currentTemplate = service === null ? null : getKnativeTemplate(service);
   const isReleasedOrUnknown =
-    currentTemplate === null || isSameKnativeTemplate(currentTemplate, target.revisions?.released);
-  return hashPodTemplate(isReleasedOrUnknown ? asRecord(target.revisions?.previous) : currentTemplate);
+    currentTemplate === null || isSameKnativeTemplate(currentTemplate, target.revisions?.newVersion);
+  return hashPodTemplate(isReleasedOrUnknown ? asRecord(target.revisions?.previousVersion) : currentTemplate);
 };
 
 const hasReleasedTemplate = (cache: ObjectCache, target: Target): boolean => {
   const service = cache.get(buildKnativeServiceRef(target));
-  return service !== null && isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released);
+  return service !== null && isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.newVersion);
 };
 
 const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
@@ -73,10 +73,10 @@ const readRevisionStatus = (cache: ObjectCache, target: Target, version: Version
     uid: revision.metadata.uid ?? '',
     replicas: 1,
     ready: isReady ? 1 : 0,
-    endpoints: null,
+    readyEndpoints: null,
     rolledOut: isReady,
-    template: version === 'stable' ? hashStableTemplate(cache, target) : hashPodTemplate({ spec }),
-    ...(version === 'canary' && hasReleasedTemplate(cache, target) && { isReleased: true }),
+    templateHash: version === 'stable' ? hashStableTemplate(cache, target) : hashPodTemplate({ spec }),
+    ...(version === 'canary' && hasReleasedTemplate(cache, target) && { hasNewVersion: true }),
     images: listPodSpecContainers(spec).map(({ name, image }) => ({ container: name, image })),
     imageIds: digests.filter((digest) => digest !== null && digest !== '').sort() as readonly string[],
     problem: describeRevisionProblem(revision, pods),
@@ -112,7 +112,7 @@ const FATAL_REVISION_REASONS = new Set(['ContainerMissing', 'ProgressDeadlineExc
  */
 const findCreatedRevisionName = (service: KubeObject, target: Target): string | null => {
   const configurationsReady = findConditionOfCurrentGeneration(service, 'ConfigurationsReady');
-  const hasReleasedTemplate = isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released);
+  const hasReleasedTemplate = isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.newVersion);
   return hasReleasedTemplate && configurationsReady !== null && configurationsReady['reason'] !== 'OutOfDate'
     ? getLatestCreatedRevision(service)
     : null;
@@ -144,7 +144,7 @@ const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, targ
  * the rejected canary.
  */
 const getTemplateRestoreProgress = (service: KubeObject, target: Target): StageProgress => {
-  if (isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.released))
+  if (isSameKnativeTemplate(getKnativeTemplate(service), target.revisions?.newVersion))
     return createPending('the old template to be restored');
   const [latestCreatedName, latestReadyName] = [getLatestCreatedRevision(service), getLatestReadyRevision(service)];
   const isReady =

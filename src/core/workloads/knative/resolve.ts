@@ -135,8 +135,8 @@ const buildKnativeTarget = (
       workload: 'knative',
       title: KNATIVE_SERVICE_TITLE,
       stable: findServingRevisionName(service),
-      previous: toJson(template),
-      released: toJson(withTemplateImages(template, images)),
+      previousVersion: toJson(template),
+      newVersion: toJson(withTemplateImages(template, images)),
     },
     annotations: request.annotations,
   };

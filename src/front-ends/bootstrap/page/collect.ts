@@ -18,13 +18,14 @@ import {
 } from '../../../report/overview.ts';
 import type { OpenRolloutSummary, StatusPageHistory, StatusPageSnapshot } from '../../../report/page/snapshot.ts';
 import { getOutcomeReason } from '../../../report/result.ts';
-import { formatShortImageVersion, getNewVersionShare } from '../../../report/subject.ts';
+import { getNewVersionShare } from '../../../report/subject.ts';
+import { formatShortImageVersion } from '../../../report/versions.ts';
 import { createStableWorkloadFinder } from '../records/find-stable.ts';
 
 export interface SnapshotSource {
   /** The cluster connection, or null if the cluster was not reached. */
   readonly cluster: Cluster | null;
-  readonly name: string;
+  readonly clusterName: string;
   readonly spec: Pick<ControlSpec, 'namespace' | 'deployment'>;
   readonly now: Ms;
 }
@@ -71,7 +72,7 @@ const readStableVersions = async (
     if (result.kind !== 'ok') return { namespace, deployment, version: null };
     const stable = parseDeployment(result.value);
     const tags = stable.containers
-      .filter(({ list }) => list === 'containers')
+      .filter(({ podSpecField }) => podSpecField === 'containers')
       .map(({ image }) => formatShortImageVersion(image));
     return { namespace, deployment, version: `${tags.join(', ')}${describeStablePodState(stable)}` };
   });
@@ -83,14 +84,14 @@ const readStableVersions = async (
  * status page.
  */
 export const collectClusterSnapshot = async (
-  { cluster, name, spec, now }: SnapshotSource,
+  { cluster, clusterName, spec, now }: SnapshotSource,
   outcome: RunOutcome,
   { history, openElsewhere }: { readonly history: StatusPageHistory; readonly openElsewhere: readonly DeploymentRef[] },
 ): Promise<StatusPageSnapshot> => {
   const namespace = spec.namespace ?? cluster?.defaultNamespace ?? 'default';
   const scope =
     namespace === '*' ? 'all namespaces' : [namespace, spec.deployment].filter((part) => part !== null).join('/');
-  const base = { schemaVersion: 1, cluster: name, scope, at: now, history } as const;
+  const base = { schemaVersion: 1, cluster: clusterName, scope, at: now, history } as const;
   // The generic text for the reason code is used, because the actual error includes the API server's address and the
   // status page may be public.
   if (outcome.kind !== 'accepted' || cluster === null)
@@ -98,12 +99,12 @@ export const collectClusterSnapshot = async (
       ...base,
       open: null,
       stable: [],
-      problems: [`${name} was not read. ${REASONS[getOutcomeReason(outcome).code]}`],
+      problems: [`${clusterName} was not read. ${REASONS[getOutcomeReason(outcome).code]}`],
     };
   const open = outcome.rollouts.map((entry) => toOpenRolloutRow(entry, now));
   const isInScope = (ref: DeploymentRef): boolean =>
     ['*', ref.namespace].includes(namespace) && [null, ref.deployment].includes(spec.deployment);
   const stable = await readStableVersions(cluster, [...open, ...openElsewhere, ...history.rollouts].filter(isInScope));
-  const unreadableMessage = `Some versions in ${name} could not be read. Check that the ServiceAccount can \`get\` \`deployments\`.`;
+  const unreadableMessage = `Some versions in ${clusterName} could not be read. Check that the ServiceAccount can \`get\` \`deployments\`.`;
   return { ...base, open, stable, problems: stable.some(({ version }) => version === null) ? [unreadableMessage] : [] };
 };

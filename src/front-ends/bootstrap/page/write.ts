@@ -13,11 +13,7 @@ import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { PageSettings } from '../../../config/fleet/settings.ts';
 import { quoteUserValue } from '../../../config/text/words.ts';
 import { renderStatusPage } from '../../../report/page/render.ts';
-import {
-  parseStatusPageSnapshot,
-  type StatusPageHistory,
-  type StatusPageSnapshot,
-} from '../../../report/page/snapshot.ts';
+import { parseSnapshot, type StatusPageHistory, type StatusPageSnapshot } from '../../../report/page/snapshot.ts';
 import { readWorkspaceFile } from '../files/workspace-file.ts';
 import type { FrontEndLog } from '../invocation.ts';
 import { collectClusterSnapshot, type SnapshotSource } from './collect.ts';
@@ -63,7 +59,7 @@ const readClusterSnapshots = (
   for (const name of readdirSync(folder)) {
     if (!SNAPSHOT_FILE.test(name)) continue;
     const file = readWorkspaceFile(folder, name, MAX_SNAPSHOT_KIB);
-    const snapshot = file.kind === 'read' ? parseStatusPageSnapshot(file.text) : null;
+    const snapshot = file.kind === 'read' ? parseSnapshot(file.text) : null;
     if (snapshot !== null) snapshots.push(snapshot);
     else problems.push(`A cluster is missing: ${name} cannot be read. Use one version of the action in all steps.`);
   }
@@ -143,7 +139,7 @@ export const writeStatusPage = async (
     writeFileAtomically(
       path,
       'index.html',
-      renderStatusPage({ ...readClusterSnapshots(path), history, expected: options.expectedClusters }),
+      renderStatusPage({ ...readClusterSnapshots(path), history, expectedClusters: options.expectedClusters }),
     );
   });
   if (!writeResult.ok) return writeResult.problem;

@@ -19,7 +19,7 @@ export interface RecordOptions {
    * The repository, cluster and environment from this run's inputs. The values saved when a rollout started take
    * precedence.
    */
-  readonly place: DeploymentSite;
+  readonly deploymentSite: DeploymentSite;
   readonly isKnative: boolean;
   /** True if the workflow runs on GitHub Enterprise Server. */
   readonly isEnterpriseServer: boolean;
@@ -27,7 +27,7 @@ export interface RecordOptions {
 }
 
 interface FinishedRelease extends WorkloadRef {
-  readonly place: DeploymentSite;
+  readonly deploymentSite: DeploymentSite;
   /**
    * Returns true for a container that was part of the release. Sidecars are not recorded, because their images belong
    * to other projects.
@@ -37,7 +37,7 @@ interface FinishedRelease extends WorkloadRef {
 
 const getReleaseFromRollout = (
   { phase, plan: { target, run, controller } }: Rollout,
-  { place }: RecordOptions,
+  { deploymentSite }: RecordOptions,
 ): FinishedRelease | null => {
   if (phase !== 'promoted' && phase !== 'rolled-back') return null;
   return {
@@ -45,7 +45,7 @@ const getReleaseFromRollout = (
     deployment: target.deployment,
     isKnative: target.revisions !== undefined,
     hasNoExternalController: controller === undefined,
-    place: { ...place, ...run },
+    deploymentSite: { ...deploymentSite, ...run },
     isReleased: ({ container }) => target.images.some((change) => change.container === container),
   };
 };
@@ -56,14 +56,14 @@ const getReleaseFromRollout = (
  */
 const getFirstOrUnchangedReleaseToRecord = (
   outcome: RunOutcome,
-  { place, isKnative }: RecordOptions,
+  { deploymentSite, isKnative }: RecordOptions,
 ): FinishedRelease | null => {
   if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;
   const { namespace, deployment, images } = outcome.subject;
   if (namespace === null) return null;
   const isReleased = ({ image }: RunningImage): boolean =>
     images.some((releasedImage) => isSameImage(releasedImage, image));
-  return { namespace, deployment, isKnative, hasNoExternalController: false, place, isReleased };
+  return { namespace, deployment, isKnative, hasNoExternalController: false, deploymentSite, isReleased };
 };
 
 /**
@@ -72,10 +72,10 @@ const getFirstOrUnchangedReleaseToRecord = (
  * format that GitHub's own controller uses (github/deployment-tracker 1a3f2f4, README.md).
  */
 const buildDeploymentRecord = (
-  { namespace, deployment, place }: FinishedRelease,
+  { namespace, deployment, deploymentSite }: FinishedRelease,
   { container, image, digest }: RunningImage,
 ): Readonly<Record<string, unknown>> => {
-  const [org, repository] = (place.repository ?? '').split('/');
+  const [org, repository] = (deploymentSite.repository ?? '').split('/');
   const tag = /:([^:/]+)$/.exec(image.replace(/@.*/, ''))?.[1];
   return {
     org,
@@ -83,8 +83,8 @@ const buildDeploymentRecord = (
     digest,
     ...(tag === undefined ? {} : { version: tag.slice(0, 100) }),
     status: 'deployed',
-    logical_environment: place.environment,
-    ...(place.cluster === undefined ? {} : { cluster: place.cluster }),
+    logical_environment: deploymentSite.environment,
+    ...(deploymentSite.cluster === undefined ? {} : { cluster: deploymentSite.cluster }),
     deployment_name: truncateNameWithHash(`${namespace}/${deployment}/${container}`, 256),
     github_repository: repository,
   };
@@ -111,12 +111,12 @@ const sendDeploymentRecords = async (
   { client, getCluster, isEnterpriseServer, log }: RecordOptions,
 ): Promise<void> => {
   const connectedCluster = getCluster();
-  if (release?.place.recordsDeployment !== true || connectedCluster === null) return;
+  if (release?.deploymentSite.recordsDeployment !== true || connectedCluster === null) return;
   const warnOfFailure = (reason: string): void =>
     log.warning(
       `Could not write the deployment record of ${release.namespace}/${release.deployment}: ${reason}. The rollout is not affected.`,
     );
-  if (client === null || release.place.repository === null) return warnOfFailure('it needs `github-token`');
+  if (client === null || release.deploymentSite.repository === null) return warnOfFailure('it needs `github-token`');
   const result = await readStableRunningImages(connectedCluster, release, AbortSignal.timeout(CLUSTER_READ_TIMEOUT_MS));
   if (result.kind !== 'ok') return warnOfFailure(`its images could not be read (${result.message})`);
   const sendRecord = async (runningImage: RunningImage): Promise<void> => {
@@ -128,7 +128,7 @@ const sendDeploymentRecords = async (
     );
     if (!response.ok) return warnOfFailure(describeDeploymentRecordError(response.problem, isEnterpriseServer));
     log.headline(
-      `Deployment record: ${release.place.environment} runs ${getImageRepository(runningImage.image)}@${runningImage.digest}`,
+      `Deployment record: ${release.deploymentSite.environment} runs ${getImageRepository(runningImage.image)}@${runningImage.digest}`,
     );
   };
   await Promise.all(result.value.filter(release.isReleased).map(sendRecord));

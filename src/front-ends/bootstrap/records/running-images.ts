@@ -3,11 +3,7 @@
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import { type ContainerEntry, listPodSpecContainers, parseDeployment } from '../../../base/kube/deployment.ts';
 import { getPinnedImageId } from '../../../base/kube/image-id.ts';
-import {
-  buildKnativeServiceRef,
-  KNATIVE_REVISION_KIND,
-  parseKnativeTrafficEntries,
-} from '../../../base/kube/knative.ts';
+import { buildKnativeServiceRef, KNATIVE_REVISION_KIND, parseTrafficEntries } from '../../../base/kube/knative.ts';
 import { DEPLOYMENT, type KubeObject, POD, REPLICA_SET } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
 import { createListRef, createObjectRef } from '../../../base/kube/refs.ts';
@@ -101,7 +97,7 @@ const readDeploymentImages: RunningImagesReader = async (
 const readKnativeServiceImages: RunningImagesReader = async (cluster, workload, signal) => {
   const service = await cluster.read(buildKnativeServiceRef(workload), signal);
   if (service.kind !== 'ok') return service;
-  const traffic = parseKnativeTrafficEntries(asRecord(service.value['status'])['traffic']) ?? [];
+  const traffic = parseTrafficEntries(asRecord(service.value['status'])['traffic']) ?? [];
   const name = traffic.toSorted((a, b) => b.percent - a.percent)[0]?.revision ?? '';
   if (name === '') return { kind: 'missing', message: 'its status names no revision that has traffic' };
   const revision = await cluster.read(createObjectRef(KNATIVE_REVISION_KIND, workload.namespace, name), signal);

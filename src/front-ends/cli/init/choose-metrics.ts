@@ -32,7 +32,7 @@ const toPresetInput = (name: string): InitInputValues => ({ metrics: `- preset: 
 export const tellsMoreThanRouter = (app: FoundMetrics, router: FoundMetrics): boolean => {
   if (router.hasLatency && !app.hasLatency) return false;
   return !['counter-several-workers', 'metrics-low-traffic'].some(
-    (rule) => app.rules.includes(rule) && !router.rules.includes(rule),
+    (rule) => app.findingRuleIds.includes(rule) && !router.findingRuleIds.includes(rule),
   );
 };
 

@@ -28,11 +28,11 @@ export interface DiscoveredRelease {
   /** The first Deployment, after which the workflow and the Roles are named. */
   readonly target: { readonly namespace: string; readonly deployment: string };
   readonly setup: ReleaseSetup;
-  readonly shared: CommentedInputs;
+  readonly sharedInputs: CommentedInputs;
   /** The inputs that differ between the Deployments. Empty if none differ. */
   readonly services: ReadonlyMap<string, CommentedInputs>;
   /** All inputs of each Deployment, in a form that can be validated here. */
-  readonly members: readonly InitInputValues[];
+  readonly memberInputs: readonly InitInputValues[];
   readonly guesses: readonly string[];
   readonly pinnedTag: string | null;
 }
@@ -171,7 +171,9 @@ const findPinnedTag = async (
 };
 
 /** Moves the inputs on which all Deployments agree to the top level. */
-const splitSharedInputs = (members: readonly CommentedInputs[]): Pick<DiscoveredRelease, 'shared' | 'services'> => {
+const splitSharedInputs = (
+  members: readonly CommentedInputs[],
+): Pick<DiscoveredRelease, 'sharedInputs' | 'services'> => {
   const [first = { values: {}, comments: {} }] = members;
   const shared = filterInputs(first.values, (name, value) => members.every(({ values }) => values[name] === value));
   const services = new Map<string, CommentedInputs>();
@@ -181,7 +183,7 @@ const splitSharedInputs = (members: readonly CommentedInputs[]): Pick<Discovered
   } of members)
     services.set(deployment, { values: filterInputs(values, (name) => !(name in shared)), comments });
   return {
-    shared: { values: { ...shared, deployment: [...services.keys()].join(', ') }, comments: first.comments },
+    sharedInputs: { values: { ...shared, deployment: [...services.keys()].join(', ') }, comments: first.comments },
     services: [...services.values()].some(({ values }) => Object.keys(values).length > 0) ? services : new Map(),
   };
 };
@@ -206,7 +208,7 @@ export const discoverRelease = async (
   const neighbours = list.kind === 'ok' ? list.value.filter((other) => !isManagedCanary(other)) : [chosen.value];
   const setup = await discoverReleaseSetup(cli, cluster, chosen.value, neighbours);
   if (!setup.ok) return setup;
-  const { inputs, localInputs, repositories } = setup.value;
+  const { inputs, validationInputs, repositories } = setup.value;
   if (repositories.length > 0) printDiscoveredValue(cli, 'Image', repositories.join(', '));
   const canaries = await selectCanaries(cli, cluster, chosen.value, setup.value);
   if (!canaries.ok) return canaries;
@@ -220,7 +222,7 @@ export const discoverRelease = async (
     const isFirst = members.length === 0;
     if (name !== chosenName) printDiscoveredValue(cli, 'Deployment', `${namespace}/${name}`);
     const ownFlags = filterInputs(flags, (input) => isFirst || !FIRST_DEPLOYMENT_INPUTS.includes(input));
-    const given = { ...ownFlags, ...inputs, ...localInputs, deployment: name, namespace };
+    const given = { ...ownFlags, ...inputs, ...validationInputs, deployment: name, namespace };
     const member = await discoverDeploymentInputs(cli, cluster, deployment, given);
     if (member.ok) {
       members.push(member.value);
@@ -234,13 +236,13 @@ export const discoverRelease = async (
       `${name} gets no canary, because its route or metrics are unclear. Add it to \`deployment\` and \`services\` in the config file, and \`plan\` says what is missing`,
     );
   }
-  const { shared, services } = splitSharedInputs(members);
+  const { sharedInputs, services } = splitSharedInputs(members);
   return ok({
     target: { namespace, deployment: deployments[0]?.metadata.name ?? chosenName },
     setup: setup.value,
-    shared: { ...shared, values: { ...shared.values, ...inputs } },
+    sharedInputs: { ...sharedInputs, values: { ...sharedInputs.values, ...inputs } },
     services,
-    members: members.map(({ values }) => values),
+    memberInputs: members.map(({ values }) => values),
     guesses,
     pinnedTag: await findPinnedTag(cli, cluster, chosen.value, setup.value),
   });

@@ -102,9 +102,9 @@ export const listWorkflowOnlyInputs = (values: InitInputValues): readonly string
 export interface InitWorkflowOptions {
   /** The name of the workflow and its file, after `release`. Defaults to that of the first Deployment. */
   readonly name?: string;
-  readonly action: string;
+  readonly actionRef: string;
   readonly branch: string;
-  readonly references: readonly SecretReference[];
+  readonly secretReferences: readonly SecretReference[];
   /** The steps that log in with OIDC. Without any, the workflow reads the secret KUBECONFIG. */
   readonly loginSteps?: readonly UnknownRecord[] | undefined;
   readonly imageSteps?: readonly UnknownRecord[] | undefined;
@@ -140,7 +140,16 @@ const listExtraWorkflowPermissions = (values: InitInputValues, usesOidc: boolean
 
 export const buildInitWorkflowFile = (
   values: InitInputValues,
-  { name, action, branch, references, loginSteps = [], imageSteps = [], extraInputs, comment }: InitWorkflowOptions,
+  {
+    name,
+    actionRef,
+    branch,
+    secretReferences,
+    loginSteps = [],
+    imageSteps = [],
+    extraInputs,
+    comment,
+  }: InitWorkflowOptions,
 ): ConfigFile => {
   const { config } = values;
   const workflowName = name ?? values['deployment']?.split(',')[0];
@@ -183,8 +192,8 @@ jobs:
       - uses: ${CHECKOUT_ACTION_REF}
         with:
           persist-credentials: false
-${earlierSteps.join('').replace(/^(?=.)/gm, ' '.repeat(6))}      - uses: ${action}
-${renderHelmSecretsEnv(references)}        with:
+${earlierSteps.join('').replace(/^(?=.)/gm, ' '.repeat(6))}      - uses: ${actionRef}
+${renderHelmSecretsEnv(secretReferences)}        with:
 ${indentWorkflowStepYaml(formatConfigAsYaml(stepInputs))}`;
   return { path: `.github/workflows/release-${workflowName}.yml`, text };
 };

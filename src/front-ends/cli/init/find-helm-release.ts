@@ -157,7 +157,7 @@ export const discoverHelmRelease = async (
     release,
     objects,
     repositoryFiles,
-    installed: flattenHelmValues(config),
+    installedValues: flattenHelmValues(config),
     imageKeys: keys.map(({ key }) => key),
   });
   if (!values.ok) return values;
@@ -175,7 +175,7 @@ export const discoverHelmRelease = async (
   ];
   return ok({
     inputs: { helm: lines.join('\n') },
-    localInputs: { helm: `upgrade ${release} ${chartText} ${REUSE_FLAG}` },
+    validationInputs: { helm: `upgrade ${release} ${chartText} ${REUSE_FLAG}` },
     deployments: app.allDeployments.filter((live) => findSameObject(objects, live) !== null),
     repositories,
     acceptsDigest,

@@ -84,19 +84,19 @@ const withKustomizationNames = (kustomization: UnknownRecord, edits: readonly Im
 
 export const setUpManifestRelease = (cli: CliContext, app: RunningApp, { paths, objects }: Manifests): ReleaseSetup => {
   const edits = listImageEdits(app, objects);
-  const steps: UnknownRecord[] = [];
+  const imageSteps: UnknownRecord[] = [];
   const name = 'Set the image';
   for (const entry of paths.map(app.tools.loadManifests)) {
     if (entry.kind === 'kustomization' && edits.length > 0) {
       const folder = relative(cli.workspace, entry.folder).replaceAll(sep, '/') || '.';
       const run = formatKustomizeImageScript(withKustomizationNames(readKustomization(cli.workspace, folder), edits));
-      steps.push({ name, 'working-directory': folder, run });
+      imageSteps.push({ name, 'working-directory': folder, run });
     }
     if (entry.kind !== 'files') continue;
     for (const edit of edits) {
       const files = entry.files.filter(({ text }) => hasImageField(text, edit.name));
       const filePaths = files.map(({ path }) => path.replaceAll(sep, '/'));
-      if (files.length > 0) steps.push({ name, run: formatSedImageScript(edit, filePaths) });
+      if (files.length > 0) imageSteps.push({ name, run: formatSedImageScript(edit, filePaths) });
     }
   }
   const deployments = app.allDeployments.filter((live) => findSameObject(objects, live) !== null);
@@ -112,8 +112,15 @@ export const setUpManifestRelease = (cli: CliContext, app: RunningApp, { paths, 
     cli.run.log.warning(
       `The files lack ${leftOut.map(({ metadata }) => metadata.name).join(', ')}, which would stay on the old image. A folder's subfolders need their own --apply`,
     );
-  const repositories = steps.length === 0 ? [] : [...new Set(edits.map(({ repository }) => repository))];
-  return { inputs: { apply: paths.join('\n') }, deployments, repositories, acceptsDigest: true, steps, guesses: [] };
+  const repositories = imageSteps.length === 0 ? [] : [...new Set(edits.map(({ repository }) => repository))];
+  return {
+    inputs: { apply: paths.join('\n') },
+    deployments,
+    repositories,
+    acceptsDigest: true,
+    imageSteps,
+    guesses: [],
+  };
 };
 
 /** Folders that are named after the Deployment or its namespace come first. */

@@ -70,7 +70,7 @@ export interface FoundMetrics {
   readonly preset: string | null;
   readonly hasLatency: boolean;
   /** The rule ids of pre-flight's findings about these metrics. */
-  readonly rules: readonly string[];
+  readonly findingRuleIds: readonly string[];
 }
 
 export type MetricsProbeResult = FoundMetrics | { readonly hasData: false; readonly why: string };
@@ -99,6 +99,6 @@ export const probeStableMetrics = async (input: PreflightContext): Promise<Metri
     hasData: true,
     preset: PRESET_NAMES.includes(name) ? name : null,
     hasLatency: metrics.some(({ kind }) => kind === 'latency'),
-    rules: findings.map(({ rule }) => rule),
+    findingRuleIds: findings.map(({ rule }) => rule),
   };
 };

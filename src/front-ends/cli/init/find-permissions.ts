@@ -49,7 +49,13 @@ const listClusterScopedPermissions = async (
   const others: string[] = [];
   for (const { kind, name, namespace } of objects.flatMap((object) => locate.value(object) ?? [])) {
     if (kind === NAMESPACE.kind && name === input.namespace)
-      permissions.push({ group: '', resource: NAMESPACE.plural, name, verbs: ['get'], why: 'compare the Namespace' });
+      permissions.push({
+        group: '',
+        resource: NAMESPACE.plural,
+        resourceName: name,
+        verbs: ['get'],
+        why: 'compare the Namespace',
+      });
     else if (namespace === '') others.push(`${kind}/${name}`);
   }
   if (others.length > 0)
@@ -73,6 +79,6 @@ export const collectPermissions = async (
   const needs = await mapInBatches(inputs, listAllReleasePermissions);
   return {
     permissions: [...needs.flatMap(({ permissions }) => permissions), ...clusterScoped],
-    watchdog: needs.flatMap(({ watchdog }) => watchdog ?? []).join('---\n') || null,
+    watchdogRbacYaml: needs.flatMap(({ watchdogRbacYaml }) => watchdogRbacYaml ?? []).join('---\n') || null,
   };
 };

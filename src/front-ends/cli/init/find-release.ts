@@ -20,11 +20,17 @@ import type { StopReason } from './shared.ts';
 const NO_SETUP: ReleaseSetup = { inputs: {}, deployments: [], repositories: [], acceptsDigest: false, guesses: [] };
 
 const createSourceReader = ({ workspace, run, terminal }: CliContext, cluster: ConnectedCluster): SourceReader => {
-  const { environment, namedPaths = [], secrets } = run;
+  const { environment, explicitPaths = [], secrets } = run;
   const { exportKubeconfig } = cluster;
   return {
     secrets,
-    tools: createLocalTools({ workspace, tempFolder: null, environment, namedPaths, exportKubeconfig }),
+    tools: createLocalTools({
+      workspace,
+      tempFolder: null,
+      environment,
+      commandLinePaths: explicitPaths,
+      exportKubeconfig,
+    }),
     logToolError: (tool, error) => terminal.err(`${tool} failed: ${secrets.hideInToolError(error)}`, 'red'),
   };
 };
@@ -37,7 +43,7 @@ const setUpImageRelease = (images: string): ReleaseSetup => {
   return {
     ...NO_SETUP,
     inputs: { image: withTag(formatWorkflowExpression('github.sha')) },
-    localInputs: { image: withTag('next') },
+    validationInputs: { image: withTag('next') },
     repositories,
     acceptsDigest: true,
   };
@@ -48,7 +54,7 @@ const setUpGivenHelmCommand = ({ deployment, allDeployments, image }: RunningApp
   return {
     ...NO_SETUP,
     inputs: { helm },
-    localInputs: { helm: replaceWorkflowExpressions(helm, getImageTag(image)) },
+    validationInputs: { helm: replaceWorkflowExpressions(helm, getImageTag(image)) },
     deployments: allDeployments.filter((other) => release !== null && findHelmReleaseName(other) === release),
     repositories: hasCommitSha(helm) ? [stripImageTagAndDigest(image)] : [],
   };
@@ -86,7 +92,7 @@ const discoverDeployTool = async (cli: CliContext, app: RunningApp): Promise<Res
     if (typeof setup.problem !== 'string') return setup;
     const command = release === null ? 'kubectl apply -k' : `helm upgrade ${release}`;
     const risk = `The workflow releases only the image, so the next \`${command}\` restores the old one.`;
-    return fallBack(risk, `${setup.problem}\nThen run \`${cli.name} init\` again with --force`);
+    return fallBack(risk, `${setup.problem}\nThen run \`${cli.programName} init\` again with --force`);
   }
   if (setup.value !== null) return ok(setup.value);
   if (readLastAppliedConfig(app.deployment) === null) return ok(imageSetup);

@@ -25,7 +25,7 @@ import {
 export interface ValuesSearch {
   readonly namespace: string;
   readonly release: string;
-  readonly installed: readonly HelmValue[];
+  readonly installedValues: readonly HelmValue[];
   readonly objects: readonly KubeObject[];
   /** The keys that the workflow sets itself. */
   readonly imageKeys: readonly string[];
@@ -78,7 +78,7 @@ export const placeHelmValues = (cli: CliContext, search: ValuesSearch): Result<P
     path,
     values: flattenHelmValues(readYamlMap(workspace, path, 'yaml-1.1')).filter(isRelevant),
   });
-  const installed = search.installed.filter(isRelevant);
+  const installed = search.installedValues.filter(isRelevant);
   const newPath = getValuesFilePath(run.inputs.values);
   const namedPaths: string[] = [];
   for (const flag of asArray(options['values'])) {

@@ -88,40 +88,43 @@ const generateInitFiles = async (
   if (!cluster.ok) return cluster;
   const release = await discoverRelease(cli, cluster.value);
   if (!release.ok) return release;
-  const { target, setup, shared, services, guesses, pinnedTag } = release.value;
+  const { target, setup, sharedInputs, services, guesses, pinnedTag } = release.value;
   const login = await chooseCloudLogin(cli, cluster.value, target.namespace);
   if (!login.ok) return login;
 
   const members: PermissionsInput[] = [];
-  for (const memberValues of release.value.members) {
+  for (const memberValues of release.value.memberInputs) {
     const input = await buildPreflightInputForInit(cli, memberValues, cluster.value);
     if (!input.ok) return input;
     members.push(input.value);
   }
   const permissions = await collectPermissions(cli, ...members);
 
-  const safeInputs = replaceSecretsWithReferences(shared.values);
+  const safeInputs = replaceSecretsWithReferences(sharedInputs.values);
   if (!safeInputs.ok) return safeInputs;
   const { values, references } = safeInputs.value;
   // A discovered `apply` goes beside the step that sets the image. In the config file, it would let `run` release the
   // old tag that the files have.
   const { apply, ...withoutApply } = values;
   const isApplyDiscovered = apply !== undefined && !('apply' in cli.run.inputs.values);
-  const action = getActionRef(cli);
+  const actionRef = getActionRef(cli);
   const workflow = buildInitWorkflowFile(values, {
     name: chooseWorkflowName(cli, target),
-    action,
-    references,
+    actionRef,
+    secretReferences: references,
     branch: readDefaultGitBranch(cli.workspace),
     loginSteps: login.value?.steps,
-    imageSteps: setup.steps,
+    imageSteps: setup.imageSteps,
     extraInputs: isApplyDiscovered ? { apply } : {},
     comment: setup.comment,
   });
   const files = [
     workflow,
-    buildInitConfigFile(isApplyDiscovered ? withoutApply : values, shared.comments, services),
-    { path: getRbacFilePath(values), text: buildRbacFileYaml(target, permissions, login.value?.user ?? null) },
+    buildInitConfigFile(isApplyDiscovered ? withoutApply : values, sharedInputs.comments, services),
+    {
+      path: getRbacFilePath(values),
+      text: buildRbacFileYaml(target, permissions, login.value?.user ?? null),
+    },
     ...(setup.files ?? []),
   ];
   if (cli.run.cancelled.aborted) return problem(INTERRUPTED);
@@ -137,7 +140,7 @@ const generateInitFiles = async (
     setup,
     guesses,
     pinnedTag,
-    action,
+    actionRef,
     login: login.value,
     workflowPath: workflow.path,
   });

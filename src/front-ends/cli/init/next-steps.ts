@@ -19,7 +19,7 @@ import { quoteShellWord } from './shell.ts';
 export interface InitSummary extends InputsWithSecretReferences {
   readonly setup: ReleaseSetup;
   readonly login: CloudLogin | null;
-  readonly action: string;
+  readonly actionRef: string;
   readonly workflowPath: string;
   readonly guesses: readonly string[];
   /** The running image's tag with its digest, or null if that cannot be used for the check. */
@@ -96,9 +96,9 @@ const listCloudLoginLines = ({ identity, commands, steps }: CloudLogin): readonl
   ...[...new Set(JSON.stringify(steps).match(/(?<=\{\{ vars\.)\w+/g))].map((name) => `gh variable set ${name}`),
 ];
 
-const describeWorkflowEdits = (cli: CliContext, { action, setup, values, workflowPath }: InitSummary): string => {
+const describeWorkflowEdits = (cli: CliContext, { actionRef, setup, values, workflowPath }: InitSummary): string => {
   const edits: string[] = [];
-  if (action.startsWith('OWNER/')) edits.push('replace OWNER with the account that hosts the action');
+  if (actionRef.startsWith('OWNER/')) edits.push('replace OWNER with the account that hosts the action');
   if (setup.repositories.length > 0)
     edits.push(`add your job that pushes ${setup.repositories.join(', ')} with the commit's SHA as the tag`);
   else if (!('helm' in cli.run.inputs.values))
@@ -122,7 +122,7 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
     '# 3. Store its kubeconfig as a repository secret. The token does not expire',
     ...(hasOtherNamespace ? [SHARED_SECRET_WARNING] : []),
     `${formatGetTokenCommand(formatCommand(`kubectl -n ${namespace}`))} |`,
-    `  ${formatCommand(`${cli.name} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG`,
+    `  ${formatCommand(`${cli.programName} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG`,
   ];
   const loginLines = [
     ...(login === null ? tokenLines : listCloudLoginLines(login)),
@@ -132,14 +132,14 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
   const runHint =
     setup.repositories.length === 0
       ? ''
-      : `\n\nOr release from here: ${formatCommand(cli.name, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
+      : `\n\nOr release from here: ${formatCommand(cli.programName, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
   return `${guessList}${describeSecretReferences(summary)}
 Next:
   # 1. Create the ${login === null ? 'ServiceAccount and its' : "workflow's"} permissions
   ${formatCommand('kubectl apply -f', quoteShellWord(toPathFromCurrentDirectory(cli, getRbacFilePath(values))))}
 
   # 2. Check a release under those permissions${describeCheckedVersion(summary)}. Nothing is changed
-  ${formatCommand(`${cli.name} plan`, ...listCheckFlags(cli, summary), `--as ${user}`)}
+  ${formatCommand(`${cli.programName} plan`, ...listCheckFlags(cli, summary), `--as ${user}`)}
 
   ${loginLines.join('\n  ')}
 

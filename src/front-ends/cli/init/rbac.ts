@@ -80,7 +80,7 @@ const createOfflineCluster = ({ route, namespace, wholeRelease }: Spec): Result<
     readLogs: denyRequest,
     podRequest: denyRequest,
     listKinds: denyRequest,
-    originLine: '',
+    connectionLogLine: '',
     context: null,
     warnings: [],
     exportKubeconfig: () => {

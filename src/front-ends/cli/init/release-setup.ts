@@ -19,7 +19,7 @@ export interface ReleaseSetup {
   /** The `image`, `helm` or `apply` input. */
   readonly inputs: InitInputValues;
   /** Replaces `inputs` while `init` validates them, without GitHub and before its files exist. */
-  readonly localInputs?: InitInputValues;
+  readonly validationInputs?: InitInputValues;
   /** The running Deployments that the chart or the manifests define. */
   readonly deployments: readonly KubeObject[];
   /** The image repositories whose tag is the commit's SHA. */
@@ -27,7 +27,7 @@ export interface ReleaseSetup {
   /** True if the tag appears only in images, so that a digest can follow it. */
   readonly acceptsDigest: boolean;
   /** The workflow steps that set the image. */
-  readonly steps?: readonly UnknownRecord[];
+  readonly imageSteps?: readonly UnknownRecord[];
   readonly files?: readonly ConfigFile[];
   /** A comment for the input in the workflow. */
   readonly comment?: string;

@@ -33,7 +33,7 @@ metadata:
  */
 export const buildRbacFileYaml = (
   { namespace, deployment }: { readonly namespace: string; readonly deployment: string },
-  { permissions, watchdog }: NeededPermissions,
+  { permissions, watchdogRbacYaml }: NeededPermissions,
   user: string | null,
 ): string => {
   const buildRoleName = (roleNamespace: string): string => {
@@ -46,6 +46,6 @@ export const buildRbacFileYaml = (
   const subject = user ?? formatServiceAccountUser(namespace);
   for (const [roleNamespace, rolePermissions] of groupPermissionsByNamespace(permissions, namespace))
     documents.push(formatRoleAndBindingYaml(rolePermissions, roleNamespace, subject, buildRoleName(roleNamespace)));
-  if (watchdog !== null) documents.push(watchdog);
+  if (watchdogRbacYaml !== null) documents.push(watchdogRbacYaml);
   return `# RBAC for canary releases of ${namespace}/${deployment}.\n${documents.join('---\n')}`;
 };

@@ -3,7 +3,7 @@
 
 import type { ConnectedCluster } from '../../../adapters/cluster/cluster.ts';
 import { toSavedWorkflowRunInfo } from '../../../adapters/github/context.ts';
-import { listMetricsProviderPermissions } from '../../../adapters/providers/index.ts';
+import { listProviderPermissions } from '../../../adapters/providers/index.ts';
 import { listEndpointPermissions } from '../../../adapters/providers/web/index.ts';
 import { systemClock } from '../../../adapters/system/clock.ts';
 import { DEPLOYMENT } from '../../../base/kube/objects.ts';
@@ -33,7 +33,7 @@ export const printWhySubcommandStopped = (cli: CliContext, reason: StopReason): 
     return EXIT_CODES.interrupted;
   }
   if (typeof reason === 'string') cli.terminal.err(`Error: ${reason}`, 'red');
-  else printOutcome(cli, { outcome: reason, pods: [] });
+  else printOutcome(cli, { outcome: reason, failedPods: [] });
   return EXIT_CODES.rejected;
 };
 
@@ -68,10 +68,7 @@ export const buildCliPreflightInput = async (
     namespace,
     rolloutId: generateRandomToken(),
     run: toSavedWorkflowRunInfo(run.context),
-    providerPermissions: [
-      ...listMetricsProviderPermissions(spec.providers),
-      ...listEndpointPermissions(spec, namespace),
-    ],
+    providerPermissions: [...listProviderPermissions(spec.providers), ...listEndpointPermissions(spec, namespace)],
     providerNotes: [],
     now: systemClock.now(),
     signal: run.cancelled,

@@ -11,7 +11,7 @@ export const INIT_SUBCOMMAND: Subcommand = {
   summary: 'Write a workflow, a config file and RBAC for a running app',
   details:
     'Finds the Deployment, its Helm release or kustomization, its route and its metrics, and asks if there are several. Any other input is copied into the files, with references to repository secrets in place of credentials. Nothing is written to the cluster.',
-  inputs: [
+  inputsInHelp: [
     'deployment',
     'image',
     'helm',
@@ -59,7 +59,7 @@ export const RBAC_SUBCOMMAND: Subcommand = {
   name: 'rbac',
   summary: 'Print the ServiceAccount and Roles that a configuration needs',
   details: 'Reads the route, the autoscaler and the policies from the cluster, and changes nothing.',
-  inputs: ['deployment', 'config', 'route', 'helm', 'apply'],
+  inputsInHelp: ['deployment', 'config', 'route', 'helm', 'apply'],
   options: [
     buildCiUserOption(),
     new Option('--offline', 'Do not connect. Rules that depend on the cluster are marked as conditional.'),
@@ -75,7 +75,7 @@ export const KUBECONFIG_SUBCOMMAND: Subcommand = {
   name: 'kubeconfig',
   summary: 'Print a kubeconfig for CI, from a token on standard input',
   details: 'It has the server and CA of the current context, and none of your own credentials.',
-  inputs: [],
+  inputsInHelp: [],
   examples: [['Store a token as the secret KUBECONFIG', '-n shop < token.txt | gh secret set KUBECONFIG']],
   run: async (cli) => (await import('./kubeconfig.ts')).printKubeconfig(cli),
 };

@@ -53,5 +53,5 @@ export const toApiErrorFinding = (problem: CallProblem, where: string, server: s
   const rule = isAdmissionRejection(problem) ? 'api-rejected' : RULE_BY_PROBLEM_KIND[problem.kind];
   const advice = rule === 'api-unreachable' ? formatConnectionAdvice(server, problem) : null;
   const mayBeTransient = problem.kind === 'throttled' || (problem.kind === 'unreachable' && problem.isLasting !== true);
-  return createFinding(rule, { where, message, advice, ...(mayBeTransient ? { clearsUp: 'perhaps' } : {}) });
+  return createFinding(rule, { where, message, advice, ...(mayBeTransient ? { expectedRecovery: 'perhaps' } : {}) });
 };

@@ -50,7 +50,7 @@ export const checkMetricsCredentialsExpiry = (
       ? plan.metrics.filter((metric) => !metric.dryRun && metric.onNoData !== 'ignore')
       : [];
   const dependsOnProvider = decidingMetrics.some(({ kind }) => kind === 'measured' || !scrapesPods);
-  for (const { where, expiresAt, isKnown, origin, advice } of provider?.listCredentialExpiries?.() ?? []) {
+  for (const { inputOrHost, expiresAt, isKnown, origin, advice } of provider?.listCredentialExpiries?.() ?? []) {
     const remainingMs = Math.max(0, expiresAt - now);
     const requiredMs = estimateMinRolloutDuration(plan) + (origin === 'login' ? readyTimeoutMs : 0);
     const timingText = isKnown
@@ -59,13 +59,13 @@ export const checkMetricsCredentialsExpiry = (
     const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
     if (remainingMs < requiredMs && isKnown && (origin === 'login' || dependsOnProvider)) {
       const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
-      report('provider-credentials-expiry', { where, message, advice });
+      report('provider-credentials-expiry', { where: inputOrHost, message, advice });
       continue;
     }
     if (isKnown && remainingMs >= timeoutMs) continue;
     const message = `${expiryText}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
     const risk = remainingMs < requiredMs && dependsOnProvider ? NO_SERIES_RISK : {};
-    report('provider-credentials-expiry', { where, message, advice, severity: 'warning', ...risk });
+    report('provider-credentials-expiry', { where: inputOrHost, message, advice, severity: 'warning', ...risk });
   }
 };
 

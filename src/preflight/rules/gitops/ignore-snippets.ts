@@ -57,15 +57,11 @@ const toJsonPointer = (field: string): string => {
  * Builds the YAML that makes a GitOps tool ignore `fields`, given as router field paths or JSON Pointers. Returns null
  * if there are no fields, or for plain Helm, which never reverts by itself.
  */
-export const buildGitOpsIgnoreSnippet = (
-  owner: ManagingTool,
-  ref: ObjectRef,
-  fields: readonly string[],
-): string | null => {
+export const buildIgnoreSnippet = (owner: ManagingTool, ref: ObjectRef, fields: readonly string[]): string | null => {
   if (fields.length === 0) return null;
   switch (owner.tool) {
     case 'argo-cd':
-      return joinLines([...ARGO_CD_NOTE, ...buildArgoCdIgnoreSnippet(owner, ref, fields)]);
+      return joinLines([...ARGO_CD_NOTE, ...buildArgoCdSnippet(owner, ref, fields)]);
     case 'kustomization':
       return joinLines([
         ...KUSTOMIZATION_NOTE,
@@ -105,11 +101,7 @@ const ARGO_CD_NOTE = ['# While this is set, a sync does not update these lists. 
  * Builds Argo CD's `ignoreDifferences` setting. See https://argo-cd.readthedocs.io/en/stable/user-guide/diffing/ and
  * …/sync-options/#respect-ignore-difference-configs
  */
-const buildArgoCdIgnoreSnippet = (
-  owner: ManagingTool,
-  ref: ObjectRef,
-  fields: readonly string[],
-): readonly string[] => {
+const buildArgoCdSnippet = (owner: ManagingTool, ref: ObjectRef, fields: readonly string[]): readonly string[] => {
   const jqPaths = removeDuplicates(fields.filter((field) => !isJsonPointer(field)).map(toJqPath));
   const pointers = fields.filter(isJsonPointer);
   const lines = [

@@ -18,7 +18,7 @@ import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { getDeploymentRef } from '../../../core/workloads/pods.ts';
 import { type CheckContext, defineRule } from '../define-rule.ts';
-import { buildGitOpsIgnoreSnippet } from './ignore-snippets.ts';
+import { buildIgnoreSnippet } from './ignore-snippets.ts';
 import { checkKeelPolicy, checkOpenShiftImageTriggers } from './image-automation.ts';
 
 const POD_TEMPLATE_PATH: FieldPath = ['f:spec', 'f:template'];
@@ -122,7 +122,7 @@ const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: Rep
         : 'Release through the owning resource.';
     checkOwnersOf(workloadRef ?? getDeploymentRef(target, 'stable'), 'it will undo the promotion', advice);
   }
-  if (getWorkloadKind(target).canary === 'borrowed')
+  if (getWorkloadKind(target).canarySource === 'borrowed')
     checkOwnersOf(
       getDeploymentRef(target, 'canary'),
       'it may reset the image and replicas while the canary has traffic',
@@ -175,7 +175,7 @@ const HELM_ADVICE =
 // --- Ownership of the canary, the routes and the autoscaler ---
 
 const checkGitOpsManagesCanary = ({ cache, target }: CheckContext, report: ReportFinding): void => {
-  if (getWorkloadKind(target).canary !== 'borrowed') return;
+  if (getWorkloadKind(target).canarySource !== 'borrowed') return;
   const ref = getDeploymentRef(target, 'canary');
   const owner = findToolManagingFields(cache, ref, [...listPromotedFieldPaths(target), ['f:spec', 'f:replicas']]);
   if (owner === null || owner.tool === 'helm') return;
@@ -189,7 +189,7 @@ const checkGitOpsManagesCanary = ({ cache, target }: CheckContext, report: Repor
 const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: ManagingTool): string => {
   if (target.selectors !== undefined)
     return `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
-  const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.revertWaitMs)}`;
+  const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.gitOpsRevertWaitMs)}`;
   const detectionText =
     plan?.capabilities.splitUnit === 'requests' && !plan.capabilities.allowsZeroWeight
       ? 'The canary backend is only added at the first weight, so a revert cannot be detected earlier'
@@ -204,7 +204,7 @@ const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: Managing
 const checkGitOpsManagesRoutes = (context: CheckContext, report: ReportFinding): void => {
   const { cache, target, writtenFields } = context;
   for (const { route, owner } of listGitOpsOwnersOfRoutes(cache, target.routes, writtenFields)) {
-    const snippet = buildGitOpsIgnoreSnippet(owner, route, writtenFields[toCacheKey(route)] ?? []);
+    const snippet = buildIgnoreSnippet(owner, route, writtenFields[toCacheKey(route)] ?? []);
     if (snippet === null) continue;
     const where = formatObjectRef(route);
     const message = `${where}: ${describeRouteRevertRisk(context, owner)}`;
@@ -220,7 +220,7 @@ const checkGitOpsManagesAutoscaler = ({ cache, target: { autoscaler } }: CheckCo
   const pointers = autoscaler.fields.map(({ path }) => path);
   const owner = findToolManagingFields(cache, autoscaler.ref, pointers.map(toManagedFieldsPath));
   if (owner === null) return;
-  const snippet = buildGitOpsIgnoreSnippet(owner, autoscaler.ref, pointers);
+  const snippet = buildIgnoreSnippet(owner, autoscaler.ref, pointers);
   if (snippet === null) return;
   const where = formatObjectRef(autoscaler.ref);
   const text = `the autoscaler fields that pin stable's size are managed by ${describeManagingTool(owner)}, which may revert them. Stable could then be too small for a rollback. To prevent reverts, add:`;

@@ -43,11 +43,11 @@ export interface SeriesIndex {
 export interface EmptySelector {
   readonly metric: string;
   /** The selector's name in messages: `failures`, or one selector of a `query`. */
-  readonly description: string;
+  readonly selectorName: string;
   /** The consequence while the selector matches nothing, such as "no request counts as a failure". */
   readonly effect: string;
   readonly selector: CompiledSelector;
-  readonly others: readonly CompiledSelector[];
+  readonly otherSelectors: readonly CompiledSelector[];
 }
 
 export const toEmptyFailuresSelector = (
@@ -56,10 +56,10 @@ export const toEmptyFailuresSelector = (
   requests: CompiledSelector,
 ): EmptySelector => ({
   metric,
-  description: '`failures`',
+  selectorName: '`failures`',
   effect: 'no request counts as a failure',
   selector,
-  others: [requests],
+  otherSelectors: [requests],
 });
 
 export interface SelectorDiagnosis {
@@ -78,10 +78,10 @@ export const checkEmptySelector = async (
   seriesIndex: SeriesIndex,
   emptySelector: EmptySelector,
 ): Promise<SelectorDiagnosis> => {
-  const { selector, others } = emptySelector;
+  const { selector, otherSelectors } = emptySelector;
   const { metric } = selector;
   if (metric === null) return EMPTY_DIAGNOSIS;
-  const siblings = others.filter((other) => other.metric === metric);
+  const siblings = otherSelectors.filter((other) => other.metric === metric);
   const requiredMatchers = listMatchersRequiringLabel(selector);
   const siblingLabels = new Set(
     siblings.flatMap((other) => listMatchersRequiringLabel(other).map(({ label }) => label)),
@@ -89,7 +89,7 @@ export const checkEmptySelector = async (
   const newLabelMatchers = requiredMatchers.filter(({ label }) => !siblingLabels.has(label));
   // Label matchers that also appear in the metric's other selectors only identify the workload. They are left out of
   // the search, so that it covers all workloads, because stable may not have had a failure yet.
-  const otherMatchers = others.flatMap(({ matchers }) => matchers);
+  const otherMatchers = otherSelectors.flatMap(({ matchers }) => matchers);
   const distinctMatchers = requiredMatchers.filter(
     (candidate) => !otherMatchers.some((other) => hasSameOperatorAndValue(candidate, other)),
   );
@@ -119,14 +119,14 @@ export const checkEmptySelector = async (
       const labelPresence = newLabelMatchers.includes(matcher)
         ? await seriesIndex.has(metric, [buildLabelExistsMatcher(matcher)])
         : 'now';
-      if (!hasSeriesExisted(labelPresence) && (hasStableSeries || others.length > 0))
+      if (!hasSeriesExisted(labelPresence) && (hasStableSeries || otherSelectors.length > 0))
         return {
           ...EMPTY_DIAGNOSIS,
           findings: [await buildUnknownLabelFinding(seriesIndex, emptySelector, unmatched, labelPresence)],
         };
       if (!hasSeriesExisted(labelPresence) || !distinctMatchers.includes(matcher)) return EMPTY_DIAGNOSIS;
       const valueDiagnosis = await checkUnknownLabelValue(seriesIndex, emptySelector, unmatched);
-      if (others.length > 0) return valueDiagnosis;
+      if (otherSelectors.length > 0) return valueDiagnosis;
       // A matcher without series may simply name pods or a Service that have had no failure yet. With no other selector
       // to compare with, warnings about its value are dropped, and only errors are kept.
       return { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isErrorFinding) };
@@ -229,12 +229,12 @@ export const mergeSelectorDiagnoses = (diagnoses: readonly SelectorDiagnosis[]):
 });
 
 const aboutSelector = (
-  { metric, description }: EmptySelector,
+  { metric, selectorName }: EmptySelector,
   severity: Finding['severity'],
   text: string,
 ): FindingDetails => ({
   where: formatMetricFindingLocation({ metric }),
-  message: `${description} ${text}`,
+  message: `${selectorName} ${text}`,
   severity,
   ...(severity === 'error' ? { allow: METRIC_ALLOWANCES.unseen } : {}),
 });
@@ -314,10 +314,10 @@ const buildUnknownLabelFinding = async (
  */
 const describeAvailableLabels = async (
   seriesIndex: SeriesIndex,
-  { others }: EmptySelector,
+  { otherSelectors }: EmptySelector,
   metric: string,
 ): Promise<string> => {
-  const matchers = others.find((other) => other.metric === metric)?.matchers ?? [];
+  const matchers = otherSelectors.find((other) => other.metric === metric)?.matchers ?? [];
   const labels = [...(await seriesIndex.sampleLabels(metric, matchers))]
     .filter(([label]) => label !== '__name__')
     .sort(([, a], [, b]) => Number(isStatusCodeOrClass(b)) - Number(isStatusCodeOrClass(a)));

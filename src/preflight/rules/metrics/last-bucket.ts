@@ -17,7 +17,7 @@ export const checkThresholdAboveLastBucket = (
   report: ReportFinding,
 ): void => {
   if (query.kind !== 'measured') return;
-  const [max, factor] = [query.limits?.max ?? null, findQuantileScaleFactor(query.query)];
+  const [max, factor] = [query.thresholds?.max ?? null, findQuantileScaleFactor(query.query)];
   const highestBound = bucketSeries
     .map(({ labels }) => Number(labels['le']))
     .filter(Number.isFinite)

@@ -123,11 +123,7 @@ const checkCanaryInIntentionSources = (
  * Consul's hash-based load balancing picks a pod only after the weights have picked the service, so it does not pin a
  * client to a version. See makeRouteActionForSplitter in agent/xds/routes.go.
  */
-const checkConsulHashBalancing = (
-  context: CheckContext,
-  report: ReportFinding,
-  { stable }: ConsulServiceNames,
-): void => {
+const checkHashBalancing = (context: CheckContext, report: ReportFinding, { stable }: ConsulServiceNames): void => {
   const stableResolvers = getListedObjects(context, SERVICE_RESOLVER).filter(isConfigEntryForService(stable));
   for (const { metadata, spec } of stableResolvers) {
     const { policy } = asRecord(asRecord(spec)['loadBalancer']);
@@ -150,5 +146,5 @@ export const checkConsulConfigEntries = (context: CheckContext, report: ReportFi
   checkStableOnlyConsulEntries(context, report, services);
   checkConsulProtocolMismatch(context, report, services);
   checkCanaryInIntentionSources(context, report, services);
-  checkConsulHashBalancing(context, report, services);
+  checkHashBalancing(context, report, services);
 };

@@ -102,12 +102,7 @@ const SERVICE_SELECTION_PHRASES: Partial<Readonly<Record<CopiedKind, string>>> =
   DestinationRule: 'applies to the host of Service',
 };
 
-const describePolicyNotCopiedForCanary = (
-  target: Target,
-  kind: CopiedKind,
-  name: string,
-  consequence: string,
-): PolicyMismatch => {
+const describeUncopied = (target: Target, kind: CopiedKind, name: string, consequence: string): PolicyMismatch => {
   const verb = SERVICE_SELECTION_PHRASES[kind];
   if (verb === undefined) return describeMismatch(target, kind, name, 'stable', consequence);
   const difference = `${verb} ${target.service ?? ''} but not the canary's`;
@@ -131,12 +126,7 @@ export const checkPoliciesCoverBothVersions = (
   for (const policy of listPoliciesToCopy(kind, policies, coverage)) {
     if (isObjectCreatedForCanary(target, buildPolicyCopyRef(kind, policy, coverage))) continue;
     const consequence = CONSEQUENCE_BY_KIND[kind]?.(policy, policies, coverage, target) ?? '';
-    reportPolicyMismatch(
-      report,
-      rule,
-      target,
-      describePolicyNotCopiedForCanary(target, kind, policy.metadata.name, consequence),
-    );
+    reportPolicyMismatch(report, rule, target, describeUncopied(target, kind, policy.metadata.name, consequence));
   }
   if (kind !== 'NetworkPolicy') return;
   for (const { metadata } of listCanaryOnlyNetworkPolicies(policies, coverage))

@@ -68,7 +68,7 @@ const listStableUpstreamRefs = (
  * Gloo's namespace, which the rollout's Role does not cover. See docs/routers/other.md#gloo-edge.
  */
 export const listGlooUpstreamReads = ({ cache, target }: CheckContext): readonly ListRef[] =>
-  target.canaryService === null || getWorkloadKind(target).canary === 'borrowed'
+  target.canaryService === null || getWorkloadKind(target).canarySource === 'borrowed'
     ? []
     : listStableUpstreamRefs(cache, target);
 

@@ -30,7 +30,7 @@ export const getPolicyTargets = (cache: ObjectCache, target: Target): CoverageTa
   if (pods === null) return null;
   if (stableService === null || canaryService === null) return { namespace, pods, services: null, hosts };
   const existingCanaryService =
-    getWorkloadKind(target).canary !== 'borrowed' ? null : cache.get(getServiceRef(target, canaryService));
+    getWorkloadKind(target).canarySource !== 'borrowed' ? null : cache.get(getServiceRef(target, canaryService));
   const canaryLabels = existingCanaryService?.metadata.labels ?? buildLabelsForCanaryObject(stableService);
   return { namespace, pods, services: { stable: stableService.metadata.labels ?? {}, canary: canaryLabels }, hosts };
 };

@@ -30,7 +30,7 @@ const NO_SERIES_RISK: RollbackRisk = { cause: 'no-series', isCertain: false };
 const listMetricsServices = (cache: ObjectCache, target: Target): readonly MetricsService[] => {
   const stable = findVersionDeployment(cache, target, 'stable');
   const existingCanary =
-    getWorkloadKind(target).canary !== 'borrowed' ? null : findVersionDeployment(cache, target, 'canary');
+    getWorkloadKind(target).canarySource !== 'borrowed' ? null : findVersionDeployment(cache, target, 'canary');
   return stable === null ? [] : findStableOnlyMetricsServices(cache, target, stable, existingCanary);
 };
 
@@ -102,7 +102,7 @@ const listLabelsHoldingServiceName = (
 };
 
 const listPromqlExpressions = (metric: ConfiguredMetric): readonly string[] => {
-  if (metric.kind === 'preset' || metric.provider !== undefined || metric.endpoint !== undefined) return [];
+  if (metric.kind === 'preset' || metric.provider !== undefined || metric.directSource !== undefined) return [];
   if (metric.kind === 'counted') return [metric.requests, metric.failures];
   return [metric.kind === 'latency' ? metric.histogram : metric.query];
 };
@@ -130,7 +130,7 @@ const extractLabelMatchers = (promql: string): readonly QueryMatcher[] =>
 /** A Service of stable that ServiceMonitors select, and the name of the canary's copy of that Service. */
 interface MonitoredService {
   readonly name: string;
-  readonly copy: string;
+  readonly canaryCopyName: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly monitors: readonly KubeObject[];
 }
@@ -141,7 +141,9 @@ const listMonitoredRouteServices = (cache: ObjectCache, target: Target): readonl
   const monitors = cache
     .list(createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, target.namespace))
     .filter((monitor) => findPolicyCoverage('ServiceMonitor', monitor, coverage) !== 'neither');
-  return [{ name: coverage.hosts.stable, copy: coverage.hosts.canary, labels: coverage.services.stable, monitors }];
+  return [
+    { name: coverage.hosts.stable, canaryCopyName: coverage.hosts.canary, labels: coverage.services.stable, monitors },
+  ];
 };
 
 const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] => {
@@ -151,7 +153,7 @@ const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): reado
     if (!isObjectCreatedForCanary(target, ref)) continue;
     const { name, labels = {} } = service.metadata;
     const serviceMonitors = monitors.filter(({ kind }) => kind === 'ServiceMonitor').map(({ object }) => object);
-    monitoredServices.push({ name, copy: ref.name, labels, monitors: serviceMonitors });
+    monitoredServices.push({ name, canaryCopyName: ref.name, labels, monitors: serviceMonitors });
   }
   return monitoredServices;
 };
@@ -165,7 +167,7 @@ const checkHardcodedServiceName = (
   { target, spec }: CheckContext,
   report: ReportFinding,
   metric: ConfiguredMetric,
-  { name, copy, labels, monitors }: MonitoredService,
+  { name, canaryCopyName, labels, monitors }: MonitoredService,
 ): void => {
   const [monitor] = monitors;
   const holdsServiceName = (label: string): boolean =>
@@ -178,10 +180,10 @@ const checkHardcodedServiceName = (
   // A hardcoded Service name is an error only in a `query` metric. Other metrics get a warning, because their counters
   // may also be scraped directly from the pods, without a ServiceMonitor's labels.
   const isError = metric.kind === 'measured' && affectsVerdict && spec.command !== 'rollback';
-  const suggestion = name === target.service ? '="{{service}}"' : `=~"${name}|${copy}"`;
+  const suggestion = name === target.service ? '="{{service}}"' : `=~"${name}|${canaryCopyName}"`;
   report('monitor-label-selects-stable', {
     where: `metric "${metric.name}"`,
-    message: `Metric "${metric.name}" would find no canary series, because \`${matcher.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${copy}.`,
+    message: `Metric "${metric.name}" would find no canary series, because \`${matcher.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${canaryCopyName}.`,
     advice: `Remove that matcher, since \`{{pods}}\` already selects the version, or use \`${matcher.label}${suggestion}\`.`,
     ...(isError ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' }),
     ...(affectsVerdict && { rollbackRisk: NO_SERIES_RISK }),
@@ -230,7 +232,7 @@ const checkSharedServiceLabel = (
   if (matcher === undefined) return;
   report('monitor-label-shared', {
     where: `metric "${metric.name}"`,
-    message: `Metric "${metric.name}" would count the canary's series as stable's, because of \`${matcher.text}\`. They get that label from Service ${monitoredService.copy}, which has the same labels as ${monitoredService.name}.`,
+    message: `Metric "${metric.name}" would count the canary's series as stable's, because of \`${matcher.text}\`. They get that label from Service ${monitoredService.canaryCopyName}, which has the same labels as ${monitoredService.name}.`,
     advice: 'Select by `pod=~"{{pods}}"` instead.',
   });
 };

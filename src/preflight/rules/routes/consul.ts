@@ -19,23 +19,24 @@ const KUBERNETES_SERVICE_ANNOTATION = 'consul.hashicorp.com/kubernetes-service';
 
 /** The canary's pod template and Service, and the Deployment that the user must change if they are wrong. */
 interface CanaryRegistration {
-  readonly where: string;
+  readonly deploymentRefText: string;
   readonly template: UnknownRecord;
   readonly service: string;
   readonly usesExistingCanary: boolean;
 }
 
-const getCanaryConsulRegistration = (
-  cache: ObjectCache,
-  target: Target,
-  service: string,
-): CanaryRegistration | null => {
-  const usesExistingCanary = getWorkloadKind(target).canary === 'borrowed';
+const getRegistration = (cache: ObjectCache, target: Target, service: string): CanaryRegistration | null => {
+  const usesExistingCanary = getWorkloadKind(target).canarySource === 'borrowed';
   const version = usesExistingCanary ? 'canary' : 'stable';
   const deployment = findVersionDeployment(cache, target, version);
   if (deployment === null) return null;
   const { template } = usesExistingCanary ? deployment : withReleasedTemplate(deployment, target);
-  return { where: formatObjectRef(getDeploymentRef(target, version)), template, service, usesExistingCanary };
+  return {
+    deploymentRefText: formatObjectRef(getDeploymentRef(target, version)),
+    template,
+    service,
+    usesExistingCanary,
+  };
 };
 
 /**
@@ -43,13 +44,13 @@ const getCanaryConsulRegistration = (
  * consul-k8s, connect-inject/controllers/endpoints/endpoints_controller.go.
  */
 const checkConsulServiceAnnotations = (report: ReportFinding, registration: CanaryRegistration): void => {
-  const { where, service, template, usesExistingCanary } = registration;
+  const { deploymentRefText, service, template, usesExistingCanary } = registration;
   const annotations = asStringMap(asRecord(template['metadata'])['annotations']);
   const connectService = annotations[CONNECT_SERVICE_ANNOTATION] || null;
   if (connectService !== null && connectService !== service)
     report('consul-service-annotation', {
-      where,
-      message: `${where} has the annotation ${CONNECT_SERVICE_ANNOTATION}: ${connectService} in its pod template. Consul would register canary pods as service ${connectService}, so they would get traffic regardless of the weight.`,
+      where: deploymentRefText,
+      message: `${deploymentRefText} has the annotation ${CONNECT_SERVICE_ANNOTATION}: ${connectService} in its pod template. Consul would register canary pods as service ${connectService}, so they would get traffic regardless of the weight.`,
       advice: usesExistingCanary
         ? `Set it to \`${service}\`, or remove the annotation.`
         : 'Remove the annotation so that pods are registered under their Service name, and use that name in the route. Or use your own canary Deployment (`canary-deployment`) with a different annotation value.',
@@ -57,8 +58,8 @@ const checkConsulServiceAnnotations = (report: ReportFinding, registration: Cana
   const kubernetesService = annotations[KUBERNETES_SERVICE_ANNOTATION] || null;
   if (kubernetesService !== null && kubernetesService !== service)
     report('consul-service-annotation', {
-      where,
-      message: `${where} has the annotation ${KUBERNETES_SERVICE_ANNOTATION}: ${kubernetesService} in its pod template, so Consul would not register the pods of Service ${service}.`,
+      where: deploymentRefText,
+      message: `${deploymentRefText} has the annotation ${KUBERNETES_SERVICE_ANNOTATION}: ${kubernetesService} in its pod template, so Consul would not register the pods of Service ${service}.`,
       advice:
         'Remove the annotation, and label the pods\' other Services with `consul.hashicorp.com/service-ignore: "true"`.',
     });
@@ -82,12 +83,12 @@ const checkConsulServiceAccount = (
   report: ReportFinding,
   registration: CanaryRegistration,
 ): void => {
-  const { where, service, template, usesExistingCanary } = registration;
+  const { deploymentRefText, service, template, usesExistingCanary } = registration;
   const serviceAccount = asString(asRecord(template['spec'])['serviceAccountName']) || 'default';
   if (serviceAccount === service || !listVersionPods(cache, target, 'stable').some(usesConsulAcls)) return;
   report('consul-service-account', {
-    where,
-    message: `${where} runs as ServiceAccount ${serviceAccount}. With Consul ACLs enabled, pods of service ${service} can only start as ServiceAccount ${service}.`,
+    where: deploymentRefText,
+    message: `${deploymentRefText} runs as ServiceAccount ${serviceAccount}. With Consul ACLs enabled, pods of service ${service} can only start as ServiceAccount ${service}.`,
     advice: usesExistingCanary
       ? `Create that ServiceAccount, and set \`serviceAccountName: ${service}\` in the pod template.`
       : `Use your own canary Deployment (\`canary-deployment\`) with \`serviceAccountName: ${service}\` in its pod template.`,
@@ -100,7 +101,7 @@ export const consulRegistrationCheck = defineRule({
   check: (context, report) => {
     const { cache, target } = context;
     if (target.router !== 'consul' || target.canaryService === null) return;
-    const registration = getCanaryConsulRegistration(cache, target, target.canaryService);
+    const registration = getRegistration(cache, target, target.canaryService);
     if (registration === null) return;
     checkConsulServiceAnnotations(report, registration);
     checkConsulServiceAccount(context, report, registration);

@@ -122,7 +122,7 @@ const checkNodeCapacity = (context: CheckContext, report: ReportFinding, plan: P
   // unknown.
   if (cache.list(ALL_NODES).length === 0) return;
   const { pods } = demand.added;
-  const { requests } = demand.pod;
+  const { requests } = demand.perPodResources;
   const nodes = selectEligibleNodes(cache.list(ALL_NODES), getCanaryPodSpec(cache, plan.target, stable));
   const schedulablePods = countSchedulablePods(requests, pods, nodes, cache.list(ALL_PODS));
   if (schedulablePods >= pods) return;

@@ -85,13 +85,13 @@ const subtractContainerNames = (names: ReadonlySet<string>, others: ReadonlySet<
   [...names].filter((name) => !others.has(name)).sort();
 
 interface PodComparison {
-  readonly where: string;
+  readonly podRefText: string;
   /** The sample pod as it was sent to the API server in a dry run, before admission changed it. */
-  readonly sent: UnknownRecord;
+  readonly submittedPod: UnknownRecord;
   readonly admitted: KubeObject;
   readonly stable: Deployment;
   /** A pod of stable's current ReplicaSet, or null if none was read. */
-  readonly pod: KubeObject | null;
+  readonly stablePod: KubeObject | null;
 }
 
 const collectPodsForAdmissionComparison = ({ cache, target }: CheckContext): PodComparison | null => {
@@ -101,11 +101,11 @@ const collectPodsForAdmissionComparison = ({ cache, target }: CheckContext): Pod
   const admitted = cache.get(sample.ref);
   if (admitted === null) return null;
   const replicaSetUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'stable'))?.metadata.uid ?? null;
-  const pod =
+  const stablePod =
     listVersionPods(cache, target, 'stable').find(
       (candidate) => replicaSetUid !== null && getControllerUid(candidate) === replicaSetUid,
     ) ?? null;
-  return { where: formatObjectRef(sample.ref), sent: asRecord(sample.body), admitted, stable, pod };
+  return { podRefText: formatObjectRef(sample.ref), submittedPod: asRecord(sample.body), admitted, stable, stablePod };
 };
 
 const formatTruncatedList = (names: readonly string[]): string =>
@@ -113,23 +113,29 @@ const formatTruncatedList = (names: readonly string[]): string =>
     ? names.map(toSanitizedLine).join(', ')
     : `${names.slice(0, 10).map(toSanitizedLine).join(', ')} and ${names.length - 10} more`;
 
-const reportInjectedSidecars = ({ where, sent, admitted }: PodComparison, report: ReportFinding): void => {
-  const names = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+const reportInjectedSidecars = ({ podRefText, submittedPod, admitted }: PodComparison, report: ReportFinding): void => {
+  const names = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(submittedPod['spec']));
   if (names.length === 0) return;
   const verb = names.length === 1 ? 'is' : 'are';
   const message = `${formatTruncatedList(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
-  report('sidecar-injected', { where, message });
+  report('sidecar-injected', { where: podRefText, message });
 };
 
 /**
  * Reports sidecars that are injected into only one version, which would make the canary analysis compare different
  * setups.
  */
-const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodComparison, report: ReportFinding): void => {
-  if (pod === null) return;
-  const canarySidecars = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+const checkSidecarMismatch = (
+  { podRefText, admitted, submittedPod, stable, stablePod }: PodComparison,
+  report: ReportFinding,
+): void => {
+  if (stablePod === null) return;
+  const canarySidecars = subtractContainerNames(
+    getContainerNames(admitted['spec']),
+    getContainerNames(submittedPod['spec']),
+  );
   const stableSidecars = subtractContainerNames(
-    getContainerNames(pod['spec']),
+    getContainerNames(stablePod['spec']),
     getContainerNames(stable.template['spec']),
   );
   const stableOnlyNames = stableSidecars.filter((name) => !canarySidecars.includes(name));
@@ -137,11 +143,11 @@ const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodCompari
   const advice = 'Check how the injector selects pods. Restart stable if its pods predate the injector.';
   if (stableOnlyNames.length > 0) {
     const message = `Stable's pods have ${formatTruncatedList(stableOnlyNames)} injected, but the canary's would not.`;
-    report('sidecar-stable-only', { where, message, advice });
+    report('sidecar-stable-only', { where: podRefText, message, advice });
   }
   if (canaryOnlyNames.length > 0) {
     const message = `The canary's pods would have ${formatTruncatedList(canaryOnlyNames)} injected, but stable's do not.`;
-    report('sidecar-canary-only', { where, message, advice });
+    report('sidecar-canary-only', { where: podRefText, message, advice });
   }
 };
 
@@ -150,20 +156,23 @@ const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodCompari
  * reported, not reverted.
  */
 const checkCanaryOnlyMutations = (
-  { where, sent, admitted, stable, pod }: PodComparison,
+  { podRefText, submittedPod, admitted, stable, stablePod }: PodComparison,
   report: ReportFinding,
 ): void => {
-  const stableChanges = new Set(pod === null ? [] : listAdmissionChanges(stable.template, pod));
-  const sidecarNames = subtractContainerNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
+  const stableChanges = new Set(stablePod === null ? [] : listAdmissionChanges(stable.template, stablePod));
+  const sidecarNames = subtractContainerNames(
+    getContainerNames(admitted['spec']),
+    getContainerNames(submittedPod['spec']),
+  );
   const isInjected = (path: string): boolean => sidecarNames.some((name) => path.includes(`ontainers[${name}]`));
-  const paths = listAdmissionChanges(sent, admitted).filter(
+  const paths = listAdmissionChanges(submittedPod, admitted).filter(
     (path) =>
       !stableChanges.has(path) && !isInjected(path) && !isDefaultedByApiServer(path) && !PER_POD_PATH.test(path),
   );
   if (paths.length === 0) return;
   const message = `Admission modifies fields of the canary's pods that it did not modify for stable: ${formatTruncatedList(paths)}.`;
   const advice = 'A mutating webhook causes this. The canary is analysed with these changes.';
-  report('admission-changes-canary', { where, message, advice });
+  report('admission-changes-canary', { where: podRefText, message, advice });
 };
 
 /** Checks how admission webhooks change the canary's pods, using the dry run of a sample pod. */

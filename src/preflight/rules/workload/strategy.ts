@@ -34,7 +34,7 @@ export const checkTargetGroupReadinessGates = (
   report: ReportFinding,
   stable: Deployment,
 ): void => {
-  if (target.canaryService === null || getWorkloadKind(target).canary === 'borrowed') return;
+  if (target.canaryService === null || getWorkloadKind(target).canarySource === 'borrowed') return;
   const { namespace } = target;
   const pods = listDeploymentPods(
     stable,
@@ -101,7 +101,7 @@ const checkRevisionHistoryLimit = ({ target }: CheckContext, report: ReportFindi
  */
 export const strategyCheck = defineRule({
   name: 'strategy',
-  withoutRoute: true,
+  isRouteIndependent: true,
   check: (context, report) => {
     const stable = findVersionDeployment(context.cache, context.target, 'stable');
     if (stable === null) return;

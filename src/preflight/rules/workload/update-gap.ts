@@ -36,7 +36,7 @@ interface AvailabilityGap {
    * The `allow` entry, such as `Recreate`, that accepts this update strategy. It applies only if the canary serves all
    * traffic while stable is updated.
    */
-  readonly allow: string;
+  readonly allowEntry: string;
   /** Describes the problem, as the rest of a sentence that starts with the Deployment's name. */
   readonly problem: string;
   readonly fix: string;
@@ -53,14 +53,14 @@ const findUpdateStrategyDowntimeRisk = (update: UpdateSettings): AvailabilityGap
   if (usesRecreateStrategy(update))
     return {
       rule: 'strategy-recreate',
-      allow: 'Recreate',
+      allowEntry: 'Recreate',
       problem: 'uses the Recreate strategy, so promotion would stop every stable pod before a new one starts',
       fix: 'Use RollingUpdate',
     };
   if (update.replicas === 0 || resolveUpdateLimits(update).unavailable < update.replicas) return null;
   return {
     rule: 'strategy-max-unavailable',
-    allow: 'maxUnavailable',
+    allowEntry: 'maxUnavailable',
     problem: `${describeMaxUnavailable(update)}, so promotion could leave stable without a ready pod`,
     fix: 'Set maxUnavailable: 0 and maxSurge: 1',
   };
@@ -123,7 +123,7 @@ type GapConsequence = Pick<Finding, 'allow'> & { readonly text: string; readonly
  * only if the workflow already lists it.
  */
 const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow: readonly string[]): GapConsequence => {
-  const allowedEntry = [gap.allow, gap.rule].find((entry) => isListedInAllowInput(entry, allow));
+  const allowedEntry = [gap.allowEntry, gap.rule].find((entry) => isListedInAllowInput(entry, allow));
   const acceptsDowntime = isListedInAllowInput(DOWNTIME_ALLOWANCE, allow) && canAcceptDowntime(plan);
   const outage = explainWhyStableUpdateDropsRequests(plan);
   if (outage !== null) {
@@ -137,8 +137,8 @@ const describeImpactOfStableDowntime = (plan: Plan, gap: AvailabilityGap, allow:
       advice: `To accept an outage in every release, set \`allow: ${DOWNTIME_ALLOWANCE}\`.`,
     };
   }
-  const entry = allowedEntry === undefined && acceptsDowntime ? DOWNTIME_ALLOWANCE : gap.allow;
-  const requirement = plan.capabilities.needsReadyStable;
+  const entry = allowedEntry === undefined && acceptsDowntime ? DOWNTIME_ALLOWANCE : gap.allowEntry;
+  const requirement = plan.capabilities.readyStableRequirement;
   if (requirement != null)
     return {
       text: `${describeStableRequirement(requirement)}. Pre-flight cannot read that setting.`,
@@ -173,7 +173,7 @@ export const checkUpdateAvailability = (context: CheckContext, report: ReportFin
     // update. Only the Recreate strategy is then certain to be an error, and only if `allow` does not accept it.
     const isCertain =
       usesRecreateStrategy(update) &&
-      ![gap.allow, gap.rule, DOWNTIME_ALLOWANCE].some((entry) => isListedInAllowInput(entry, allow));
+      ![gap.allowEntry, gap.rule, DOWNTIME_ALLOWANCE].some((entry) => isListedInAllowInput(entry, allow));
     if (isCertain) report(gap.rule, { where, message: `${where} ${gap.problem}.`, advice: fix });
     return;
   }

@@ -39,7 +39,7 @@ const SHARED_VOLUME_ADVICE = 'Use a ReadWriteMany volume, or keep that state out
 /** Detects volumes that stable and the canary cannot mount at the same time. */
 export const volumesCheck = defineRule({
   name: 'volumes',
-  withoutRoute: true,
+  isRouteIndependent: true,
   lists: [
     {
       kind: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' },

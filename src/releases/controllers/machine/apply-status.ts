@@ -34,15 +34,16 @@ const MAX_POLL_GAP_MS: Ms = 30_000;
 /** Applies the external controller's status to the `Rollout` from which reports and outputs are built. */
 export const applyControllerStatus = (
   previous: Rollout,
-  { status, acceptedCommands }: Omit<ControllerState, 'wasWatched'>,
+  { status, availableCommands }: Omit<ControllerState, 'wasRecentlyPolled'>,
   { commands, abortReason }: ReleaseCommands,
   now: Ms,
 ): Rollout => {
-  const wasWatched = previous.controllerState !== undefined && now - previous.effects.polledAt <= MAX_POLL_GAP_MS;
+  const wasRecentlyPolled =
+    previous.controllerState !== undefined && now - previous.effects.polledAt <= MAX_POLL_GAP_MS;
   const skipsSteps = commands.some(({ name, rejection }) => name === 'promote' && rejection === null);
   const reason = selectOutcomeReason(previous, status, abortReason);
   const updated = updateRollout(previous, {
-    controllerState: { status, acceptedCommands, wasWatched },
+    controllerState: { status, availableCommands, wasRecentlyPolled },
     control: { commands, skipsSteps },
     reason,
   });
@@ -127,7 +128,8 @@ const syncStepsWithController = (rollout: Rollout, { phase, step }: ControllerSt
 };
 
 const didReleaseFailWhileMonitored = ({ reason, controllerState }: Rollout): boolean =>
-  controllerState?.wasWatched === true && !['cancelled', 'aborted-by-user', 'superseded'].includes(reason?.code ?? '');
+  controllerState?.wasRecentlyPolled === true &&
+  !['cancelled', 'aborted-by-user', 'superseded'].includes(reason?.code ?? '');
 
 /**
  * Discards the recorded steps and metrics after Flagger or Argo Rollouts has restarted a release, which they do when
@@ -167,7 +169,7 @@ const markEarlierStepsFinished = (rollout: Rollout, index: number, now: Ms): Rol
   const unobservedSteps = rollout.plan.steps
     .slice(firstUnobservedIndex, index)
     .map(({ intervalMs }, offset): StepRecord => {
-      const wasWatched = rollout.controllerState?.wasWatched === true || firstUnobservedIndex > 0;
+      const wasWatched = rollout.controllerState?.wasRecentlyPolled === true || firstUnobservedIndex > 0;
       const isSkipped = rollout.control.skipsSteps || (wasWatched && intervalMs > now - rollout.effects.polledAt);
       return {
         ...createStepRecord(rollout, firstUnobservedIndex + offset, now),
@@ -186,7 +188,7 @@ const advanceToStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   const withClosedSteps = markEarlierStepsFinished(rollout, step, now);
   // The controller changed the weight at some time since the previous poll. The new step is dated from that poll, so
   // that it includes the first failed requests at the new weight.
-  const since = rollout.controllerState?.wasWatched === true ? rollout.effects.polledAt : now;
+  const since = rollout.controllerState?.wasRecentlyPolled === true ? rollout.effects.polledAt : now;
   return updateRollout(withClosedSteps, {
     step,
     stage: createStageState('bake', since, now),
@@ -219,7 +221,7 @@ const toStepMetric = ({ name, verdict, value, explanation }: ControllerCheck): S
 export const updateCurrentStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict']): Rollout => {
   const openStep = rollout.record.steps.at(-1);
   if (openStep === undefined || openStep.endedAt !== null) return rollout;
-  const { wasWatched = false, status } = rollout.controllerState ?? {};
+  const { wasRecentlyPolled = false, status } = rollout.controllerState ?? {};
   const refreshedStep = updateStepRecord(rollout, now, verdict).record.steps.at(-1) ?? openStep;
   // If this job has not sampled a metric yet, the step keeps the value that an earlier job recorded for it.
   const actionMetrics = refreshedStep.metrics.map((metric, index) =>
@@ -229,7 +231,7 @@ export const updateCurrentStepRecord = (rollout: Rollout, now: Ms, verdict: Step
   );
   const metrics = [...actionMetrics, ...(status?.checks ?? []).map(toStepMetric)];
   const record =
-    wasWatched || verdict === 'running'
+    wasRecentlyPolled || verdict === 'running'
       ? { ...refreshedStep, heldMs: now - (refreshedStep.verifiedAt ?? now), metrics }
       : { ...openStep, verdict, endedAt: now, verifiedAt: null };
   return updateRollout(rollout, { record: { steps: [...rollout.record.steps.slice(0, -1), record] } });

@@ -15,7 +15,7 @@ export interface HelmInputs {
   /** The merged values of all `--values` flags, or null if there are none. */
   readonly values: string | null;
   /** The content of each file that `--set-file` names, in order. */
-  readonly files: readonly Uint8Array[];
+  readonly setFileContents: readonly Uint8Array[];
   readonly digest: string;
 }
 
@@ -168,7 +168,7 @@ export const fetchHelmInputs = async (context: HelmContext): AsyncHelmResult<Hel
     files.value.map((file) => Buffer.from(file).toString('hex')),
   ];
   const digest = createHash('sha256').update(toCanonicalJson(contents)).digest('hex');
-  return ok({ chart: chart.value, values: values.value, files: files.value, digest });
+  return ok({ chart: chart.value, values: values.value, setFileContents: files.value, digest });
 };
 
 /**
@@ -180,7 +180,7 @@ export const writeHelmInputs = (
   flags: readonly HelmFlag[],
   inputs: HelmInputs,
 ): { readonly chart: string; readonly flags: readonly HelmFlag[] } => {
-  const files = [...inputs.files];
+  const files = [...inputs.setFileContents];
   const keptFlags = omitHelmFlags(flags, [...HELM_GLOBAL_FLAGS, ...DOWNLOAD_FLAGS, '--dependency-update', '--values']);
   const flagsWithCopies = mapPathsInSetFileFlags(keptFlags, () =>
     folder.writeSecret(files.shift() ?? '').replace(/[\\,]/g, '\\$&'),

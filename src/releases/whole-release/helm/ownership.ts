@@ -51,13 +51,13 @@ export const withHelmReleaseMetadata = (object: KubeObject, release: string, nam
 export const buildHelmServerSideApplyRequest = (
   ref: ObjectRef,
   object: KubeObject,
-  isForced: boolean,
+  forcesConflicts: boolean,
 ): WriteRequest => ({
   verb: 'patch',
   ref,
   contentType: 'application/apply-patch+yaml',
   manager: HELM_MANAGER,
-  ...(isForced && { isForced }),
+  ...(forcesConflicts && { forcesConflicts }),
   body: withoutServerSetFields(object) as Json,
 });
 

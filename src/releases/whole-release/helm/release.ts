@@ -11,7 +11,7 @@ export interface HelmRelease {
    * The chart's metadata, values and files, as Helm prints them. An earlier version of the action (commit bbafa646)
    * computed a release's digest from them. They are kept to recognise a rollout that this earlier version started.
    */
-  readonly sources: UnknownRecord;
+  readonly chartContent: UnknownRecord;
   readonly isServerSide: boolean;
 }
 
@@ -25,7 +25,7 @@ export const parseHelmRelease = (stdout: string): HelmRelease => {
     manifest: asString(manifest) ?? '',
     hooks: asArray(hooks).map(asRecord),
     config: asRecord(config),
-    sources: { metadata, values, contents, config },
+    chartContent: { metadata, values, contents, config },
     isServerSide: apply_method === 'ssa',
   };
 };

@@ -12,7 +12,7 @@ import { withoutAnnotationKeys } from './apply.ts';
 interface AdditiveField {
   readonly path: readonly string[];
   /** The field that identifies a list entry. If unset, its whole content does. */
-  readonly key?: string;
+  readonly mergeKey?: string;
 }
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -23,7 +23,7 @@ const ADDITIVE_FIELDS: Readonly<Record<string, readonly AdditiveField[]>> = {
   [`${RBAC_GROUP}/ClusterRoleBinding`]: [{ path: ['subjects'] }],
   'networking.k8s.io/NetworkPolicy': [{ path: ['spec', 'ingress'] }, { path: ['spec', 'egress'] }],
   'external-secrets.io/ExternalSecret': [
-    { path: ['spec', 'data'], key: 'secretKey' },
+    { path: ['spec', 'data'], mergeKey: 'secretKey' },
     { path: ['spec', 'dataFrom'] },
     { path: ['spec', 'target', 'template', 'data'] },
   ],
@@ -41,7 +41,7 @@ const readEntries = (object: KubeObject, field: AdditiveField): readonly (readon
   const value = readFieldValue(object, field);
   if (!Array.isArray(value)) return Object.entries(asRecord(value));
   return value.map((entry) => [
-    field.key === undefined ? computeShortHash(toCanonicalJson(entry)) : String(asRecord(entry)[field.key]),
+    field.mergeKey === undefined ? computeShortHash(toCanonicalJson(entry)) : String(asRecord(entry)[field.mergeKey]),
     entry,
   ]);
 };

@@ -138,6 +138,6 @@ export const readManifestObjects = async (
 ): Promise<Result<readonly KubeObject[], string>> => {
   const parsed = parseKubeObjects(file, text, options);
   if (parsed.ok) return parsed;
-  const conversions = await convertUnparsedYaml(tools, text, options);
-  return conversions.size === 0 ? parsed : parseKubeObjects(file, text, { ...options, conversions });
+  const fallbackJsonByText = await convertUnparsedYaml(tools, text, options);
+  return fallbackJsonByText.size === 0 ? parsed : parseKubeObjects(file, text, { ...options, fallbackJsonByText });
 };

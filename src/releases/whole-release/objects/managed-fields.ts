@@ -18,8 +18,8 @@ export const KUBECTL_APPLY_MANAGER = 'kubectl';
 
 /** The `fieldsV1` trees of one value: that of the manager who applied the files, and those of its other owners. */
 interface Ownership {
-  readonly applied: UnknownRecord;
-  readonly otherManagers: readonly UnknownRecord[];
+  readonly appliedFields: UnknownRecord;
+  readonly otherManagerFields: readonly UnknownRecord[];
 }
 
 /** A list item is named by its key fields, as in `k:{"name":"app"}`, or by its value, as in `v:"a"`. */
@@ -33,14 +33,14 @@ const isNamedByPathElement = (item: unknown, element: string): boolean => {
 
 /** Returns a field or list item without its dropped parts, or undefined if all of it is dropped. */
 const pruneChild = (live: unknown, desired: unknown, parent: Ownership, element: string): unknown => {
-  const applied = parent.applied[element];
-  if (!isRecord(applied)) return live;
-  const otherManagers = parent.otherManagers.map((fields) => fields[element]).filter(isRecord);
-  if (otherManagers.length === 0 && desired === undefined) return undefined;
+  const appliedFields = parent.appliedFields[element];
+  if (!isRecord(appliedFields)) return live;
+  const otherManagerFields = parent.otherManagerFields.map((fields) => fields[element]).filter(isRecord);
+  if (otherManagerFields.length === 0 && desired === undefined) return undefined;
   // An atomic map, such as a `nodeSelector`, is owned as a whole and has no entries for its keys.
-  const isAtomicMap = Object.keys(applied).length === 0 && Object.keys(asRecord(desired)).length > 0;
-  if (otherManagers.length === 0 && isAtomicMap) return desired;
-  return pruneValue(live, desired, { applied, otherManagers });
+  const isAtomicMap = Object.keys(appliedFields).length === 0 && Object.keys(asRecord(desired)).length > 0;
+  if (otherManagerFields.length === 0 && isAtomicMap) return desired;
+  return pruneValue(live, desired, { appliedFields, otherManagerFields });
 };
 
 const pruneValue = (live: unknown, desired: unknown, ownership: Ownership): unknown => {
@@ -53,10 +53,10 @@ const pruneValue = (live: unknown, desired: unknown, ownership: Ownership): unkn
   }
   if (!Array.isArray(live)) return live;
   const pruneItem = (item: unknown): unknown => {
-    const element = Object.keys(ownership.applied).find((candidate) => isNamedByPathElement(item, candidate));
+    const element = Object.keys(ownership.appliedFields).find((candidate) => isNamedByPathElement(item, candidate));
     if (element === undefined) return item;
     const desiredItem = asArray(desired).find((candidate) => isNamedByPathElement(candidate, element));
-    const isItemShared = ownership.otherManagers.some((fields) => '.' in asRecord(fields[element]));
+    const isItemShared = ownership.otherManagerFields.some((fields) => '.' in asRecord(fields[element]));
     // Kubernetes removes a dropped item even if another manager has set one of its fields.
     if (desiredItem === undefined && isRecord(item) && !isItemShared) return undefined;
     return pruneChild(item, desiredItem, ownership, element);
@@ -74,9 +74,11 @@ export const withoutDroppedFields = (live: KubeObject, desired: KubeObject, mana
   const entries = live.metadata.managedFields ?? [];
   const appliedEntry = entries.find((entry) => entry.manager === manager && entry.operation === 'Apply');
   if (appliedEntry === undefined) return live;
-  const { 'f:status': _status, ...applied } = asRecord(appliedEntry.fieldsV1);
-  const otherManagers = entries.filter((entry) => entry !== appliedEntry).map(({ fieldsV1 }) => asRecord(fieldsV1));
-  return pruneValue(live, desired, { applied, otherManagers }) as KubeObject;
+  const { 'f:status': _status, ...appliedFields } = asRecord(appliedEntry.fieldsV1);
+  const otherManagerFields = entries
+    .filter((entry) => entry !== appliedEntry)
+    .map(({ fieldsV1 }) => asRecord(fieldsV1));
+  return pruneValue(live, desired, { appliedFields, otherManagerFields }) as KubeObject;
 };
 
 /**

@@ -115,21 +115,12 @@ const threeWayMergeValue = (
   return key === undefined ? desired : mergeListByKey(lastApplied, desired, live, key, position);
 };
 
-const SERVER_SET_METADATA_FIELDS = [
-  'creationTimestamp',
-  'generation',
-  'managedFields',
-  'resourceVersion',
-  'selfLink',
-  'uid',
-];
+const SERVER_METADATA = ['creationTimestamp', 'generation', 'managedFields', 'resourceVersion', 'selfLink', 'uid'];
 
 /** Removes `status` and the metadata fields that only the API server writes. */
 export const withoutServerSetFields = ({ status: _status, metadata, ...rest }: UnknownRecord): UnknownRecord => ({
   ...rest,
-  metadata: Object.fromEntries(
-    Object.entries(asRecord(metadata)).filter(([key]) => !SERVER_SET_METADATA_FIELDS.includes(key)),
-  ),
+  metadata: Object.fromEntries(Object.entries(asRecord(metadata)).filter(([key]) => !SERVER_METADATA.includes(key))),
 });
 
 /**

@@ -1,5 +1,5 @@
 // Finds out whether one object needs another, so that nothing is deleted from under it.
-import { isSameConfigMapOrSecret, listConfigNames } from '../../../base/kube/config-names.ts';
+import { isSameConfig, listConfigNames } from '../../../base/kube/config-names.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { getWorkloadPodSpec } from '../../../base/kube/workloads.ts';
 import { asRecord, asRecordArray, type UnknownRecord } from '../../../base/util/shape.ts';
@@ -19,7 +19,7 @@ const podSpecRefersTo = (podSpec: UnknownRecord, object: KubeObject): boolean =>
   const { kind, metadata } = object;
   if (kind === 'ServiceAccount') return podSpec['serviceAccountName'] === metadata.name;
   if (kind !== 'Service')
-    return listConfigNames(podSpec).some((config) => isSameConfigMapOrSecret(config, { kind, name: metadata.name }));
+    return listConfigNames(podSpec).some((config) => isSameConfig(config, { kind, name: metadata.name }));
   const containers = [podSpec['containers'], podSpec['initContainers']].flatMap(asRecordArray);
   const settings = containers.map(({ env, args }) => [asRecordArray(env).map(({ value }) => value), args]);
   return hasServiceAddress(settings, object);

@@ -1,7 +1,7 @@
 // Finds the workloads of a release whose `replicas` would undo an autoscaler.
 
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
+import { HPA_KIND, type KubeObject, readLastAppliedConfig } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import { isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -34,7 +34,7 @@ export const findAutoscaledWorkloads = async (
     );
   });
   if (candidates.length === 0) return ok([]);
-  const autoscalers = await listLiveObjects(planning, HORIZONTAL_POD_AUTOSCALER);
+  const autoscalers = await listLiveObjects(planning, HPA_KIND);
   if (!autoscalers.ok) return autoscalers;
   // KEDA's ScaledObject owns a HorizontalPodAutoscaler, which is deleted with it.
   const isDeleted = ({ kind, metadata }: KubeObject): boolean =>

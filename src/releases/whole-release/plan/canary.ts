@@ -2,7 +2,7 @@
 // release's Deployment, and adds the other objects to the resulting rollout plan.
 import type { RuleId } from '../../../base/findings/catalog/index.ts';
 import type { Finding } from '../../../base/findings/finding.ts';
-import { isSameConfigMapOrSecret, listConfigNames } from '../../../base/kube/config-names.ts';
+import { isSameConfig, listConfigNames } from '../../../base/kube/config-names.ts';
 import { getImageRepository } from '../../../base/kube/image-name.ts';
 import { DEPLOYMENT, getApiGroup, type KubeObject, type WriteRequest } from '../../../base/kube/objects.ts';
 import { createObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
@@ -226,17 +226,15 @@ const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: 
   const { target, configChanges } = rolloutPlan;
   if (configChanges === undefined) return rolloutPlan;
   const references = listConfigNames(asRecord(asRecord(target.template)['spec']));
-  const tested = plan.copies.filter((copy) => references.some((config) => isSameConfigMapOrSecret(config, copy)));
+  const tested = plan.copies.filter((copy) => references.some((config) => isSameConfig(config, copy)));
   const keys = [...items, ...configHooks]
-    .filter(
-      ({ ref }) => ref.namespace === target.namespace && tested.some((copy) => isSameConfigMapOrSecret(copy, ref)),
-    )
+    .filter(({ ref }) => ref.namespace === target.namespace && tested.some((copy) => isSameConfig(copy, ref)))
     .flatMap(({ live, afterRelease }) => listChangedConfigKeys(live, afterRelease));
   return { ...rolloutPlan, configChanges: collectConfigChanges(keys, configChanges) };
 };
 
 /** Adds the release's other objects, warnings and permissions to the plan of each canary. */
-export const addReleasePlanToMembers = (
+export const addPlanToMembers = (
   members: readonly ReadyPreflight[],
   { spec }: PlanningContext,
   releasePlan: WholeReleasePlan,

@@ -130,9 +130,9 @@ export const readDesiredHelmRelease = async (
       timeoutMs: helm.command.timeoutMs,
       ...(installedNumber !== undefined &&
         installedNumber !== latestRevision?.number && { installedRevision: installedNumber }),
-      ...(rollback !== undefined && { rollbackTo: rollback.target }),
+      ...(rollback !== undefined && { rollbackTo: rollback.targetRevision }),
       ...(rollback?.undoneDigest !== undefined && { undoneDigest: rollback.undoneDigest }),
-      ...(chart?.guardsHooks && latestRevision !== undefined && { guardsHooks: true }),
+      ...(chart?.hasHookWithData && latestRevision !== undefined && { hasHookWithData: true }),
       ...(hookJobs.length > 0 && { hookJobs }),
       ...(rendered?.isServerSide && { isServerSide: true }),
       ...(chart !== undefined && chart.generated.length > 0 && { generatesValues: true }),
@@ -153,13 +153,13 @@ export const readDesiredHelmRelease = async (
 /** Lists the objects of the deployed revision that Helm will delete. A rollback keeps data, and what is in use. */
 export const planHelmDeletions = async (
   planning: PlanningContext,
-  { installed = [], newHooks = [], objects, migrations, helm }: DesiredRelease,
+  { installed = [], undoneRevisionHooks = [], objects, migrations, helm }: DesiredRelease,
   locate: ObjectLocator,
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { wholeRelease, namespace, signal } = planning;
   const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
-  const refs = [...newHooks, ...installed]
+  const refs = [...undoneRevisionHooks, ...installed]
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
   if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects, report);

@@ -14,7 +14,6 @@ import { listLastingHooks, type ResultOrFindings } from '../source/manifests.ts'
 import { findAutoscaledWorkloads, withAutoscaledSize } from './autoscaled.ts';
 import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
 import {
-  buildObjectErrorFinding,
   buildObjectPermission,
   createObjectRefResolver,
   dryRunPlannedObjects,
@@ -23,6 +22,7 @@ import {
   type PlannedObjectsResult,
   readLiveObjectsAndDiff,
   reportUnknownKind,
+  toObjectFinding,
 } from './compare.ts';
 import { planMigrations } from './jobs.ts';
 import { checkObjectNamespaces } from './namespaces.ts';
@@ -65,7 +65,7 @@ export interface ClusterComparison {
   /** The ConfigMaps and Secrets that are Helm hooks. */
   readonly configHooks: readonly PlannedObject[];
   /** The hooks that are updated in place. */
-  readonly lastingHooks: readonly PlannedObject[];
+  readonly persistentHooks: readonly PlannedObject[];
   readonly permissivePolicies: readonly PlannedObject[];
   readonly migrations: readonly PlannedMigration[];
   readonly permissions: readonly Permission[];
@@ -79,9 +79,10 @@ const planObjectDeletions = async (
   items: readonly PlannedObject[],
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
-  const { created, via } = desiredRelease;
+  const { createdByUndoneRelease, via } = desiredRelease;
   const remaining = items.map(({ afterRelease }) => afterRelease);
-  if (created !== undefined) return planRollbackDeletions(planning, created, remaining, report);
+  if (createdByUndoneRelease !== undefined)
+    return planRollbackDeletions(planning, createdByUndoneRelease, remaining, report);
   if (via !== 'apply') return planHelmDeletions(planning, desiredRelease, locate, report);
   return planPruning(planning, releasedRefs, listConfigForRollback(planning, desiredRelease, items), report);
 };
@@ -101,7 +102,7 @@ export const compareReleaseObjectsWithCluster = async (
     ...releaseObjects,
     ...(desiredRelease.installed ?? []),
     ...(desiredRelease.configHooks ?? []),
-    ...(desiredRelease.newHooks ?? []),
+    ...(desiredRelease.undoneRevisionHooks ?? []),
   ]);
   if (!locate.ok) return locate;
   const refs = releaseObjects.flatMap((object) => locate.value(object) ?? []);
@@ -146,10 +147,7 @@ export const compareReleaseObjectsWithCluster = async (
   const readErrors = readResult.problems.filter(
     ({ ref, answer }) => !hasErrors(rbacFindings) || ref.namespace === '' || answer.kind !== 'forbidden',
   );
-  const errors = [
-    ...rbacFindings,
-    ...readErrors.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)),
-  ];
+  const errors = [...rbacFindings, ...readErrors.map(({ ref, answer }) => toObjectFinding(planning, ref, answer))];
   if (!deletions.ok) return problem([...errors, ...deletions.problem]);
   if (hasErrors(errors)) return problem(errors);
 
@@ -165,7 +163,7 @@ export const compareReleaseObjectsWithCluster = async (
   const hooks = await readHooks(desiredRelease.configHooks ?? []);
   const lastingHooks = await readHooks(listLastingHooks(desiredRelease.migrations));
   if (hooks.problems.length > 0)
-    return problem(hooks.problems.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)));
+    return problem(hooks.problems.map(({ ref, answer }) => toObjectFinding(planning, ref, answer)));
 
   const mayBeMissing =
     stable === null ||
@@ -185,7 +183,7 @@ export const compareReleaseObjectsWithCluster = async (
     deletions: deletions.value,
     autoscaled: autoscaled.value,
     configHooks: hooks.items,
-    lastingHooks: lastingHooks.items,
+    persistentHooks: lastingHooks.items,
     migrations,
     permissions,
   });

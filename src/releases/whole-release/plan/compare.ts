@@ -109,11 +109,7 @@ export const buildObjectPermission = (ref: Omit<ObjectRef, 'name'>, verbs: reado
   why: 'release the objects of the application',
 });
 
-export const buildObjectErrorFinding = (
-  { wholeRelease }: PlanningContext,
-  ref: ObjectRef,
-  error: CallProblem,
-): Finding => {
+export const toObjectFinding = ({ wholeRelease }: PlanningContext, ref: ObjectRef, error: CallProblem): Finding => {
   const apiFinding = toApiErrorFinding(error, formatObjectName(ref), wholeRelease.cluster.server);
   const message = `${formatObjectName(ref)}: ${error.kind === 'invalid' ? error.message : apiFinding.message}`;
   if (apiFinding.rule !== 'api-rejected') return { ...apiFinding, message };
@@ -172,7 +168,7 @@ export const dryRunPlannedObjects = async (
   const results = await mapInBatches(items, async (item): Promise<{ item: PlannedObject; refused?: Finding }> => {
     if (item.request === null) return { item };
     const result = await wholeRelease.cluster.send(
-      { ...item.request, ...(isLenient && { isLenient }) },
+      { ...item.request, ...(isLenient && { dropsUnknownFields: isLenient }) },
       { dryRun: true, signal },
     );
     if (result.kind === 'missing' && mayBeMissing) return { item };
@@ -185,7 +181,7 @@ export const dryRunPlannedObjects = async (
     if (result.kind === 'missing' && item.ref.kind.endsWith('RoleBinding')) return { item };
     // The API server validates and admits a migration Job before it finds the earlier Job of that name.
     if (result.kind === 'conflict' && item.live === null && isJobKind(item.ref)) return { item };
-    if (result.kind !== 'ok') return { item, refused: buildObjectErrorFinding(planning, item.ref, result) };
+    if (result.kind !== 'ok') return { item, refused: toObjectFinding(planning, item.ref, result) };
     const isSame =
       item.live !== null &&
       toCanonicalJson(withoutServerSetFields(item.live)) === toCanonicalJson(withoutServerSetFields(result.value));

@@ -33,17 +33,17 @@ import { aboutSkippedAction, checkDataPreserved, readRecordedEntries } from './r
 
 export interface HelmRollbackSource
   extends ReleaseSource,
-    Pick<DesiredRelease, 'rendered' | 'configHooks' | 'newHooks'> {
+    Pick<DesiredRelease, 'rendered' | 'configHooks' | 'undoneRevisionHooks'> {
   readonly rollback: {
     /** The revision whose objects are in the cluster, at least in part. */
     readonly currentRevision: number;
-    readonly target: number;
+    readonly targetRevision: number;
     /** The digest of the release whose rollback record applies. */
     readonly undoneDigest?: string;
   };
 }
 
-/** Dry-runs what Helm would do to replace `installed` with these objects. */
+/** Dry-runs what Helm would do to replace `installedObjects` with these objects. */
 const previewHelmWrites = async (
   planning: PlanningContext,
   installed: readonly KubeObject[],
@@ -110,7 +110,7 @@ const chooseRevisions = async (
   planning: PlanningContext,
   helm: HelmClient,
   history: readonly HelmRevision[],
-): Promise<ResultOrFindings<{ readonly currentRevision: number; readonly target: number } | null>> => {
+): Promise<ResultOrFindings<{ readonly currentRevision: number; readonly targetRevision: number } | null>> => {
   const { wholeRelease, stable } = planning;
   const live = history.findLast(({ wasLive }) => wasLive);
   if (live === undefined) return ok(null);
@@ -124,27 +124,27 @@ const chooseRevisions = async (
     const isApplied = await wasPartlyApplied(planning, failedRevision.value, liveRevision.value);
     if (!isApplied.ok) return isApplied;
     if (isApplied.value || failedUpgrade !== history.at(-1))
-      return ok({ currentRevision: failedUpgrade.number, target: live.number });
+      return ok({ currentRevision: failedUpgrade.number, targetRevision: live.number });
   }
   const openTarget = readReleaseRecord(stable)?.openRollback?.revision;
   if (openTarget !== undefined && haveSameOrigin(history, openTarget, live.number))
-    return ok({ currentRevision: live.number, target: live.number });
+    return ok({ currentRevision: live.number, targetRevision: live.number });
   const earlier = findEarlierLiveRevision(history, live);
-  return ok(earlier === undefined ? null : { currentRevision: live.number, target: earlier.number });
+  return ok(earlier === undefined ? null : { currentRevision: live.number, targetRevision: earlier.number });
 };
 
-/** Returns stable's record if it describes the step from `target` to `current`. */
+/** Returns stable's record if it describes the step from `targetRevision` to `currentRevision`. */
 const findRecordOfRevision = (
   stable: KubeObject | null,
   history: readonly HelmRevision[],
-  { currentRevision, target }: HelmRollbackSource['rollback'],
+  { currentRevision, targetRevision }: HelmRollbackSource['rollback'],
 ): ReleaseRecord | null => {
   const record = parseReleaseRecord(stable);
   if (record?.revisions === undefined) return null;
   const { own, earlier } = record.revisions;
   // After an upgrade that failed, the record has only what the next one found left to change.
   const isWhole = history.some(({ number, wasLive }) => number === earlier && wasLive);
-  return isWhole && haveSameOrigin(history, own, currentRevision) && haveSameOrigin(history, earlier, target)
+  return isWhole && haveSameOrigin(history, own, currentRevision) && haveSameOrigin(history, earlier, targetRevision)
     ? record
     : null;
 };
@@ -174,21 +174,21 @@ export const loadHelmRollback = async (
   }
   const current = await wholeRelease.readRevision(helm, revisions.value.currentRevision);
   if (!current.ok) return current;
-  const target = await wholeRelease.readRevision(helm, revisions.value.target);
+  const target = await wholeRelease.readRevision(helm, revisions.value.targetRevision);
   if (!target.ok) return target;
   const record = findRecordOfRevision(stable, history, revisions.value);
   const entries = record === null ? ok(null) : await readRecordedEntries(planning, record);
   if (!entries.ok) return entries;
 
-  const revision = revisions.value.target;
+  const revision = revisions.value.targetRevision;
   const objects = await correctRevisionObjects({
     wholeRelease,
     namespace,
     release,
     revision,
-    objects: target.value.objects,
-    installed: current.value.objects,
-    entries: entries.value ?? [],
+    targetObjects: target.value.objects,
+    installedObjects: current.value.objects,
+    rollbackEntries: entries.value ?? [],
   });
   if (!objects.ok) return objects;
   const hookRollback = {
@@ -201,7 +201,7 @@ export const loadHelmRollback = async (
   const restoredHooks = await restoreRevisionHooks(hookRollback);
   if (!restoredHooks.ok) return restoredHooks;
   const hooks = restoredHooks.value.map(({ object }) => object);
-  wholeRelease.correctedRevisions.set(revision, [...hooks, ...objects.value]);
+  wholeRelease.objectsToRestore.set(revision, [...hooks, ...objects.value]);
 
   const configHooks = [...target.value.configHooks, ...current.value.configHooks];
   const changedHooks = restoredHooks.value.filter(({ isChanged }) => isChanged).map(({ object }) => object);
@@ -222,7 +222,7 @@ export const loadHelmRollback = async (
   return ok({
     objects: objects.value,
     migrations: changedHooks.filter((hook) => !mayOwnVolumeClaims(hook)).map(toHookMigration),
-    newHooks: listNewHooks(hookRollback),
+    undoneRevisionHooks: listNewHooks(hookRollback),
     digest: computeReleaseDigest(rolloutId),
     rendered: target.value.release,
     configHooks: hooks.filter((hook) => configHooks.some((other) => isSameKubeObject(namespace, hook, other))),

@@ -1,6 +1,6 @@
 // Plans which migrations and hooks a release runs, and in which order.
 import type { ReportFinding } from '../../../base/findings/finding.ts';
-import { isSameConfigMapOrSecret } from '../../../base/kube/config-names.ts';
+import { isSameConfig } from '../../../base/kube/config-names.ts';
 import type { KubeObject } from '../../../base/kube/objects.ts';
 import { type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { isJobKind, workloadReadsConfig } from '../../../base/kube/workloads.ts';
@@ -38,7 +38,7 @@ const toPlannedMigration = (
     deleteOn,
     replaces,
     // A hook runs for each event of each attempt. A Job from `migrations` is not repeated once it has completed.
-    runId: origin === 'hook' || annotation !== undefined ? `${rolloutId}-${when}` : digest,
+    idempotencyKey: origin === 'hook' || annotation !== undefined ? `${rolloutId}-${when}` : digest,
     ...(ttlSeconds !== null && { ttlSeconds }),
     ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
   };
@@ -47,7 +47,7 @@ const toPlannedMigration = (
 const compareByPhaseWaveAndName = (a: SourceMigration, b: SourceMigration): number => {
   const [nameA, nameB] = [getNameOrPrefix(a.object), getNameOrPrefix(b.object)];
   return (
-    (a.annotation?.phase ?? 0) - (b.annotation?.phase ?? 0) ||
+    (a.annotation?.syncPhaseIndex ?? 0) - (b.annotation?.syncPhaseIndex ?? 0) ||
     readSyncWave(a.object) - readSyncWave(b.object) ||
     Number(nameA > nameB) - Number(nameA < nameB)
   );
@@ -61,7 +61,9 @@ export const planMigrations = (
 ): { readonly migrations: readonly PlannedMigration[]; readonly dryRuns: readonly PlannedObject[] } => {
   const isFirst = isFirstReleaseDue(planning.stable);
   const annotatedJobs = desiredRelease.migrations
-    .filter(({ annotation }) => annotation?.releases === 'all' || (isFirst && annotation?.releases === 'first'))
+    .filter(
+      ({ annotation }) => annotation?.runsOnReleases === 'all' || (isFirst && annotation?.runsOnReleases === 'first'),
+    )
     .toSorted(compareByPhaseWaveAndName);
   const sources = [...annotatedJobs, ...desiredRelease.migrations.filter(({ annotation }) => annotation === undefined)];
   const buildDryRun = (job: KubeObject): PlannedObject => {
@@ -102,7 +104,7 @@ export const checkJobSchedule = (
     report('job-after-canary', { where: plan.via, message, advice });
   }
   for (const { object, annotation } of migrations) {
-    if (annotation?.releases !== 'none') continue;
+    if (annotation?.runsOnReleases !== 'none') continue;
     const name = `Job ${getNameOrPrefix(object)}`;
     const message = `${name} is not run, because its hook annotation names no install, upgrade or sync`;
     const advice = 'To run it after each release, make it a `PostSync` hook';
@@ -119,7 +121,7 @@ export const withTestedHooksDeferred = (
   copies: readonly ConfigCopy[],
 ): readonly PlannedMigration[] =>
   migrations.flatMap((migration) => {
-    if (!copies.some((copy) => copy.isHook && isSameConfigMapOrSecret(copy, migration.ref))) return [migration];
+    if (!copies.some((copy) => copy.isHook && isSameConfig(copy, migration.ref))) return [migration];
     return migration.when === 'before' ? [{ ...migration, when: 'after' }] : [];
   });
 

@@ -21,7 +21,7 @@ export interface OrderingInput {
   /** The same Deployments as they are now. */
   readonly liveStables: readonly KubeObject[];
   /** All Deployments in `deployment`, including those that are new. */
-  readonly namedItems: readonly PlannedObject[];
+  readonly namedDeployments: readonly PlannedObject[];
   /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver: (live: KubeObject) => boolean;
   readonly namespace: string;
@@ -77,7 +77,7 @@ const isNeededBeforeCanary = (ordering: OrderingInput, { ref, afterRelease }: Pl
     return !ordering.nextStables.some((app) => serviceSelectsWorkload(afterRelease, app));
   if (!isRollingWorkloadKind(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
   return (
-    (ordering.namedItems.some((item) => item.ref === ref) || !workloadRunsAppImage(ordering, afterRelease)) &&
+    (ordering.namedDeployments.some((item) => item.ref === ref) || !workloadRunsAppImage(ordering, afterRelease)) &&
     ordering.items.some(
       (item) => item.ref.kind === 'Service' && serviceSelectsWorkload(item.afterRelease, afterRelease),
     )

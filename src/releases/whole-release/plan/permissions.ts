@@ -3,7 +3,7 @@
 import {
   CONFIG_MAP,
   getApiGroup,
-  HORIZONTAL_POD_AUTOSCALER,
+  HPA_KIND,
   JOB,
   type Permission,
   POD,
@@ -48,7 +48,7 @@ const LIST_CLAIMS_PERMISSION: Permission = {
  */
 const COMMON_CHART_KINDS: readonly NamespacedKind[] = [
   ...PRUNED_KINDS,
-  HORIZONTAL_POD_AUTOSCALER,
+  HPA_KIND,
   { apiVersion: 'v1', kind: 'ServiceAccount', plural: 'serviceaccounts' },
   VOLUME_CLAIM,
   { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', plural: 'poddisruptionbudgets' },

@@ -65,7 +65,7 @@ const planChanges = (
         .map(({ afterRelease }) => afterRelease),
     ],
     liveStables: apps.flatMap(({ live }) => live ?? []),
-    namedItems: namedDeployments.flatMap(({ item }) => item ?? []),
+    namedDeployments: namedDeployments.flatMap(({ item }) => item ?? []),
     isLeftOver,
     migrations: desiredRelease.migrations
       .filter(({ when }) => via !== 'helm' && when === 'before')
@@ -134,7 +134,7 @@ const buildReleasePlanFromClusterDiff = (
 
   const extendedObjects = listExtensions(items, changes);
   const { keptConfig = [], kept = [] } = deletions;
-  const earlierRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
+  const staleRollbackRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
   const record = readReleaseRecord(stable);
   const changesNoObject =
     items.every(({ request }) => request === null) && deletions.deleted.length + canaries.length === 0;
@@ -153,7 +153,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(runsOnlyJobs && { runsOnlyJobs }),
     fieldOwners: recordFieldOwners([
       ...configHooks,
-      ...comparison.lastingHooks,
+      ...comparison.persistentHooks,
       ...items.filter(({ request }) => request !== null),
     ]),
     ...(isKubectlServerSide && { isKubectlServerSide }),
@@ -161,7 +161,7 @@ const buildReleasePlanFromClusterDiff = (
     ...(extendedObjects.length > 0 && { extendedObjects }),
     ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
     ...(spec.group !== undefined && { group: spec.group }),
-    ...(earlierRecords.length > 0 && { earlierRecords }),
+    ...(staleRollbackRecords.length > 0 && { staleRollbackRecords }),
     ...(haltMessage !== undefined && { haltMessage }),
     ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
     ...(others.staleReaders.length > 0 && { staleReaders: others.staleReaders }),
@@ -208,7 +208,7 @@ export const planMultiObjectRelease = async (
  * unless a hook may hold data.
  */
 export const toPlanWithoutCanary = (plan: PlannedWholeRelease, deployments: readonly string[]): PlannedWholeRelease => {
-  const runsHooks = plan.helm?.guardsHooks === true || plan.helm?.rollbackTo !== undefined;
+  const runsHooks = plan.helm?.hasHookWithData === true || plan.helm?.rollbackTo !== undefined;
   const migrations = plan.migrations.filter(({ isHook }) => runsHooks || isHook !== true);
   const isStableDeploymentChange = ({ ref }: ObjectChange): boolean =>
     ref.kind === 'Deployment' && deployments.includes(ref.name);

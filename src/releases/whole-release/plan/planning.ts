@@ -31,13 +31,13 @@ export interface DesiredRelease
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
   readonly installed?: readonly KubeObject[];
   /** In a rollback without Helm, the objects that the undone release created. */
-  readonly created?: readonly ObjectRef[];
+  readonly createdByUndoneRelease?: readonly ObjectRef[];
   /** The rendered chart, or the revision that a rollback restores. */
   readonly rendered?: HelmRelease;
   /** The ConfigMaps and Secrets that are Helm hooks, and that the app may read. */
   readonly configHooks?: readonly KubeObject[];
   /** In a Helm rollback, the hooks that only the undone revision has. Helm would leave them. */
-  readonly newHooks?: readonly KubeObject[];
+  readonly undoneRevisionHooks?: readonly KubeObject[];
   readonly wasServerSide?: boolean;
   /** Returns true if a release that was rolled back created this object. */
   readonly isLeftOver?: (live: KubeObject) => boolean;

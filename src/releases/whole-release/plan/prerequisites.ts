@@ -1,7 +1,7 @@
 // Finds the changes to permissions and policies that a canary may need, and reports those that cannot be made early.
 
 import type { FindingDetails, ReportFinding } from '../../../base/findings/finding.ts';
-import { isSameConfigMapOrSecret } from '../../../base/kube/config-names.ts';
+import { isSameConfig } from '../../../base/kube/config-names.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
 import { getApiGroup, type KubeObject, POD } from '../../../base/kube/objects.ts';
 import { listRequiredConfigReferences } from '../../../base/kube/references.ts';
@@ -108,9 +108,8 @@ const checkLatePolicy = (item: PlannedObject, changes: readonly ObjectChange[], 
 
 /** Lists the keys of a ConfigMap or Secret without which a workload's pods do not start. */
 const listRequiredConfigKeys = (workload: KubeObject, config: Pick<ObjectRef, 'kind' | 'name'>): readonly string[] =>
-  listRequiredConfigReferences(getWorkloadPodTemplate(workload)).find((reference) =>
-    isSameConfigMapOrSecret(reference, config),
-  )?.keys ?? [];
+  listRequiredConfigReferences(getWorkloadPodTemplate(workload)).find((reference) => isSameConfig(reference, config))
+    ?.requiredKeys ?? [];
 
 const aboutLatePrerequisite = ({ kind, metadata }: KubeObject, need: string, source: ObjectRef): FindingDetails => ({
   where: `${source.kind} ${source.name}`,

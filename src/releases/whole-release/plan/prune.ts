@@ -1,6 +1,6 @@
 // Finds previously applied objects that are no longer in the manifests.
 import type { Finding, ReportFinding } from '../../../base/findings/finding.ts';
-import { type ConfigName, isSameConfigMapOrSecret, listConfigNames } from '../../../base/kube/config-names.ts';
+import { type ConfigName, isSameConfig, listConfigNames } from '../../../base/kube/config-names.ts';
 import {
   CONFIG_MAP,
   JOB,
@@ -72,9 +72,7 @@ export const listConfigForRollback = (
       .filter(({ ref }) => ref.namespace === namespace)
       .flatMap((item) => listConfigNames(getWorkloadPodSpec(item[version])));
   const nextConfig = listConfig('afterRelease');
-  const droppedConfig = listConfig('live').filter(
-    (config) => !nextConfig.some((other) => isSameConfigMapOrSecret(config, other)),
-  );
+  const droppedConfig = listConfig('live').filter((config) => !nextConfig.some((other) => isSameConfig(config, other)));
   const record = readReleaseRecord(stable);
   const isSameVersion = record?.digest === digest || items.every(({ request }) => request === null);
   return isSameVersion ? [...droppedConfig, ...(record?.keptConfig ?? [])] : droppedConfig;
@@ -129,7 +127,7 @@ export const planPruning = async (
       const isReleased = namespacedRefs.some((ref) => ref.kind === type.kind && ref.name === name);
       if (isReleased || readLastAppliedConfig(live) === null || ownerReferences.length > 0) continue;
       const ref = createObjectRef(type, namespace, name);
-      const config = rollbackConfig.find((candidate) => isSameConfigMapOrSecret(candidate, ref));
+      const config = rollbackConfig.find((candidate) => isSameConfig(candidate, ref));
       if (config !== undefined) {
         keptConfig.push({ kind: config.kind, name });
         continue;

@@ -80,7 +80,7 @@ interface UndoneObject {
   readonly ref: ObjectRef;
   readonly live: KubeObject | null;
   /** Empty if the object's earlier version is not known. */
-  readonly writes: readonly ReplacedObject[];
+  readonly rollbackEntries: readonly ReplacedObject[];
 }
 
 const readUndoneObjects = async (
@@ -102,7 +102,7 @@ const readUndoneObjects = async (
     const live = result.kind === 'ok' ? result.value : null;
     const writes =
       result.kind === 'ok' || result.kind === 'missing' ? await readUndoneWrites(release, ref, live) : result;
-    if (writes.kind === 'ok') return [{ ref, live, writes: writes.value }];
+    if (writes.kind === 'ok') return [{ ref, live, rollbackEntries: writes.value }];
     findings.push(toApiErrorFinding(writes, formatObjectRef(ref), cluster.server));
     return [];
   });
@@ -116,7 +116,9 @@ const listDeploymentsReleasedApart = (
   objects: readonly UndoneObject[],
 ): readonly string[] => {
   const wasWritten = (name: string): boolean =>
-    objects.some(({ ref, writes }) => ref.kind === DEPLOYMENT.kind && ref.name === name && writes.length > 0);
+    objects.some(
+      ({ ref, rollbackEntries }) => ref.kind === DEPLOYMENT.kind && ref.name === name && rollbackEntries.length > 0,
+    );
   // A rollback marks one Deployment after another as complete, and can be killed between them.
   const hasCompletedOpenRollback = (live: KubeObject): boolean =>
     record.openRollback?.records.some(({ name }) => listRollbackRecordNames(live).includes(name)) === true;
@@ -157,11 +159,11 @@ const hadCanary = ({ changes }: ReleaseRecord, ref: ObjectRef): boolean =>
 
 interface SortedObjects {
   /** The objects that the rollback releases, in their earlier version. */
-  readonly objects: KubeObject[];
+  readonly restoredObjects: KubeObject[];
   /** The objects that cannot be restored. */
-  readonly unknownObjects: UndoneObject[];
+  readonly unrestorableObjects: UndoneObject[];
   /** The objects that are not restored, or only in part, because data would be lost. */
-  readonly dataRefs: ObjectRef[];
+  readonly keptForData: ObjectRef[];
 }
 
 const sortUndoneObjects = async (
@@ -170,29 +172,29 @@ const sortUndoneObjects = async (
   undoneObjects: readonly UndoneObject[],
 ): Promise<SortedObjects> => {
   // A workload that was only restarted is released as it is, so that it restarts again with the earlier config.
-  const isUnknown = ({ ref, writes }: UndoneObject): boolean =>
-    writes.length === 0 &&
+  const isUnknown = ({ ref, rollbackEntries }: UndoneObject): boolean =>
+    rollbackEntries.length === 0 &&
     changes.some((change) => change.action !== 'restart' && toCacheKey(change.ref) === toCacheKey(ref));
   const lostServices = undoneObjects
     .filter((undone) => isUnknown(undone) && undone.live === null && undone.ref.kind === 'Service')
     .map(({ ref }) => ({ ...ref, metadata: ref }));
 
-  const sorted: SortedObjects = { objects: [], unknownObjects: [], dataRefs: [] };
+  const sorted: SortedObjects = { restoredObjects: [], unrestorableObjects: [], keptForData: [] };
   for (const undone of undoneObjects) {
-    const { ref, live, writes } = undone;
+    const { ref, live, rollbackEntries: writes } = undone;
     const restored = restoreReplacedObject(writes, live);
     // A route that went back to a Service that is gone would answer every request with an error.
     const routesToLostService =
       restored !== null &&
       ref.kind !== DEPLOYMENT.kind &&
       lostServices.some((service) => refersToObject(restored, service));
-    if (isUnknown(undone) || routesToLostService) sorted.unknownObjects.push(undone);
+    if (isUnknown(undone) || routesToLostService) sorted.unrestorableObjects.push(undone);
     else if (restored === null) continue;
-    else if (live !== null && (await isClaimOperatorResource(wholeRelease, live))) sorted.dataRefs.push(ref);
+    else if (live !== null && (await isClaimOperatorResource(wholeRelease, live))) sorted.keptForData.push(ref);
     else {
       const preserved = withDataPreserved(restored, live);
-      sorted.objects.push(preserved);
-      if (toCanonicalJson(preserved) !== toCanonicalJson(restored)) sorted.dataRefs.push(ref);
+      sorted.restoredObjects.push(preserved);
+      if (toCanonicalJson(preserved) !== toCanonicalJson(restored)) sorted.keptForData.push(ref);
     }
   }
   return sorted;
@@ -213,10 +215,15 @@ export const buildRollbackFromRecord = async (
   const releasedApart = listDeploymentsReleasedApart(planning, record, undoneObjects.value);
   if (releasedApart.length > 0) return problem([buildReleasedApartFinding(releasedApart)]);
 
-  const { objects, unknownObjects, dataRefs } = await sortUndoneObjects(planning, record, undoneObjects.value);
-  checkUnknownObjects(planning, record, unknownObjects, objects, report);
-  checkDataPreserved(dataRefs, report);
-  const unrestoredNames = unknownObjects.length === 0 ? [] : [formatObjectNames(unknownObjects.map(({ ref }) => ref))];
+  const { restoredObjects, unrestorableObjects, keptForData } = await sortUndoneObjects(
+    planning,
+    record,
+    undoneObjects.value,
+  );
+  checkUnknownObjects(planning, record, unrestorableObjects, restoredObjects, report);
+  checkDataPreserved(keptForData, report);
+  const unrestoredNames =
+    unrestorableObjects.length === 0 ? [] : [formatObjectNames(unrestorableObjects.map(({ ref }) => ref))];
   if (release.entries.length === 0 && record.changes.length >= MAX_ANNOTATED_CHANGES)
     unrestoredNames.push(`the objects after the first ${MAX_ANNOTATED_CHANGES}`);
   if (entries.value === null && unrestoredNames.length === 0)
@@ -227,14 +234,14 @@ export const buildRollbackFromRecord = async (
     report('rollback-incomplete', { ...aboutSkippedAction(`restore ${unrestored}`), advice });
 
   const findWrites = (live: KubeObject): readonly ReplacedObject[] =>
-    undoneObjects.value.find(({ ref }) => isSameKubeObject('', { ...ref, metadata: ref }, live))?.writes ?? [];
+    undoneObjects.value.find(({ ref }) => isSameKubeObject('', { ...ref, metadata: ref }, live))?.rollbackEntries ?? [];
   return ok({
     via: record.via,
     digest: computeReleaseDigest(rolloutId),
     undoneDigest: record.digest,
     ...(unrestoredNames.length > 0 && { haltMessage: `The rollback could not restore ${unrestored}. ${advice}` }),
-    objects,
-    created: listCreatedRefs(release),
+    objects: restoredObjects,
+    createdByUndoneRelease: listCreatedRefs(release),
     migrations: [],
     merge: (_desired, live) => withDataPreserved(restoreReplacedObject(findWrites(live), live) ?? live, live),
     isLeftOver: (live) => readCreatingRolloutId(live) !== undefined,

@@ -12,12 +12,7 @@ import { undoObjectChange } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject } from '../plan/compare.ts';
 import type { InstalledRevision, WholeRelease } from '../run/session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
-import {
-  listEntriesOfObject,
-  restoreReplacedObject,
-  toRecordedContent,
-  withoutAllocatedAddresses,
-} from './replaced.ts';
+import { listEntriesOfObject, restoreReplacedObject, toRecordedContent, withoutClusterIps } from './replaced.ts';
 
 export interface HookRollback {
   readonly wholeRelease: WholeRelease;
@@ -34,7 +29,7 @@ export interface RestoredHook {
   readonly isChanged: boolean;
 }
 
-const toContent = (object: KubeObject): KubeObject => withoutAllocatedAddresses(toRecordedContent(object));
+const toContent = (object: KubeObject): KubeObject => withoutClusterIps(toRecordedContent(object));
 
 /** Takes back only what the release changed, because a Job or a person may have written to the hook too. */
 const restoreHook = (
@@ -53,8 +48,8 @@ const restoreHook = (
 
 /** Lists the current revision's hooks that the target revision has neither as upgrade hooks nor as objects. */
 const listAddedHooks = ({ namespace, target, current }: HookRollback): readonly KubeObject[] =>
-  current.lastingHooks.filter(
-    (hook) => ![...target.lastingHooks, ...target.objects].some((other) => isSameKubeObject(namespace, hook, other)),
+  current.persistentHooks.filter(
+    (hook) => ![...target.persistentHooks, ...target.objects].some((other) => isSameKubeObject(namespace, hook, other)),
   );
 
 /**
@@ -62,7 +57,7 @@ const listAddedHooks = ({ namespace, target, current }: HookRollback): readonly 
  * for example as an install hook. If the record has an entry, it decides whether the hook existed.
  */
 const findEarlierManifest = ({ namespace, target, entries }: HookRollback, hook: KubeObject): KubeObject | null => {
-  const manifest = target.allLastingHooks.find((other) => isSameKubeObject(namespace, hook, other));
+  const manifest = target.allPersistentHooks.find((other) => isSameKubeObject(namespace, hook, other));
   const entry = entries.find(({ ref }) => isSameKubeObject(namespace, hook, { ...ref, metadata: ref }));
   if (entry !== undefined) return entry.before === null ? null : hook;
   if (manifest === undefined) return null;
@@ -76,7 +71,7 @@ export const restoreRevisionHooks = async (
 ): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
   const { wholeRelease, namespace, target, current, entries } = rollback;
   const hooks = [
-    ...target.lastingHooks,
+    ...target.persistentHooks,
     ...listAddedHooks(rollback).flatMap((hook) => findEarlierManifest(rollback, hook) ?? []),
   ];
   const { cluster } = wholeRelease;
@@ -84,7 +79,7 @@ export const restoreRevisionHooks = async (
   const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, hooks);
   if (!locate.ok) return locate;
   const results = await mapInBatches(hooks, async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
-    const currentManifest = [...current.lastingHooks, ...current.objects].find((object) =>
+    const currentManifest = [...current.persistentHooks, ...current.objects].find((object) =>
       isSameKubeObject(namespace, object, manifest),
     );
     const uncorrected = {

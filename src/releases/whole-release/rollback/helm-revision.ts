@@ -20,12 +20,7 @@ import type { WholeRelease } from '../run/session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
 import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { predictStoredObject } from '../tasks/dry-run.ts';
-import {
-  listEntriesOfObject,
-  restoreReplacedObject,
-  toRecordedContent,
-  withoutAllocatedAddresses,
-} from './replaced.ts';
+import { listEntriesOfObject, restoreReplacedObject, toRecordedContent, withoutClusterIps } from './replaced.ts';
 
 export interface HelmRollback {
   readonly wholeRelease: WholeRelease;
@@ -33,32 +28,33 @@ export interface HelmRollback {
   readonly release: string;
   readonly revision: number;
   /** The objects of the revision that is restored. */
-  readonly objects: readonly KubeObject[];
+  readonly targetObjects: readonly KubeObject[];
   /** The objects of the revision that is replaced. */
-  readonly installed: readonly KubeObject[];
+  readonly installedObjects: readonly KubeObject[];
   /** The entries of the rollback record of the installed revision. The list is empty if it has no record. */
-  readonly entries: readonly ReplacedObject[];
+  readonly rollbackEntries: readonly ReplacedObject[];
 }
 
-const toComparable = (object: KubeObject): KubeObject => withoutAllocatedAddresses(toRecordedContent(object));
+const toComparable = (object: KubeObject): KubeObject => withoutClusterIps(toRecordedContent(object));
 const isSameContent = (a: KubeObject, b: KubeObject): boolean =>
   toCanonicalJson(toComparable(a)) === toCanonicalJson(toComparable(b));
 
 /** Returns the manifest itself if Helm makes the wanted object of it. */
 const correctManifest = async (
-  { wholeRelease, namespace, installed, entries }: HelmRollback,
+  { wholeRelease, namespace, installedObjects, rollbackEntries }: HelmRollback,
   ref: ObjectRef,
   manifest: KubeObject,
   live: KubeObject | null,
 ): Promise<KubeObject> => {
   const target = withStringDataEncoded(withNameAndNamespace(manifest, ref));
-  const current = installed.find((object) => isSameKubeObject(namespace, object, manifest));
+  const current = installedObjects.find((object) => isSameKubeObject(namespace, object, manifest));
   const helmResult =
     live === null ? target : simulateHelmUpgrade(withStringDataEncoded(current ?? target), target, live);
 
   // An object that the release left alone has no entries, and stays as it is.
-  const isRecorded = entries.length > 0 && (live === null || current?.apiVersion === manifest.apiVersion);
-  let wanted = (isRecorded ? restoreReplacedObject(listEntriesOfObject(entries, ref), live) : null) ?? helmResult;
+  const isRecorded = rollbackEntries.length > 0 && (live === null || current?.apiVersion === manifest.apiVersion);
+  let wanted =
+    (isRecorded ? restoreReplacedObject(listEntriesOfObject(rollbackEntries, ref), live) : null) ?? helmResult;
   wanted = withDataPreserved(wanted, live);
   if (live !== null && !isSameContent(wanted, live) && (await isClaimOperatorResource(wholeRelease, live)))
     wanted = { ...wanted, spec: live['spec'] };
@@ -74,15 +70,15 @@ const correctManifest = async (
 export const correctRevisionObjects = async (
   rollback: HelmRollback,
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
-  const { wholeRelease, namespace, objects } = rollback;
+  const { wholeRelease, namespace, targetObjects } = rollback;
   const { cluster } = wholeRelease;
   const signal = createApiTimeout();
-  const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, objects);
+  const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, targetObjects);
   if (!locate.ok) return locate;
   // Helm's SQL driver keeps the revisions where the action cannot correct them.
   const storedRevision = await readStoredHelmRevision(cluster, rollback, createApiTimeout());
   const isEditable = storedRevision.kind !== 'missing' && storedRevision.kind !== 'forbidden';
-  const editableRollback = isEditable ? rollback : { ...rollback, entries: [] };
+  const editableRollback = isEditable ? rollback : { ...rollback, rollbackEntries: [] };
 
   const correctObject = async (manifest: KubeObject): Promise<ResultOrFindings<readonly KubeObject[]>> => {
     const ref = locate.value(manifest);
@@ -99,5 +95,5 @@ export const correctRevisionObjects = async (
       createFinding('helm-failed', { where: 'helm', message, advice: 'Release the earlier image with `command: run`' }),
     ]);
   };
-  return concatResultLists(await mapInBatches(objects, correctObject));
+  return concatResultLists(await mapInBatches(targetObjects, correctObject));
 };

@@ -12,15 +12,8 @@ import { withoutAnnotationKeys } from '../objects/apply.ts';
 import { listRollbackRecordNames } from '../objects/record.ts';
 import { deleteObjectIfSafe } from '../tasks/delete.ts';
 import { predictStoredObject } from '../tasks/dry-run.ts';
-import {
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  toTaskError,
-} from '../tasks/task.ts';
+import { TASK_DONE, type Task, type TaskInput, type TaskResult, toTaskError } from '../tasks/result.ts';
+import { readLiveObject, type TaskContext } from '../tasks/task.ts';
 import {
   appendToRollbackRecord,
   buildRollbackRecordRef,
@@ -138,10 +131,10 @@ export const buildDeleteUnusedRecordsTask = (context: TaskContext): Task => ({
     const { stable, plan, rolloutId } = context;
     const usedNames = await listRecordsInUse(context);
     if (!usedNames.ok) return usedNames.problem;
-    for (const name of [buildRollbackRecordRef(stable, rolloutId).name, ...(plan.earlierRecords ?? [])]) {
+    for (const name of [buildRollbackRecordRef(stable, rolloutId).name, ...(plan.staleRollbackRecords ?? [])]) {
       if (usedNames.value.includes(name)) continue;
       const ref = createObjectRef(CONFIG_MAP, stable.namespace, name);
-      const options = { ref, shouldDelete: isRollbackRecord, verb: null, isOwnCopy: true } as const;
+      const options = { ref, shouldDelete: isRollbackRecord, logVerb: null, isTemporaryCopy: true } as const;
       const result = await deleteObjectIfSafe(context, options);
       if (result.kind !== 'done') return result;
     }

@@ -15,7 +15,8 @@ import { findPreviousReplicaSet } from '../../../core/workloads/new-version.ts';
 import { simulateKubectlApply } from '../objects/apply.ts';
 import { parseReleaseRecord } from '../objects/record.ts';
 import type { WholeRelease } from '../run/session.ts';
-import { createTaskFailure, readLiveObject, type TaskContext, type TaskInput, toTaskError } from '../tasks/task.ts';
+import { createTaskFailure, type TaskInput, toTaskError } from '../tasks/result.ts';
+import { readLiveObject, type TaskContext } from '../tasks/task.ts';
 import { readRollbackRecords } from './record-store.ts';
 import { groupReplacedObjects, listEntriesOfObject, toRecordedContent } from './replaced.ts';
 

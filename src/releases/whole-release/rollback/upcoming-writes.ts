@@ -16,7 +16,8 @@ import { predictTestedHookContent } from '../tasks/kept-hooks.ts';
 import { predictHookContent } from '../tasks/migrations.ts';
 import { loadNextVersion } from '../tasks/next-version.ts';
 import { loadChangedVersion } from '../tasks/objects.ts';
-import type { TaskContext, TaskInput } from '../tasks/task.ts';
+import type { TaskInput } from '../tasks/result.ts';
+import type { TaskContext } from '../tasks/task.ts';
 
 /** A write that the release is about to make. */
 export interface UpcomingWrite {
@@ -68,7 +69,7 @@ export const listPromotionWrites = (
   copies: readonly ConfigCopy[],
   portChanges: readonly PortChange[],
 ): readonly UpcomingWrite[] => {
-  const { stable, members } = context;
+  const { stable, memberPlans } = context;
   const writes: UpcomingWrite[] = [];
   for (const copy of copies.filter(({ isHook }) => !isHook)) {
     const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.name);
@@ -78,7 +79,7 @@ export const listPromotionWrites = (
     const ref = createObjectRef(SERVICE, stable.namespace, change.service);
     writes.push({ ref, predict: async (live) => ok(withRetargetedPorts(live, change, 'promote')) });
   }
-  for (const { target } of members) {
+  for (const { target } of memberPlans) {
     const ref = { ...stable, name: target.deployment };
     writes.push({ ref, predict: (live) => predictPromotedStable(context, ref, target, live) });
   }

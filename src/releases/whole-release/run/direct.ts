@@ -11,13 +11,14 @@ import {
 import type { Ms } from '../../../base/util/units.ts';
 import type { LockLossCheck } from '../../../core/rollout/run.ts';
 import { buildWriteReleaseRecordTask } from '../tasks/release-record.ts';
+import type { Task } from '../tasks/result.ts';
 import { listTasksForReleasePhase } from '../tasks/steps.ts';
-import { runTasksUntilBlocked, type Task, type TaskContext } from '../tasks/task.ts';
+import { runTasksUntilBlocked, type TaskContext } from '../tasks/task.ts';
 import { appendUnfinishedTasksToFailureReason } from './driver.ts';
 
 export interface DirectReleaseOptions {
   readonly cancelled: AbortSignal;
-  readonly lockLoss: LockLossCheck;
+  readonly checkLockLoss: LockLossCheck;
   readonly timeoutMs: Ms;
   readonly warn: (text: string) => void;
 }
@@ -27,7 +28,7 @@ const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
 
 interface PhaseResult {
   /** Why the phase stopped, or null if it completed. */
-  readonly reason: Reason | null;
+  readonly stopReason: Reason | null;
   readonly progress: WholeReleaseProgress;
 }
 
@@ -43,11 +44,11 @@ const runReleaseTasksUntilDone = async (
   let lastResponseAt = clock.now();
   const isCancelled = (): boolean => options.cancelled.aborted;
   const stop = (code: Reason['code'], text: string, remainingTasks: readonly Task[] = []): PhaseResult => ({
-    reason: appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks),
+    stopReason: appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks),
     progress,
   });
   for (;;) {
-    const lockLossMessage = await options.lockLoss();
+    const lockLossMessage = await options.checkLockLoss();
     if (lockLossMessage !== null) return stop('lock-lost', lockLossMessage);
     const { result, remainingTasks, ...taskRun } = await runTasksUntilBlocked(
       context,
@@ -57,9 +58,9 @@ const runReleaseTasksUntilDone = async (
     );
     progress = taskRun.progress;
     if (result.kind === 'failed')
-      return { reason: appendUnfinishedTasksToFailureReason(result.reason, remainingTasks), progress };
+      return { stopReason: appendUnfinishedTasksToFailureReason(result.reason, remainingTasks), progress };
     if (result.kind === 'done' && result.note !== undefined) options.warn(result.note);
-    if (remainingTasks.length === 0) return { reason: null, progress };
+    if (remainingTasks.length === 0) return { stopReason: null, progress };
     if (isCancelled()) return stop('cancelled', 'The workflow run was cancelled', remainingTasks);
     if (result.kind === 'done') continue;
     if (result.kind === 'waiting') lastResponseAt = clock.now();
@@ -85,9 +86,9 @@ export const applyWithoutCanary = async (
   let startTimes: WholeReleaseProgress['startTimes'] = {};
   const runPhase = async (step: WholeReleaseStep): Promise<Reason | null> => {
     const tasks = listTasksForReleasePhase(context, step, NO_WHOLE_RELEASE_PROGRESS, false);
-    const { reason, progress } = await runReleaseTasksUntilDone(context, tasks, options, giveUpAt);
+    const { stopReason, progress } = await runReleaseTasksUntilDone(context, tasks, options, giveUpAt);
     startTimes = { ...startTimes, ...progress.startTimes };
-    return reason;
+    return stopReason;
   };
   const prepareFailure = await runPhase('prepare');
   let reason = prepareFailure;
@@ -106,7 +107,7 @@ export const applyWithoutCanary = async (
   // The objects of a failed first release are kept, because they may hold data that its migration wrote.
   const isRolledBack = prepareFailure !== null && context.plan.isFirst !== true;
   // A cancellation does not stop the clean-up.
-  const { reason: cleanUpFailure } = await runReleaseTasksUntilDone(
+  const { stopReason: cleanUpFailure } = await runReleaseTasksUntilDone(
     context,
     listTasksForReleasePhase(context, 'clean-up', { ...NO_WHOLE_RELEASE_PROGRESS, startTimes }, isRolledBack),
     { ...options, cancelled: new AbortController().signal },

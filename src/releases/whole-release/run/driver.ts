@@ -25,15 +25,9 @@ import {
   loadChartOrManifestsMatchingPlan,
   loadReleaseObjects,
 } from '../tasks/release-files.ts';
+import type { Task, TaskInput } from '../tasks/result.ts';
 import { listTasksForReleasePhase } from '../tasks/steps.ts';
-import {
-  readLiveObject,
-  runTasksUntilBlocked,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskRunResult,
-} from '../tasks/task.ts';
+import { readLiveObject, runTasksUntilBlocked, type TaskContext, type TaskRunResult } from '../tasks/task.ts';
 import type { WholeRelease } from './session.ts';
 
 const MAX_LISTED_TASKS = 20;
@@ -93,15 +87,25 @@ const loadTemplateSources = async (context: TaskContext): Promise<TaskInput<read
 
 export const createWholeReleaseDriver = (wholeRelease: WholeRelease): WholeReleaseDriver => {
   const buildTaskContext = (
-    { plan: rollout }: Rollout,
+    { plan: rolloutPlan }: Rollout,
     log: TaskContext['log'],
-    members: readonly Plan[] = [rollout],
+    memberPlans: readonly Plan[] = [rolloutPlan],
   ): TaskContext | null => {
-    const { wholeRelease: plan, namespace, deployment, rolloutId } = rollout.target;
+    const { wholeRelease: plan, namespace, deployment, rolloutId } = rolloutPlan.target;
     if (plan === undefined) return null;
     const stable = createObjectRef(DEPLOYMENT, namespace, deployment);
-    const { timings, run } = rollout;
-    return { wholeRelease, plan, stable, rolloutId, readyMs: timings.readyTimeoutMs, rollout, run, members, log };
+    const { timings, run } = rolloutPlan;
+    return {
+      wholeRelease,
+      plan,
+      stable,
+      rolloutId,
+      readyTimeoutMs: timings.readyTimeoutMs,
+      rolloutPlan,
+      run,
+      memberPlans,
+      log,
+    };
   };
   return {
     advance: async (rollout, step, { shouldContinue, log, members }) => {

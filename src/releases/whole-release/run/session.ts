@@ -50,9 +50,9 @@ export interface InstalledRevision {
   /** The ConfigMaps and Secrets that this revision wrote as pre-upgrade hooks. */
   readonly configHooks: readonly KubeObject[];
   /** All upgrade hooks of this revision that stay in the cluster, except for Jobs and Pods. */
-  readonly lastingHooks: readonly KubeObject[];
+  readonly persistentHooks: readonly KubeObject[];
   /** The hooks of all events, such as `pre-install`, that stay in the cluster, except for Jobs and Pods. */
-  readonly allLastingHooks: readonly KubeObject[];
+  readonly allPersistentHooks: readonly KubeObject[];
 }
 
 export interface WholeRelease {
@@ -70,7 +70,7 @@ export interface WholeRelease {
   /** The release that a rollback undoes, keyed by the rollback's own digest. */
   readonly undoneReleases: Map<string, RecordedRelease>;
   /** The objects that a Helm rollback restores, keyed by the number of their revision. */
-  readonly correctedRevisions: Map<number, readonly KubeObject[]>;
+  readonly objectsToRestore: Map<number, readonly KubeObject[]>;
   /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */
   findNamespace(deployment: string): Promise<string | null>;
   /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
@@ -206,8 +206,8 @@ export const createWholeRelease = ({
       objects: objects.value,
       rollbackHooks,
       configHooks: listConfigHooks(hooks),
-      lastingHooks: listLastingHooks(hooks.map((hook) => ({ ...hook, when: 'before' }))),
-      allLastingHooks: listLastingHooks(await readAllHooks(reader, release.value)),
+      persistentHooks: listLastingHooks(hooks.map((hook) => ({ ...hook, when: 'before' }))),
+      allPersistentHooks: listLastingHooks(await readAllHooks(reader, release.value)),
     };
     revisions.set(number, installedRevision);
     return ok(installedRevision);
@@ -222,7 +222,7 @@ export const createWholeRelease = ({
     tools,
     pendingRevisions,
     undoneReleases: new Map(),
-    correctedRevisions: new Map(),
+    objectsToRestore: new Map(),
     findNamespace: findDeploymentNamespace,
     getHelmClient,
     loadSource: getSource,

@@ -8,15 +8,15 @@ import type { PlannedMigration } from '../../../base/model/whole-release.ts';
 export interface JobHook {
   readonly when: PlannedMigration['when'];
   /** The releases that run the Job. A hook for another event, such as `pre-delete`, runs in none. */
-  readonly releases: 'all' | 'first' | 'none';
+  readonly runsOnReleases: 'all' | 'first' | 'none';
   /** The position of the hook's phase among `PreSync`, `Sync` and `PostSync`. */
-  readonly phase: number;
+  readonly syncPhaseIndex: number;
 }
 
-const PRE_SYNC: JobHook = { when: 'before', releases: 'all', phase: 0 };
-const SYNC: JobHook = { when: 'before', releases: 'all', phase: 1 };
-const POST_SYNC: JobHook = { when: 'after', releases: 'all', phase: 2 };
-const OTHER_EVENT: JobHook = { ...POST_SYNC, releases: 'none' };
+const PRE_SYNC: JobHook = { when: 'before', runsOnReleases: 'all', syncPhaseIndex: 0 };
+const SYNC: JobHook = { when: 'before', runsOnReleases: 'all', syncPhaseIndex: 1 };
+const POST_SYNC: JobHook = { when: 'after', runsOnReleases: 'all', syncPhaseIndex: 2 };
+const OTHER_EVENT: JobHook = { ...POST_SYNC, runsOnReleases: 'none' };
 
 const readAnnotationList = (object: KubeObject, key: string): readonly string[] =>
   (getObjectAnnotation(object, key) ?? '').split(/[\s,]+/).filter((entry) => entry !== '');
@@ -39,7 +39,7 @@ const listHelmHooks = (events: readonly string[]): readonly JobHook[] => {
   const hooks: JobHook[] = [];
   for (const [prefix, hook] of Object.entries({ pre: PRE_SYNC, post: POST_SYNC })) {
     if (events.includes(`${prefix}-upgrade`)) hooks.push(hook);
-    else if (events.includes(`${prefix}-install`)) hooks.push({ ...hook, releases: 'first' });
+    else if (events.includes(`${prefix}-install`)) hooks.push({ ...hook, runsOnReleases: 'first' });
   }
   return hooks;
 };

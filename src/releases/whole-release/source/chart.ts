@@ -20,7 +20,7 @@ import {
 } from './manifests.ts';
 import type { SourceReader } from './reader.ts';
 
-type UnparsedChart = Omit<RenderedChart, 'hooks' | 'guardsHooks' | 'images'>;
+type UnparsedChart = Omit<RenderedChart, 'hooks' | 'hasHookWithData' | 'images'>;
 
 /** Helm runs hooks by weight, then by name: https://helm.sh/docs/topics/charts_hooks/ */
 const compareHookOrder = (a: UnknownRecord, b: UnknownRecord): number => {
@@ -109,14 +109,14 @@ const parseRenderedChart = async (
     mayRoundIntegers: true,
   });
   if (!objects.ok) return objects;
-  const guardsHooks = hooks.value.some(({ object }) => isHookProtectedFromDeletion(object));
-  const runsHooks = guardsHooks || hooks.value.some(({ when }) => when === 'before');
+  const hasHookWithData = hooks.value.some(({ object }) => isHookProtectedFromDeletion(object));
+  const runsHooks = hasHookWithData || hooks.value.some(({ when }) => when === 'before');
   const splitResult = await separateMigrationJobsFromObjects(reader, spec, objects.value, {
     hooks: runsHooks ? hooks.value : [],
   });
   if (!splitResult.ok) return splitResult;
   const images = objects.value.flatMap(listWorkloadImages);
-  return ok({ ...splitResult.value, chart: { ...chart, hooks: hooks.value, guardsHooks, images } });
+  return ok({ ...splitResult.value, chart: { ...chart, hooks: hooks.value, hasHookWithData, images } });
 };
 
 export const loadHelmChart = async (
@@ -151,7 +151,7 @@ export const loadHelmChart = async (
   return ok({
     ...parsed.value,
     digest: computeReleaseDigest([args, inputs.value.digest, images, files]),
-    earlierDigest: computeReleaseDigest([args, release.sources, images, files]),
+    legacyDigest: computeReleaseDigest([args, release.chartContent, images, files]),
   });
 };
 

@@ -30,7 +30,7 @@ export interface RenderedChart {
   /** The hooks of this install or upgrade, whether Helm or the action runs them. */
   readonly hooks: readonly SourceMigration[];
   /** True if one of the chart's hooks may hold data, so Helm must not run any of them. */
-  readonly guardsHooks: boolean;
+  readonly hasHookWithData: boolean;
   readonly generated: readonly GeneratedDocument[];
   readonly images: readonly ContainerImage[];
 }
@@ -41,7 +41,7 @@ export interface ReleaseSource {
    * The chart's digest as an earlier version of the action (commit bbafa646) computed it. The digest is needed to
    * recognise a rollout that this earlier version started.
    */
-  readonly earlierDigest?: string;
+  readonly legacyDigest?: string;
   /** The release's objects, excluding the migrations. */
   readonly objects: readonly KubeObject[];
   /** The migrations. A saved plan refers to them by their position in this list. */
@@ -56,9 +56,9 @@ export const computeReleaseDigest = (content: unknown): string =>
   createHash('sha256').update(toCanonicalJson(content)).digest('hex').slice(0, 16);
 
 export const hasSameReleaseDigest = (
-  source: Partial<Pick<ReleaseSource, 'digest' | 'earlierDigest'>>,
+  source: Partial<Pick<ReleaseSource, 'digest' | 'legacyDigest'>>,
   digest: string | undefined,
-): boolean => digest !== undefined && (digest === source.digest || digest === source.earlierDigest);
+): boolean => digest !== undefined && (digest === source.digest || digest === source.legacyDigest);
 
 /** Lists the objects in the release's manifest, including the Jobs that `migrations` names. */
 export const listManifestObjects = ({
@@ -85,7 +85,7 @@ export const withHooksAsMigrations = <Input extends ReleaseSource>(source: Input
   const { chart, migrations } = source;
   if (chart === undefined) return source;
   const otherMigrations = migrations.filter(({ origin }) => origin !== 'hook');
-  return { ...source, migrations: [...chart.hooks, ...otherMigrations], chart: { ...chart, guardsHooks: true } };
+  return { ...source, migrations: [...chart.hooks, ...otherMigrations], chart: { ...chart, hasHookWithData: true } };
 };
 
 export const concatResultLists = <Value>(
@@ -168,7 +168,7 @@ const NAMED_JOB = /^jobs?(?:\.batch)?\/([a-z0-9][-a-z0-9.]*)$/i;
 const parseJobReference = (entry: string): string | null =>
   /\.(?:ya?ml|json)$/.test(entry) ? null : (NAMED_JOB.exec(entry)?.[1] ?? null);
 
-const createJobToMigrationConverter =
+const createMigrationMapper =
   (origin: SourceMigration['origin']) =>
   (object: KubeObject): SourceMigration => ({ object, origin, when: 'before', replaces: true, deleteOn: [] });
 
@@ -204,12 +204,12 @@ export const separateMigrationJobsFromObjects = async (
       return ok(
         readResult.value
           .map((job) => withWorkloadImages(job, matchImagesByRepository(job, images)))
-          .map(createJobToMigrationConverter('file')),
+          .map(createMigrationMapper('file')),
       );
     }
     const matchingJobs = jobs.filter(({ metadata }) => metadata.name === name);
     if (matchingJobs.length > 0 || hooks.some(({ object }) => object.metadata.name === name))
-      return ok(matchingJobs.map(createJobToMigrationConverter('release')));
+      return ok(matchingJobs.map(createMigrationMapper('release')));
     return reject(
       `The release has no Job ${name}. Its Jobs: ${jobs.map(({ metadata }) => metadata.name).join(', ') || 'none'}`,
     );
@@ -223,7 +223,7 @@ export const separateMigrationJobsFromObjects = async (
     helm === null ? jobs.filter((job) => hasPreUpgradeHookAnnotation(job) && !isNamedMigration(job)) : [];
   return ok({
     objects: objects.filter((candidate) => !isNamedMigration(candidate) && !hookJobs.includes(candidate)),
-    migrations: [...hooks, ...hookJobs.map(createJobToMigrationConverter('release')), ...namedMigrations.value],
+    migrations: [...hooks, ...hookJobs.map(createMigrationMapper('release')), ...namedMigrations.value],
   });
 };
 
@@ -236,7 +236,7 @@ const withAnnotatedJobsAsMigrations = (source: ReleaseSource, spec: WholeRelease
     for (const annotation of listJobHooks(object, source.objects)) {
       const deleteOn = readHookDeleteResults(object);
       const migration = {
-        ...createJobToMigrationConverter('release')(object),
+        ...createMigrationMapper('release')(object),
         when: annotation.when,
         deleteOn,
         annotation,

@@ -14,7 +14,8 @@ import { buildMergePatchRequest } from '../objects/apply.ts';
 import { threeWayMerge } from '../objects/merge.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
-import { buildTaskKey, type Task, type TaskContext, writeWithRetry } from './task.ts';
+import type { Task } from './result.ts';
+import { buildTaskKey, type TaskContext, writeWithRetry } from './task.ts';
 
 export const withRetargetedPorts = (
   service: KubeObject,

@@ -14,8 +14,10 @@ import { buildConfigMapOrSecretRef } from './config-copies.ts';
 import { withHelmOrKubectlOwnershipMetadata } from './early-objects.ts';
 import { isKeptHook, predictTestedHookContent } from './kept-hooks.ts';
 import { loadReleaseObject } from './release-files.ts';
-import type { Task, TaskContext, TaskInput, TaskResult } from './task.ts';
-import { buildTaskKey, createTaskFailure, readLiveObject, writeWithRetry } from './task.ts';
+import type { Task, TaskInput, TaskResult } from './result.ts';
+import { createTaskFailure } from './result.ts';
+import type { TaskContext } from './task.ts';
+import { buildTaskKey, readLiveObject, writeWithRetry } from './task.ts';
 
 export const buildConfigBackupRef = (context: TaskContext, { kind, copy }: ConfigCopy): ObjectRef =>
   buildConfigMapOrSecretRef(context, kind, truncateNameWithHash(`${copy}-old`, 253));

@@ -29,17 +29,8 @@ import { readUndoneWrites } from '../rollback/undone-release.ts';
 import { deleteObjectIfSafe } from './delete.ts';
 import { predictTestedHookContent } from './kept-hooks.ts';
 import { loadNextVersion } from './next-version.ts';
-import {
-  buildTaskKey,
-  createTaskFailure,
-  readLiveObject,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  toTaskError,
-  writeWithRetry,
-} from './task.ts';
+import { createTaskFailure, type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
+import { buildTaskKey, readLiveObject, type TaskContext, writeWithRetry } from './task.ts';
 
 /**
  * Deletes the canary's copy of a ConfigMap or Secret, but only if its metadata shows that the action created it for
@@ -53,7 +44,12 @@ export const buildDeleteTemporaryConfigTask = (context: TaskContext, ref: Object
     key: buildTaskKey('remove', ref),
     title: `delete ${formatObjectName(ref)}`,
     run: () =>
-      deleteObjectIfSafe(context, { ref, shouldDelete: isCopyOfThisRollout, verb: 'Deleted', isOwnCopy: true }),
+      deleteObjectIfSafe(context, {
+        ref,
+        shouldDelete: isCopyOfThisRollout,
+        logVerb: 'Deleted',
+        isTemporaryCopy: true,
+      }),
   };
 };
 

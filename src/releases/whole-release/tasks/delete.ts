@@ -17,7 +17,8 @@ import {
 import { formatObjectName } from '../plan/compare.ts';
 import type { WholeRelease } from '../run/session.ts';
 import { readMigrationRunState } from './job-state.ts';
-import { type TaskContext, type TaskResult, writeWithRetry } from './task.ts';
+import type { TaskResult } from './result.ts';
+import { type TaskContext, writeWithRetry } from './task.ts';
 
 export const VOLUME_CLAIM: ResourceKind = {
   apiVersion: 'v1',
@@ -114,12 +115,12 @@ export interface DeleteOptions {
    */
   readonly shouldDelete: (live: KubeObject) => boolean | Promise<boolean>;
   /** The first word of the log line, such as `Deleted` or `Pruned`. Null if the deletion is not logged. */
-  readonly verb: string | null;
+  readonly logVerb: string | null;
   /**
    * True for a temporary ConfigMap or Secret that the action created for this rollout. It is deleted without checking
    * whether it may hold user data, because it holds only content from the release's chart or manifests.
    */
-  readonly isOwnCopy?: true;
+  readonly isTemporaryCopy?: true;
 }
 
 /**
@@ -128,7 +129,7 @@ export interface DeleteOptions {
  */
 export const deleteObjectIfSafe = (
   context: TaskContext,
-  { ref, shouldDelete, verb, isOwnCopy }: DeleteOptions,
+  { ref, shouldDelete, logVerb, isTemporaryCopy }: DeleteOptions,
 ): Promise<TaskResult> =>
   writeWithRetry(
     context,
@@ -136,12 +137,12 @@ export const deleteObjectIfSafe = (
     async (live) => {
       if (live === null || live.metadata.deletionTimestamp !== undefined) return null;
       if (!(await shouldDelete(live))) return null;
-      if (!isOwnCopy) {
+      if (!isTemporaryCopy) {
         const reason = await findReasonToKeepObject(context.wholeRelease, live);
         if (reason !== null)
           return { kind: 'done', note: `${formatObjectName(ref)} was not deleted, because ${reason}` };
       }
       return buildDeleteRequestSparingActiveJobs(ref, live);
     },
-    verb && `${verb} ${formatObjectName(ref)}`,
+    logVerb && `${logVerb} ${formatObjectName(ref)}`,
   );

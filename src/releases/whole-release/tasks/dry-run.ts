@@ -17,6 +17,9 @@ export const predictStoredObject = async (
 ): Promise<KubeObject> => {
   const request = live === null ? buildCreateRequest(ref, next) : buildMergePatchRequest(ref, live, next, false);
   if (request === null) return next;
-  const result = await cluster.send({ ...request, isLenient: true }, { dryRun: true, signal: createApiTimeout() });
+  const result = await cluster.send(
+    { ...request, dropsUnknownFields: true },
+    { dryRun: true, signal: createApiTimeout() },
+  );
   return result.kind === 'ok' ? result.value : withStringDataEncoded(next);
 };

@@ -22,7 +22,8 @@ import {
 import { formatObjectName } from '../plan/compare.ts';
 import { loadNextVersion } from './next-version.ts';
 import { loadReleaseObject } from './release-files.ts';
-import { buildTaskKey, type Task, type TaskContext, type TaskResult, writeWithRetry } from './task.ts';
+import type { Task, TaskResult } from './result.ts';
+import { buildTaskKey, type TaskContext, writeWithRetry } from './task.ts';
 
 const MAX_LISTED_NAMES = 5;
 /**

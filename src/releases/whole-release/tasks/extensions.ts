@@ -16,17 +16,8 @@ import {
 import { buildMergePatchRequest, withAddedAnnotations, withoutAnnotationKeys } from '../objects/apply.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { loadNextVersion } from './next-version.ts';
-import {
-  buildTaskKey,
-  createTaskFailure,
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskResult,
-  toTaskError,
-  writeWithRetry,
-} from './task.ts';
+import { createTaskFailure, TASK_DONE, type Task, type TaskResult, toTaskError } from './result.ts';
+import { buildTaskKey, readLiveObject, type TaskContext, writeWithRetry } from './task.ts';
 
 const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
   const buildPatch = async (live: KubeObject | null): Promise<WriteRequest | TaskResult | null> => {
@@ -37,7 +28,7 @@ const extendObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskR
     if (trial === null) return null;
     // Entries can only be compared once they have the API server's defaults.
     const options = { dryRun: true, signal: createApiTimeout() };
-    const defaulted = await context.wholeRelease.cluster.send({ ...trial, isLenient: true }, options);
+    const defaulted = await context.wholeRelease.cluster.send({ ...trial, dropsUnknownFields: true }, options);
     if (defaulted.kind !== 'ok') return toTaskError(ref, defaulted);
     const extended = withAdditions(live, defaulted.value);
     const existingIds = listAdditiveEntryIds(live);
@@ -66,7 +57,7 @@ const waitForSecretKeys = async (context: TaskContext, ref: ObjectRef, elapsedMs
   const missingKeys = listGeneratedSecretKeys(source.value).filter((key) => !(key in asRecord(secret.value?.['data'])));
   if (missingKeys.length === 0) return TASK_DONE;
   const why = `${formatObjectName(ref)} to write ${missingKeys.join(', ')} to Secret ${name}`;
-  if (elapsedMs < context.readyMs) return { kind: 'waiting', why };
+  if (elapsedMs < context.readyTimeoutMs) return { kind: 'waiting', why };
   return createTaskFailure('canary-not-ready', `Timed out waiting for ${why}. Check its events and its controller`);
 };
 

@@ -23,16 +23,17 @@ import { listOwnFieldsAsKubectl } from '../objects/managed-fields.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
-import { createTaskFailure, TASK_DONE, type Task, type TaskContext, type TaskResult, toTaskError } from './task.ts';
+import { createTaskFailure, TASK_DONE, type Task, type TaskResult, toTaskError } from './result.ts';
+import type { TaskContext } from './task.ts';
 
 /**
  * Restored fields go to their earlier owners. Released fields go to the tool that deploys the files, and not to the
  * `kubectl edit` of an earlier hotfix, with which that tool would conflict.
  */
 const handOverObject = async (context: TaskContext, ref: ObjectRef, isReleased: boolean): Promise<TaskResult> => {
-  const { wholeRelease, plan, members } = context;
+  const { wholeRelease, plan, memberPlans } = context;
   const key = toCacheKey(ref);
-  const recorded = [plan, ...members].find(({ fieldOwners }) => fieldOwners?.[key])?.fieldOwners?.[key] ?? [];
+  const recorded = [plan, ...memberPlans].find(({ fieldOwners }) => fieldOwners?.[key])?.fieldOwners?.[key] ?? [];
   const buildEntries = (live: KubeObject): readonly ManagedFieldsEntry[] => {
     if (plan.helm !== undefined)
       return giveChartFieldsToOwners(live, isReleased ? recorded.filter(isHelmFieldsEntry) : recorded);
@@ -49,9 +50,12 @@ export const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Prom
   handOverObject(context, ref, true);
 
 /** Lists the objects that the release's tasks may have written. */
-const listWrittenObjects = ({ plan, stable, members }: TaskContext, isRolledBack: boolean): readonly ObjectRef[] => {
+const listWrittenObjects = (
+  { plan, stable, memberPlans }: TaskContext,
+  isRolledBack: boolean,
+): readonly ObjectRef[] => {
   const refs = [stable, ...(plan.extendedObjects ?? [])];
-  for (const { target } of members) {
+  for (const { target } of memberPlans) {
     refs.push({ ...stable, name: target.deployment });
     for (const { service } of target.wholeRelease?.portChanges ?? [])
       refs.push(createObjectRef(SERVICE, stable.namespace, service));
@@ -63,8 +67,8 @@ const listWrittenObjects = ({ plan, stable, members }: TaskContext, isRolledBack
   return [...refs, ...plan.migrations.map(({ ref }) => ref).filter((ref) => !isJobOrPod(ref))];
 };
 
-const listRoutesAndAutoscalers = ({ members }: TaskContext): readonly ObjectRef[] =>
-  members.flatMap(({ target }) => [
+const listRoutesAndAutoscalers = ({ memberPlans }: TaskContext): readonly ObjectRef[] =>
+  memberPlans.flatMap(({ target }) => [
     ...target.routes,
     ...[target.autoscaler, target.hpa].flatMap((scaler) => scaler?.ref ?? []),
   ]);

@@ -19,15 +19,8 @@ import { findReasonToKeepObject } from './delete.ts';
 import { correctWorkloadsAfterRollback, readAutoscaledWorkloads } from './helm-workloads.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
 import { correctRevision } from './release-files.ts';
-import {
-  createTaskFailure,
-  TASK_DONE,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  toTaskError,
-  writeWithRetry,
-} from './task.ts';
+import { createTaskFailure, TASK_DONE, type TaskInput, type TaskResult, toTaskError } from './result.ts';
+import { type TaskContext, writeWithRetry } from './task.ts';
 
 type RevisionContent = Pick<InstalledRevision, 'objects' | 'rollbackHooks'> & {
   readonly release?: InstalledRevision['release'];
@@ -129,12 +122,12 @@ const runWithCorrectedManifest = async (
 };
 
 interface HelmRollbackOptions {
-  readonly latest: number;
-  readonly target: number;
+  readonly latestRevision: number;
+  readonly targetRevision: number;
   /** The revision whose objects are in the cluster. After a failed rollback, it is not the latest one. */
-  readonly installed: number;
+  readonly installedRevision: number;
   /** The entries of the rollback record of the release that is being undone. */
-  readonly entries: readonly ReplacedObject[];
+  readonly rollbackEntries: readonly ReplacedObject[];
   /** Returns true for additional objects that the rollback must not delete. */
   readonly isKept: (ref: ObjectRef) => boolean;
 }
@@ -147,7 +140,7 @@ interface HelmRollbackOptions {
 const runHelmRollbackWithRetry = async (
   context: TaskContext,
   helm: HelmClient,
-  { latest, target, installed }: HelmRollbackOptions,
+  { latestRevision, targetRevision, installedRevision }: HelmRollbackOptions,
   installedContent: RevisionContent,
   targetContent: RevisionContent,
 ): Promise<TaskResult> => {
@@ -165,17 +158,20 @@ const runHelmRollbackWithRetry = async (
     .map((object) => `\n---\n# Restored by a rollback\n${toYamlSafeJson(object)}\n`);
   const liveManifest = [installedContent.release?.manifest ?? '', ...restoredTexts].join('');
   const rollBackAfter = async (revision: number, logLine: string): Promise<TaskResult> => {
-    if (revision !== installed)
+    if (revision !== installedRevision)
       await storeManifest(context, helm, revision, ({ isRollback, wasLive }) =>
         isRollback && !wasLive ? liveManifest : null,
       );
-    return annotateStableAndRunHelm(context, revision + 1, logLine, () => helm.rollback(target, note === null));
+    return annotateStableAndRunHelm(context, revision + 1, logLine, () => helm.rollback(targetRevision, note === null));
   };
 
-  const logLine = `Running helm rollback ${helm.command.release} ${target}`;
-  let result = await rollBackAfter(latest, logLine);
+  const logLine = `Running helm rollback ${helm.command.release} ${targetRevision}`;
+  let result = await rollBackAfter(latestRevision, logLine);
   if (result.kind === 'failed' && restoredObjects.value.length > 0)
-    result = await rollBackAfter(latest + 1, `${logLine} again. A first attempt can fail on an existing object`);
+    result = await rollBackAfter(
+      latestRevision + 1,
+      `${logLine} again. A first attempt can fail on an existing object`,
+    );
   return result.kind === 'done' && note !== null ? { kind: 'done', note } : result;
 };
 
@@ -188,13 +184,19 @@ export const rollBackHelmRelease = async (
   helm: HelmClient,
   rollback: HelmRollbackOptions,
 ): Promise<TaskResult> => {
-  const latest = await loadRevisionContent(context, helm, rollback.latest);
+  const latest = await loadRevisionContent(context, helm, rollback.latestRevision);
   if (!latest.ok) return latest.problem;
-  const installed = await loadRevisionContent(context, helm, rollback.installed);
+  const installed = await loadRevisionContent(context, helm, rollback.installedRevision);
   if (!installed.ok) return installed.problem;
-  const target = await loadRevisionContent(context, helm, rollback.target);
+  const target = await loadRevisionContent(context, helm, rollback.targetRevision);
   if (!target.ok) return target.problem;
-  const objects = await correctRevision(context, helm, rollback.target, installed.value.objects, rollback.entries);
+  const objects = await correctRevision(
+    context,
+    helm,
+    rollback.targetRevision,
+    installed.value.objects,
+    rollback.rollbackEntries,
+  );
   if (!objects.ok) return objects.problem;
 
   const { wholeRelease, stable } = context;
@@ -214,7 +216,7 @@ export const rollBackHelmRelease = async (
   const autoscaled = await readAutoscaledWorkloads(context);
   if (!autoscaled.ok) return autoscaled.problem;
   const result = await runWithTemporaryKeepPolicy(context, keptRefs, () =>
-    runWithCorrectedManifest(context, helm, rollback.target, target.value, objects.value, () =>
+    runWithCorrectedManifest(context, helm, rollback.targetRevision, target.value, objects.value, () =>
       runHelmRollbackWithRetry(context, helm, rollback, installed.value, target.value),
     ),
   );

@@ -12,8 +12,10 @@ import { withAutoscaledReplicas } from '../objects/replicas.ts';
 import { handFieldsOverToHelm } from './hand-over.ts';
 import type { LiveObject } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
-import type { TaskContext, TaskInput, TaskResult } from './task.ts';
-import { readLiveObject, TASK_DONE, writeWithRetry } from './task.ts';
+import type { TaskInput, TaskResult } from './result.ts';
+import { TASK_DONE } from './result.ts';
+import type { TaskContext } from './task.ts';
+import { readLiveObject, writeWithRetry } from './task.ts';
 
 export const readAutoscaledWorkloads = async (context: TaskContext): Promise<TaskInput<readonly LiveObject[]>> => {
   const workloads: LiveObject[] = [];

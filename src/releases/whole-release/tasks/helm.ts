@@ -26,20 +26,13 @@ import { annotateStableAndRunHelm, loadRevisionContent, rollBackHelmRelease } fr
 import { correctWorkloadsAfterRollback, listResizedDocuments, readAutoscaledWorkloads } from './helm-workloads.ts';
 import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
 import { findHelmClientForPlannedRelease, loadReleaseSource } from './release-files.ts';
-import {
-  createTaskFailure,
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-} from './task.ts';
+import { createTaskFailure, TASK_DONE, type Task, type TaskInput, type TaskResult } from './result.ts';
+import { readLiveObject, type TaskContext } from './task.ts';
 
 type HelmPlan = NonNullable<PlannedWholeRelease['helm']>;
 
-const stableRunsAnalysedImages = ({ rollout }: TaskContext, stable: KubeObject): boolean => {
-  const analysedImages = listWorkloadImages({ ...stable, spec: { template: rollout?.target.template } });
+const stableRunsAnalysedImages = ({ rolloutPlan }: TaskContext, stable: KubeObject): boolean => {
+  const analysedImages = listWorkloadImages({ ...stable, spec: { template: rolloutPlan?.target.template } });
   return analysedImages.every((expected) =>
     listWorkloadImages(stable).some(
       ({ container, image }) => container === expected.container && isSameImage(image, expected.image),
@@ -49,7 +42,7 @@ const stableRunsAnalysedImages = ({ rollout }: TaskContext, stable: KubeObject):
 
 const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boolean =>
   stable !== null &&
-  hashWithoutRestarts(getWorkloadPodTemplate(stable)) !== context.rollout?.stableTemplateHash &&
+  hashWithoutRestarts(getWorkloadPodTemplate(stable)) !== context.rolloutPlan?.stableTemplateHash &&
   stableRunsAnalysedImages(context, stable);
 
 const hasHelmMadeRevision = async (context: TaskContext, helmPlan: HelmPlan): Promise<boolean> => {
@@ -66,7 +59,7 @@ const hasHelmMadeRevision = async (context: TaskContext, helmPlan: HelmPlan): Pr
  */
 const classifyHelmFailure = async (context: TaskContext, text: string): Promise<TaskResult> => {
   const undoResult = { ...createTaskFailure('promote-failed', text), undoes: true } as const;
-  if (context.rollout === null) return undoResult;
+  if (context.rolloutPlan === null) return undoResult;
   // If Helm runs last, stable has the new version even if Helm never began. It should not be ahead of Helm's history,
   // but it has all traffic by now, so moving a port back would lose requests.
   const { helm } = context.plan;
@@ -76,10 +69,10 @@ const classifyHelmFailure = async (context: TaskContext, text: string): Promise<
       'Stable keeps the new version, because its port has moved. Helm has no revision for it, so complete this release before any rollback';
     return { kind: 'done', failure: createTaskFailure('release-incomplete', `${text}. ${advice}`).reason };
   }
-  for (const rollout of context.members) {
-    const stable = await readLiveObject(context, { ...context.stable, name: rollout.target.deployment });
+  for (const rolloutPlan of context.memberPlans) {
+    const stable = await readLiveObject(context, { ...context.stable, name: rolloutPlan.target.deployment });
     if (!stable.ok) return stable.problem;
-    if (!isStableUpdated({ ...context, rollout }, stable.value)) return undoResult;
+    if (!isStableUpdated({ ...context, rolloutPlan }, stable.value)) return undoResult;
   }
   return { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason };
 };
@@ -158,7 +151,8 @@ const upgradeHelmRelease = async (
 
   const autoscaled = await readAutoscaledWorkloads(context);
   if (!autoscaled.ok) return autoscaled.problem;
-  const runsHooks = context.plan.helm?.guardsHooks !== true && !context.plan.migrations.some(({ isHook }) => isHook);
+  const runsHooks =
+    context.plan.helm?.hasHookWithData !== true && !context.plan.migrations.some(({ isHook }) => isHook);
   const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
   const invokeHelmUpgrade = (): Promise<TaskResult> =>
     annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
@@ -210,11 +204,11 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
   const undone = await loadUndoneRelease(context);
   if (!undone.ok) return undone.problem;
   return rollBackHelmRelease(context, helm, {
-    latest: latest?.number ?? 0,
-    target: rollbackTo,
+    latestRevision: latest?.number ?? 0,
+    targetRevision: rollbackTo,
     isKept: () => false,
-    installed: helmPlan.installedRevision ?? helmPlan.revision,
-    entries: undone.value.entries,
+    installedRevision: helmPlan.installedRevision ?? helmPlan.revision,
+    rollbackEntries: undone.value.entries,
   });
 };
 
@@ -242,7 +236,10 @@ const adoptHelmPodTemplate = async (context: TaskContext): Promise<TaskResult> =
       ? withPodTemplateAnnotation(stable, CONFIG_VERSION_ANNOTATION, context.rolloutId)
       : stable,
   );
-  const analysedTemplate = getWorkloadPodTemplate({ ...stable, spec: { template: context.rollout?.target.template } });
+  const analysedTemplate = getWorkloadPodTemplate({
+    ...stable,
+    spec: { template: context.rolloutPlan?.target.template },
+  });
   const isSamePodSpec =
     toCanonicalJson(withEnvValuesHashed(template)['spec']) ===
     toCanonicalJson(withEnvValuesHashed(analysedTemplate)['spec']);
@@ -257,11 +254,11 @@ export const buildAdoptTemplateTask = (context: TaskContext): Task => ({
 });
 
 export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => {
-  const tasks: Task[] = [{ key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) }];
+  const tasks: Task[] = [{ key: 'helm', needsCheckpoint: true, run: () => promoteWithHelm(context, helmPlan) }];
   const { imagePins } = context.plan;
   if (imagePins !== undefined)
     tasks.push({ key: 'pin-images', run: () => correctWorkloadsAfterRollback(context, [], imagePins) });
-  if (context.rollout !== null) tasks.push(buildAdoptTemplateTask(context));
+  if (context.rolloutPlan !== null) tasks.push(buildAdoptTemplateTask(context));
   return tasks;
 };
 
@@ -293,11 +290,11 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   const recordRef = buildRollbackRecordRef(context.stable, context.rolloutId);
   const saved = await readOpenRollbackRecord(context.wholeRelease, recordRef, ['promote', 'upgrade']);
   return rollBackHelmRelease(context, helm, {
-    latest: latest.number,
-    target: target.number,
+    latestRevision: latest.number,
+    targetRevision: target.number,
     isKept: shouldKeepObject,
-    installed: latest.number,
-    entries: saved.kind === 'ok' ? saved.value : [],
+    installedRevision: latest.number,
+    rollbackEntries: saved.kind === 'ok' ? saved.value : [],
   });
 };
 

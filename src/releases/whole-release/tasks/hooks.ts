@@ -23,7 +23,8 @@ import { holdsDataOfOthers, isStatelessKind } from '../objects/retention.ts';
 import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { formatObjectName } from '../plan/compare.ts';
 import { deleteObjectIfSafe } from './delete.ts';
-import { buildTaskKey, type Task, type TaskContext, type TaskResult, toTaskError, writeWithRetry } from './task.ts';
+import { type Task, type TaskResult, toTaskError } from './result.ts';
+import { buildTaskKey, type TaskContext, writeWithRetry } from './task.ts';
 
 /** Lists the hooks that are no Jobs or Pods. Stable may use them. */
 export const listObjectHooks = ({ plan }: TaskContext): readonly PlannedMigration[] =>
@@ -55,14 +56,14 @@ export const updateHookInPlace = async (
     mustBeReplaced = live === null;
     if (live === null || trial === null) return null;
     const options = { dryRun: true, signal: createApiTimeout() };
-    const stored = await context.wholeRelease.cluster.send({ ...trial, isLenient: true }, options);
+    const stored = await context.wholeRelease.cluster.send({ ...trial, dropsUnknownFields: true }, options);
     mustBeReplaced = stored.kind === 'invalid';
     if (stored.kind !== 'ok') return mustBeReplaced ? null : toTaskError(ref, stored);
 
     const { managedFields: _dryRunManagers, ...metadata } = stored.value.metadata;
     const { managedFields = [] } = live.metadata;
     const next = { ...stored.value, metadata: { ...metadata, managedFields } };
-    const extended = when === 'before' && context.rollout !== null ? withAdditions(next, live) : next;
+    const extended = when === 'before' && context.rolloutPlan !== null ? withAdditions(next, live) : next;
     const oldIds = listAdditiveEntryIds(extended).filter((id) => !listAdditiveEntryIds(next).includes(id));
     const annotations = oldIds.length === 0 ? {} : { [ADDED_ENTRIES_ANNOTATION]: oldIds.join(' ') };
     return buildMergePatchRequest(ref, live, withAddedAnnotations(extended, annotations));
@@ -93,6 +94,6 @@ export const buildDeleteNewHookTask = (context: TaskContext, ref: ObjectRef): Ta
   run: () => {
     const shouldDelete = (live: KubeObject): boolean =>
       getObjectAnnotation(live, 'helm.sh/hook') !== undefined && isStatelessKind(live) && !holdsDataOfOthers(live);
-    return deleteObjectIfSafe(context, { ref, shouldDelete, verb: 'Deleted the hook' });
+    return deleteObjectIfSafe(context, { ref, shouldDelete, logVerb: 'Deleted the hook' });
   },
 });

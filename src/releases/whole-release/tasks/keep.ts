@@ -10,15 +10,8 @@ import { ok, problem } from '../../../base/util/units.ts';
 import { buildMergePatchRequest, withAddedAnnotations, withoutAnnotationKeys } from '../objects/apply.ts';
 import { HELM_RESOURCE_POLICY_ANNOTATION } from '../objects/retention.ts';
 import { createObjectRefResolver, isSameKubeObject } from '../plan/compare.ts';
-import {
-  buildTaskKey,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  toTaskError,
-  writeWithRetry,
-} from './task.ts';
+import { type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
+import { buildTaskKey, type TaskContext, writeWithRetry } from './task.ts';
 
 /** This annotation distinguishes a `keep` policy that the action added from one that the user set. */
 const TEMPORARY_KEEP_ANNOTATION = `${ANNOTATION_PREFIX}temporary-keep`;

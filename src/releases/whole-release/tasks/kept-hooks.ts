@@ -9,7 +9,8 @@ import { withStringDataEncoded } from '../objects/secret-data.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { withHookContent } from './hooks.ts';
 import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
-import type { TaskContext, TaskInput } from './task.ts';
+import type { TaskInput } from './result.ts';
+import type { TaskContext } from './task.ts';
 
 /**
  * Returns why a hook is merged instead of replaced. Helm 4 also merges a hook that its policy does not delete. A

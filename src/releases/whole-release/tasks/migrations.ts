@@ -28,18 +28,8 @@ import { type RunState, readMigrationRunState } from './job-state.ts';
 import { readLiveObjectsExcept } from './keep.ts';
 import { findReasonToKeepHook } from './kept-hooks.ts';
 import { loadReleaseObject, loadReleaseSource } from './release-files.ts';
-import {
-  buildTaskKey,
-  createTaskFailure,
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  toTaskError,
-  writeWithRetry,
-} from './task.ts';
+import { createTaskFailure, TASK_DONE, type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
+import { buildTaskKey, readLiveObject, type TaskContext, writeWithRetry } from './task.ts';
 
 /**
  * This annotation marks a migration Job that was changed to read the canary's temporary copies of ConfigMaps or
@@ -52,8 +42,8 @@ const READS_COPIES_ANNOTATION = `${ANNOTATION_PREFIX}reads-copies`;
  */
 const RESULT_READ_GRACE_MS: Ms = 5_000;
 
-const belongsToMigration = (live: KubeObject, { runId }: PlannedMigration): boolean =>
-  getObjectAnnotation(live, MIGRATION_ANNOTATION) === runId;
+const belongsToMigration = (live: KubeObject, { idempotencyKey }: PlannedMigration): boolean =>
+  getObjectAnnotation(live, MIGRATION_ANNOTATION) === idempotencyKey;
 
 /**
  * Builds the manifest with which a migration is created. A Job's `ttlSecondsAfterFinished` is removed, so that
@@ -61,7 +51,7 @@ const belongsToMigration = (live: KubeObject, { runId }: PlannedMigration): bool
  */
 const buildMigrationManifest = (
   context: TaskContext,
-  { ref, runId, when }: PlannedMigration,
+  { ref, idempotencyKey, when }: PlannedMigration,
   { object, origin }: Pick<SourceMigration, 'object' | 'origin'>,
 ): KubeObject => {
   const baseObject =
@@ -69,7 +59,7 @@ const buildMigrationManifest = (
       ? withHelmOrKubectlOwnershipMetadata(context, withNameAndNamespace(object, ref))
       : withNameAndNamespace(object, ref);
   const annotatedObject = withAddedAnnotations(baseObject, {
-    [MIGRATION_ANNOTATION]: runId,
+    [MIGRATION_ANNOTATION]: idempotencyKey,
     [CREATED_BY_ANNOTATION]: context.rolloutId,
   });
   // Helm runs a pre-upgrade hook before it writes the chart's ordinary config, so such a hook sees only new hooks.
@@ -135,11 +125,11 @@ export const predictHookContent = async (
   const request = buildMigrationWriteRequest(context, hook, manifest.value, live);
   if (request === null || isVolumeOrClaim(hook.ref)) return ok(null);
   const options = { dryRun: true, signal: createApiTimeout() };
-  const stored = await context.wholeRelease.cluster.send({ ...request, isLenient: true }, options);
+  const stored = await context.wholeRelease.cluster.send({ ...request, dropsUnknownFields: true }, options);
   return stored.kind === 'ok' ? ok(stored.value) : problem(toTaskError(hook.ref, stored));
 };
 
-const buildMigrationWaitOrTimeoutResult = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
+const waitOrTimeOut = (limitMs: Ms, elapsedMs: Ms, why: string): TaskResult =>
   elapsedMs < limitMs
     ? { kind: 'waiting', why }
     : createTaskFailure('migration-failed', `Timed out waiting for ${why}`);
@@ -166,8 +156,8 @@ const checkExistingMigrationRun = async (
   if (belongsToMigration(live, migration) && (isThisRollout || run.state === 'passed' || run.isRunning))
     return TASK_DONE;
   if (run.isRunning)
-    return buildMigrationWaitOrTimeoutResult(
-      migration.timeoutMs ?? context.readyMs,
+    return waitOrTimeOut(
+      migration.timeoutMs ?? context.readyTimeoutMs,
       elapsedMs,
       `the earlier ${formatObjectName(ref)}, which is still running`,
     );
@@ -189,11 +179,7 @@ const startMigration = async (
   const { ref } = migration;
   const name = formatObjectName(ref);
   const waitForEarlierDeletion = (): TaskResult =>
-    buildMigrationWaitOrTimeoutResult(
-      migration.timeoutMs ?? context.readyMs,
-      elapsedMs,
-      `the deletion of the earlier ${name}`,
-    );
+    waitOrTimeOut(migration.timeoutMs ?? context.readyTimeoutMs, elapsedMs, `the deletion of the earlier ${name}`);
 
   // An object with the migration's name may exist from an earlier release. It may have to finish first, or be kept
   // because it holds data.
@@ -233,7 +219,7 @@ const startMigration = async (
     const deleteResult = await deleteObjectIfSafe(context, {
       ref,
       shouldDelete: isEarlierObject,
-      verb: 'Deleted the earlier',
+      logVerb: 'Deleted the earlier',
     });
     if (deleteResult.kind !== 'done') return deleteResult;
   }
@@ -275,7 +261,7 @@ const waitForMigrationEnd = async (
       `${name} ${why ?? 'failed'}${deleteOn.includes('failed') ? '' : logs}`,
     );
   }
-  if (state === 'unasked' || (!isRunning && elapsedMs >= (timeoutMs ?? context.readyMs)))
+  if (state === 'unasked' || (!isRunning && elapsedMs >= (timeoutMs ?? context.readyTimeoutMs)))
     return createTaskFailure('migration-failed', `${name} did not start${cause}`);
   if (timeoutMs !== undefined && elapsedMs >= timeoutMs)
     return createTaskFailure(
@@ -300,11 +286,7 @@ export const buildAwaitEarlierHooksTask = (context: TaskContext, timeoutMs: Ms):
     for (const { ref, live } of hooks.value) {
       const { isRunning } = await readMigrationRunState(context.wholeRelease, live);
       if (isRunning)
-        return buildMigrationWaitOrTimeoutResult(
-          timeoutMs,
-          elapsedMs,
-          `the earlier ${formatObjectName(ref)}, which is still running`,
-        );
+        return waitOrTimeOut(timeoutMs, elapsedMs, `the earlier ${formatObjectName(ref)}, which is still running`);
     }
     return TASK_DONE;
   },
@@ -318,7 +300,7 @@ export const listMigrationTasks = (context: TaskContext, migration: PlannedMigra
   const startTask: Task = {
     key: buildStartMigrationTaskKey(migration),
     title: `run ${ref.kind} ${ref.name}`,
-    isSavedFirst: true,
+    needsCheckpoint: true,
     run: (elapsedMs) => startMigration(context, migration, elapsedMs),
   };
   if (!isJobOrPod(ref)) return [startTask];
@@ -358,12 +340,12 @@ export const buildMigrationCleanupTask = (
   };
   return {
     key: buildTaskKey(`tidy-${step}-${migration.when}`, ref),
-    ...(step !== 'clean-up' && { isSavedFirst: true }),
+    ...(step !== 'clean-up' && { needsCheckpoint: true }),
     run: async () => {
       const deleteResult = await deleteObjectIfSafe(context, {
         ref,
         shouldDelete: shouldDeleteMigration,
-        verb: 'Deleted',
+        logVerb: 'Deleted',
       });
       // A warning that the migration could not be deleted is dropped here, because the final clean-up repeats this task
       // and reports it then.

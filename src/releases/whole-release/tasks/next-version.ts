@@ -10,7 +10,8 @@ import { withDataPreserved } from '../objects/retention.ts';
 import { restoreReplacedObject } from '../rollback/replaced.ts';
 import { loadUndoneRelease, readUndoneWrites } from '../rollback/undone-release.ts';
 import { findObjectByRef, loadInstalledObjects, loadReleaseObject } from './release-files.ts';
-import { type TaskContext, type TaskInput, toTaskError } from './task.ts';
+import { type TaskInput, toTaskError } from './result.ts';
+import type { TaskContext } from './task.ts';
 
 const loadEarlierVersion = async (
   context: TaskContext,

@@ -17,16 +17,8 @@ import { listCreatedRefs, loadUndoneRelease } from '../rollback/undone-release.t
 import { deleteObjectIfSafe } from './delete.ts';
 import { loadNextVersion } from './next-version.ts';
 import { describeMissingFiles, loadChartOrManifestsMatchingPlan } from './release-files.ts';
-import {
-  buildTaskKey,
-  createTaskFailure,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  toTaskError,
-  writeWithRetry,
-} from './task.ts';
+import { createTaskFailure, type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
+import { buildTaskKey, type TaskContext, writeWithRetry } from './task.ts';
 
 const serializeFirstReleaseRecord = ({ plan: { via, digest } }: TaskContext): string =>
   JSON.stringify({ via, digest, isFirst: true, changes: [], migrations: [] } satisfies ReleaseRecord);
@@ -52,7 +44,7 @@ const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
     live.metadata.uid === match?.metadata.uid &&
     toCanonicalJson(live.metadata.labels) === toCanonicalJson(match?.metadata.labels) &&
     isObjectPrunable(live);
-  return deleteObjectIfSafe(context, { ref, shouldDelete: isStillPrunable, verb: 'Pruned' });
+  return deleteObjectIfSafe(context, { ref, shouldDelete: isStillPrunable, logVerb: 'Pruned' });
 };
 
 /** Deletes an object that the undone release created. The rollback record must confirm what the saved state says. */
@@ -63,7 +55,7 @@ const deleteCreatedObject = async (context: TaskContext, ref: ObjectRef): Promis
   return deleteObjectIfSafe(context, {
     ref,
     shouldDelete: (live) => isCreated && !holdsDataOfOthers(live),
-    verb: 'Deleted',
+    logVerb: 'Deleted',
   });
 };
 

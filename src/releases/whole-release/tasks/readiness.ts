@@ -10,7 +10,8 @@ import type { ReasonCode } from '../../../base/model/reason.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import { asRecord } from '../../../base/util/shape.ts';
 import { formatObjectName } from '../plan/compare.ts';
-import { buildTaskKey, createTaskFailure, readLiveObject, TASK_DONE, type Task, type TaskContext } from './task.ts';
+import { createTaskFailure, TASK_DONE, type Task } from './result.ts';
+import { buildTaskKey, readLiveObject, type TaskContext } from './task.ts';
 
 /** A new pod that cannot start fails the task only after this long. */
 const STARTUP_GRACE_MS = 60_000;
@@ -31,7 +32,7 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     // The timeout scales with the number of replicas, because a rolling update replaces pods one after another.
     const replicas =
       Number(asRecord(live['spec'])['replicas'] ?? asRecord(live['status'])['desiredNumberScheduled']) || 1;
-    const limitMs = context.readyMs * Math.max(1, replicas);
+    const limitMs = context.readyTimeoutMs * Math.max(1, replicas);
     const podList = await context.wholeRelease.cluster.list(
       createListRef(POD, ref.namespace, formatPodLabelSelector(live)),
       createApiTimeout(),

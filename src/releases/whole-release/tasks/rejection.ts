@@ -28,17 +28,8 @@ import { formatDeleteCommands, formatObjectNames } from './early-objects.ts';
 import { buildKeepExtensionTask } from './extensions.ts';
 import { listEarlyHooks, withoutHookMarks } from './hooks.ts';
 import type { LiveObject } from './keep.ts';
-import {
-  buildTaskKey,
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  toTaskError,
-  writeWithRetry,
-} from './task.ts';
+import { TASK_DONE, type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
+import { buildTaskKey, readLiveObject, type TaskContext, writeWithRetry } from './task.ts';
 
 const MAY_BE_NEEDED = 'Stable was deployed by other means during the rollout, and may need that';
 
@@ -60,7 +51,7 @@ const runsRejectedImages = ({ target }: Plan, live: KubeObject): boolean =>
 
 /** A hotfix with `kubectl set image` was not built for this release's objects, unless it sets the release's image. */
 const mayStableNeedRelease = async (context: TaskContext): Promise<TaskInput<boolean>> => {
-  for (const member of context.members) {
+  for (const member of context.memberPlans) {
     const stable = await readLiveObject(context, { ...context.stable, name: member.target.deployment });
     if (!stable.ok) return stable;
     const live = stable.value;
@@ -130,7 +121,7 @@ const restoreHook = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
   // The release changed an immutable field, so it had replaced the hook.
   const shouldDelete = (live: KubeObject): boolean =>
     getObjectAnnotation(live, CREATED_BY_ANNOTATION) === context.rolloutId;
-  const deleteResult = await deleteObjectIfSafe(context, { ref, shouldDelete, verb: null });
+  const deleteResult = await deleteObjectIfSafe(context, { ref, shouldDelete, logVerb: null });
   return deleteResult === TASK_DONE ? restore() : deleteResult;
 };
 
@@ -172,7 +163,7 @@ const removeNewObjects = async (context: TaskContext, earlyRefs: readonly Object
     const shouldDelete = (current: KubeObject): boolean =>
       current.metadata.uid === live.metadata.uid && !holdsDataOfOthers(current);
     // An object that may not be deleted is listed below, with those that are kept.
-    const result = await deleteObjectIfSafe(context, { ref, shouldDelete, verb: 'Deleted' });
+    const result = await deleteObjectIfSafe(context, { ref, shouldDelete, logVerb: 'Deleted' });
     if (result.kind === 'unreachable') return result;
   }
 

@@ -23,15 +23,8 @@ import {
   type ResultOrFindings,
   withHooksAsMigrations,
 } from '../source/manifests.ts';
-import {
-  createTaskFailure,
-  readLiveObject,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  writeWithRetry,
-} from './task.ts';
+import { createTaskFailure, type Task, type TaskInput, type TaskResult } from './result.ts';
+import { readLiveObject, type TaskContext, writeWithRetry } from './task.ts';
 
 type ReleaseContext = Pick<TaskContext, 'wholeRelease' | 'plan' | 'stable'>;
 
@@ -73,8 +66,8 @@ export const buildGeneratedValuesSecretRef = ({ stable, rolloutId }: TaskContext
     truncateNameWithHash(`${stable.name}-canary-generated-${rolloutId.slice(0, 8).toLowerCase()}`, 253),
   );
 
-export const shouldSaveGeneratedValues = ({ plan, rollout }: TaskContext): boolean =>
-  rollout !== null && plan.helm?.generatesValues === true;
+export const shouldSaveGeneratedValues = ({ plan, rolloutPlan }: TaskContext): boolean =>
+  rolloutPlan !== null && plan.helm?.generatesValues === true;
 
 const parseGeneratedValuesSecret = (secret: KubeObject): readonly GeneratedDocument[] | null => {
   try {
@@ -132,22 +125,27 @@ export const loadReleaseSource = async (context: TaskContext): Promise<TaskInput
     if (!pinnedSource.ok) return problem(createTaskFailure('release-incomplete', lostValuesText));
     source = pinnedSource.value;
   }
-  return ok(context.plan.helm?.guardsHooks ? withHooksAsMigrations(source) : source);
+  return ok(context.plan.helm?.hasHookWithData ? withHooksAsMigrations(source) : source);
 };
 
-/** Corrects a revision for the cluster as it is now. `entries` has what the revision's successor replaced. */
+/** Corrects a revision for the cluster as it is now. `rollbackEntries` has what the revision's successor replaced. */
 export const correctRevision = async (
   context: TaskContext,
   helm: HelmClient,
   revision: number,
-  installed: readonly KubeObject[],
-  entries: readonly ReplacedObject[],
+  installedObjects: readonly KubeObject[],
+  rollbackEntries: readonly ReplacedObject[],
 ): Promise<TaskInput<readonly KubeObject[]>> => {
   const { wholeRelease, stable } = context;
   const target = await wholeRelease.readRevision(helm, revision);
   const rollback = { wholeRelease, namespace: stable.namespace, release: helm.command.release, revision };
   const objects = target.ok
-    ? await correctRevisionObjects({ ...rollback, objects: target.value.objects, installed, entries })
+    ? await correctRevisionObjects({
+        ...rollback,
+        targetObjects: target.value.objects,
+        installedObjects,
+        rollbackEntries,
+      })
     : target;
   return toTaskInput(objects);
 };
@@ -167,7 +165,7 @@ const loadCorrectedRevision = async (
   revision: number,
 ): Promise<TaskInput<readonly KubeObject[]>> => {
   const { wholeRelease, stable, plan } = context;
-  const cachedObjects = wholeRelease.correctedRevisions.get(revision);
+  const cachedObjects = wholeRelease.objectsToRestore.get(revision);
   if (cachedObjects !== undefined) return ok(cachedObjects);
   const target = await wholeRelease.readRevision(helm, revision);
   const current = await wholeRelease.readRevision(
@@ -184,7 +182,7 @@ const loadCorrectedRevision = async (
   const hooks = toTaskInput(await restoreRevisionHooks(rollback));
   if (!hooks.ok) return hooks;
   const corrected = [...hooks.value.map(({ object }) => object), ...objects.value];
-  wholeRelease.correctedRevisions.set(revision, corrected);
+  wholeRelease.objectsToRestore.set(revision, corrected);
   return ok(corrected);
 };
 

@@ -7,7 +7,7 @@ import {
   RELEASE_RECORD_ANNOTATION,
 } from '../../../base/kube/last-release.ts';
 import { getObjectAnnotation, type KubeObject } from '../../../base/kube/objects.ts';
-import { pickWorkflowRunAttemptFields } from '../../../base/model/run-order.ts';
+import { pickRunAttempt } from '../../../base/model/run-order.ts';
 import {
   isRollbackPlan,
   MAX_ANNOTATED_CHANGES,
@@ -25,16 +25,8 @@ import {
   readReleaseRecord,
 } from '../objects/record.ts';
 import { buildRollbackRecordRef, hasRecordedStep, toRollbackRecordRef } from '../rollback/record-store.ts';
-import {
-  buildTaskKey,
-  readLiveObject,
-  TASK_DONE,
-  type Task,
-  type TaskContext,
-  type TaskInput,
-  type TaskResult,
-  writeWithRetry,
-} from './task.ts';
+import { TASK_DONE, type Task, type TaskInput, type TaskResult } from './result.ts';
+import { buildTaskKey, readLiveObject, type TaskContext, writeWithRetry } from './task.ts';
 
 /**
  * Converts a change to its entry in the annotation on stable that lists the release's changes. An object that a
@@ -138,9 +130,7 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
 const buildLastReleaseAnnotation = ({ plan, run }: TaskContext, live: KubeObject): Record<string, string> => {
   if (run.order === undefined) return {};
   const previous = parseLastReleaseAnnotation(live);
-  const fields = isRollbackPlan(plan)
-    ? buildLastRollbackFields(previous, run)
-    : { releasedBy: pickWorkflowRunAttemptFields(run) };
+  const fields = isRollbackPlan(plan) ? buildLastRollbackFields(previous, run) : { releasedBy: pickRunAttempt(run) };
   return { [LAST_RELEASE_ANNOTATION]: JSON.stringify({ ...previous, ...fields }) };
 };
 
@@ -183,7 +173,7 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
   };
   // The next release reads the first Deployment's record, so that one is written last.
   const names = plan.group ?? [stable.name];
-  const endsRelease = isComplete && context.rollout === null;
+  const endsRelease = isComplete && context.rolloutPlan === null;
   const holders = endsRelease ? await listLastReleaseHolders(context, names) : ok<readonly string[]>([]);
   if (!holders.ok) return holders.problem;
   for (const name of names.toReversed()) {

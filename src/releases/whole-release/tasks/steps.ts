@@ -1,6 +1,6 @@
 // Lists, in order, the tasks for each phase (prepare, promote, revert, finish and clean-up) of a release with the
 // `helm`, `apply`, `followers` or `migrations` input.
-import { isSameConfigMapOrSecret } from '../../../base/kube/config-names.ts';
+import { isSameConfig } from '../../../base/kube/config-names.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import { isJobOrPod, isRollingWorkloadKind } from '../../../base/kube/workloads.ts';
 import type { PortChange } from '../../../base/model/service-ports.ts';
@@ -49,7 +49,8 @@ import {
   shouldSaveGeneratedValues,
 } from './release-files.ts';
 import { buildWriteReleaseRecordTask } from './release-record.ts';
-import { buildTaskKey, createTaskFailure, type Task, type TaskContext, undoingOnFailure } from './task.ts';
+import { createTaskFailure, type Task, undoingOnFailure } from './result.ts';
+import { buildTaskKey, type TaskContext } from './task.ts';
 
 const listChangesInPhases = (
   { plan }: TaskContext,
@@ -58,7 +59,7 @@ const listChangesInPhases = (
 
 const listCanaryConfigCopies = (context: TaskContext): readonly ConfigCopy[] =>
   context.plan.copies.filter((copy) =>
-    listChangesInPhases(context, 'canary').some(({ ref }) => isSameConfigMapOrSecret(copy, ref)),
+    listChangesInPhases(context, 'canary').some(({ ref }) => isSameConfig(copy, ref)),
   );
 
 const listMigrationPhaseTasks = (context: TaskContext, when: PlannedMigration['when']): readonly Task[] => {
@@ -81,13 +82,13 @@ const listWorkloadsToAwait = (changes: readonly ObjectChange[]): readonly Object
   return withoutDuplicateRefs(refs);
 };
 
-const listStableRefs = ({ stable, members }: TaskContext): readonly ObjectRef[] =>
-  members.map(({ target }) => ({ ...stable, name: target.deployment }));
+const listStableRefs = ({ stable, memberPlans }: TaskContext): readonly ObjectRef[] =>
+  memberPlans.map(({ target }) => ({ ...stable, name: target.deployment }));
 
 /** Lists the port changes that the action makes itself. Helm makes them if it writes stable. */
-const listOwnPortChanges = ({ plan, members }: TaskContext): readonly PortChange[] =>
+const listOwnPortChanges = ({ plan, memberPlans }: TaskContext): readonly PortChange[] =>
   plan.helm === undefined || isHelmPlannedLast(plan)
-    ? members.flatMap(({ target }) => target.wholeRelease?.portChanges ?? [])
+    ? memberPlans.flatMap(({ target }) => target.wholeRelease?.portChanges ?? [])
     : [];
 
 /** Lists the chart's config that the action promotes itself. */
@@ -97,7 +98,7 @@ const listOwnChartConfig = (context: TaskContext): readonly ConfigCopy[] =>
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
   const { helm, migrations } = context.plan;
   if (helm === undefined || helm.rollbackTo !== undefined || migrations.some(({ isHook }) => isHook)) return [];
-  return [buildAwaitEarlierHooksTask(context, helm.timeoutMs ?? context.readyMs)];
+  return [buildAwaitEarlierHooksTask(context, helm.timeoutMs ?? context.readyTimeoutMs)];
 };
 
 const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
@@ -127,7 +128,7 @@ const listHelmTasks = (context: TaskContext): readonly Task[] => {
     ({ action, when }) => when !== 'before' && action !== 'create' && action !== 'restart',
   );
   // Without a canary there is no saved state, so only this record stops the next run from reversing Helm's rollback.
-  const announcesRollback = context.rollout === null && helm.rollbackTo !== undefined;
+  const announcesRollback = context.rolloutPlan === null && helm.rollbackTo !== undefined;
   return [
     ...listSaveReplacedObjectsTasks(context, 'upgrade', listChangeWrites(context, changes)),
     ...(announcesRollback ? [buildWriteReleaseRecordTask(context, 'announce-rollback')] : []),

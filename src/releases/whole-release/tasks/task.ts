@@ -1,73 +1,33 @@
 // Defines the tasks, such as running a migration or `helm upgrade`, that make up a release of a chart or manifests. A
 // task reads before it writes, so any run can safely repeat it.
+
 import { createApiTimeout } from '../../../base/calls/retry.ts';
 import type { KubeObject, WriteRequest } from '../../../base/kube/objects.ts';
 import type { ObjectRef } from '../../../base/kube/refs.ts';
 import type { Plan } from '../../../base/model/plan.ts';
-import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import type { RunAttempt } from '../../../base/model/run-order.ts';
 import type { PlannedWholeRelease, WholeReleaseProgress } from '../../../base/model/whole-release.ts';
-import type { CallProblem } from '../../../base/ports/cluster.ts';
-import { type Json, type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
-import { formatObjectName } from '../plan/compare.ts';
+import { type Ms, ok, problem } from '../../../base/util/units.ts';
 import type { WholeRelease } from '../run/session.ts';
+import { TASK_DONE, type Task, type TaskInput, type TaskResult, toTaskError } from './result.ts';
 
 export interface TaskContext {
   readonly wholeRelease: WholeRelease;
   readonly plan: PlannedWholeRelease;
   readonly stable: ObjectRef;
   readonly rolloutId: string;
-  readonly readyMs: Ms;
+  readonly readyTimeoutMs: Ms;
   /** The rollout's plan, or null for a release without a canary. */
-  readonly rollout: Plan | null;
+  readonly rolloutPlan: Plan | null;
   /** The workflow run that started the release. */
   readonly run: RunAttempt;
   /** The plans of all Deployments that have a canary, including this rollout's. */
-  readonly members: readonly Plan[];
+  readonly memberPlans: readonly Plan[];
   readonly log: (text: string) => void;
 }
 
-export type TaskResult =
-  /**
-   * The task finished. If `failure` is set, the release continues but will end as failed. If `template` is set, it is
-   * stable's pod template as Helm wrote it.
-   */
-  | { readonly kind: 'done'; readonly note?: string; readonly failure?: Reason; readonly template?: Json }
-  | { readonly kind: 'waiting'; readonly why: string }
-  /** The task failed. `undoes` means that stable still has the old version, so the promotion is undone. */
-  | { readonly kind: 'failed'; readonly reason: Reason; readonly undoes?: true }
-  | { readonly kind: 'unreachable'; readonly why: string };
-
-export interface Task {
-  readonly key: string;
-  /**
-   * Describes the task in the list of remaining work that is shown after a failure. Unset if it is not worth listing.
-   */
-  readonly title?: string;
-  /** True if the rollout's state must record the start of this task, and be saved, before the task may run. */
-  readonly isSavedFirst?: true;
-  /** Runs the task. `elapsedMs` is the time since it was first recorded as started or waiting. */
-  readonly run: (elapsedMs: Ms) => Promise<TaskResult>;
-}
-
-export const TASK_DONE: TaskResult = { kind: 'done' };
-
-export const createTaskFailure = (code: ReasonCode, text: string): Extract<TaskResult, { kind: 'failed' }> => ({
-  kind: 'failed',
-  reason: { code, text, metric: null },
-});
-
 export const buildTaskKey = (verb: string, { kind, namespace, name }: ObjectRef): string =>
   `${verb} ${kind}/${namespace}/${name}`;
-
-export const toTaskError = (ref: ObjectRef, error: CallProblem): TaskResult => {
-  const text = `${formatObjectName(ref)}: ${error.message}`;
-  if (error.kind === 'forbidden') return createTaskFailure('forbidden', text);
-  return error.kind === 'invalid' ? createTaskFailure('refused-by-cluster', text) : { kind: 'unreachable', why: text };
-};
-
-/** A value that a task has read. If the read failed, `problem` is the result with which the task must end. */
-export type TaskInput<Value> = Result<Value, TaskResult>;
 
 /** Reads an object from the cluster. The value is null if the object does not exist. */
 export const readLiveObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskInput<KubeObject | null>> => {
@@ -102,7 +62,7 @@ export const writeWithRetry = async (
 
     // The requests of a Helm release tolerate unknown fields, because planning has already validated the objects as
     // strictly as Helm does.
-    const request = context.plan.via === 'helm' ? { ...decision, isLenient: true as const } : decision;
+    const request = context.plan.via === 'helm' ? { ...decision, dropsUnknownFields: true as const } : decision;
     const result = await context.wholeRelease.cluster.send(request, { dryRun: false, signal: createApiTimeout() });
     if (result.kind === 'ok') {
       if (logLine !== null) context.log(logLine);
@@ -137,7 +97,7 @@ export const runTasksUntilBlocked = async (
   });
   for (let task = remainingTasks[0]; task !== undefined && shouldContinue(); task = remainingTasks[0]) {
     const startedAt = progress.startTimes[task.key];
-    if (task.isSavedFirst && startedAt === undefined)
+    if (task.needsCheckpoint && startedAt === undefined)
       return { progress: withTaskStarted(task.key), result: TASK_DONE, remainingTasks };
     const result = await task.run(clock.now() - (startedAt ?? clock.now()));
     if (result.kind === 'waiting') return { progress: withTaskStarted(task.key), result, remainingTasks };
@@ -152,14 +112,3 @@ export const runTasksUntilBlocked = async (
   }
   return { progress, result: TASK_DONE, remainingTasks };
 };
-
-/** Makes a task's failure undo the promotion. That is safe as long as stable has not been updated. */
-export const undoingOnFailure = (task: Task): Task => ({
-  ...task,
-  run: async (elapsedMs) => {
-    const result = await task.run(elapsedMs);
-    if (result.kind !== 'failed') return result;
-    const code = result.reason.code === 'release-incomplete' ? 'promote-failed' : result.reason.code;
-    return { ...result, reason: { ...result.reason, code }, undoes: true };
-  },
-});

@@ -64,7 +64,7 @@ const SPEC: Spec = {
 };
 
 export const buildReadyVersionStatus = (ready: number): VersionStatus => ({
-  ...{ uid: '', replicas: ready, ready, endpoints: ready, rolledOut: true, template: '' },
+  ...{ uid: '', replicas: ready, ready, readyEndpoints: ready, rolledOut: true, templateHash: '' },
   ...{ images: [], imageIds: [], problem: null, restartFingerprints: null },
 });
 
@@ -119,7 +119,7 @@ export const buildBenchPlan = async (scenario: Scenario, provider: MetricsProvid
       revertWaitMs: 0,
       readsPerPoll: 1,
       smoke: [],
-      uids: {},
+      lockedObjectUids: {},
       originalRoutes: null,
     },
     ...{ stableReplicas: scenario.replicas ?? 3, stableTemplateHash: '', fromImages: [] },

@@ -109,9 +109,9 @@ const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observa
   ...{
     at: cluster.state.now,
     desiredTraffic: toTrafficSplit(0),
-    traffic: null,
+    observedTraffic: null,
     trafficProblem: null,
-    changedBy: null,
+    routeChangedBy: null,
     hasDesiredTraffic: true,
   },
   ...{ verification: null, progress: null, isRouteRestored: false },

@@ -119,7 +119,10 @@ describe('API server reads', () => {
 
   test('times out a read at the deadline', async () => {
     const { cluster, origin } = await startMockApiServer(() => {}, {});
-    const shortDeadlineCluster = createTestClusterClient({ kubeconfig: buildTestKubeconfig(origin), deadlineMs: 50 });
+    const shortDeadlineCluster = createTestClusterClient({
+      kubeconfig: buildTestKubeconfig(origin),
+      attemptTimeoutMs: 50,
+    });
 
     expect(await shortDeadlineCluster.read(REF, signal)).toEqual({
       kind: 'unreachable',

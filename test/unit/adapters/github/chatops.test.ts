@@ -77,7 +77,7 @@ describe('verifyCommentCommand', () => {
       ok: true,
       value: {
         author: 'mona',
-        id: `comment-${comment.id}`,
+        commandId: `comment-${comment.id}`,
         commentId: comment.id,
         createdAt: COMMENT_CREATED_AT,
         repository: 'acme/checkout',
@@ -265,7 +265,7 @@ describe('verifyCommentCommand', () => {
 describe('findCommentRolloutMismatch', () => {
   const verifiedComment: VerifiedComment = {
     author: 'mona',
-    id: 'comment-1001',
+    commandId: 'comment-1001',
     commentId: 1001,
     createdAt: COMMENT_CREATED_AT,
     repository: 'Acme/shop',

@@ -1,11 +1,8 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type { GitHubClient } from '../../../../src/adapters/github/client.ts';
-import {
-  type CombinedReporter,
-  createReleaseGroupReporter,
-} from '../../../../src/adapters/github/clusters/reporter.ts';
-import { buildRejectedRunOutcome } from '../../../../src/base/model/rejection.ts';
+import { type CombinedReporter, createGroupReporter } from '../../../../src/adapters/github/clusters/reporter.ts';
+import { toRejectedOutcome } from '../../../../src/base/model/rejection.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { ok, problem } from '../../../../src/base/util/units.ts';
 import { renderClustersComment } from '../../../../src/report/clusters.ts';
@@ -58,12 +55,12 @@ const createClusterJob = (client: GitHubClient, cluster: string, clusters = WAVE
   const context = buildTestRunContext();
   const target = { namespace: 'shop', deployment: 'checkout', cluster };
   const commonOptions = {
-    comment: 'auto',
+    commentMode: 'auto',
     fallbackReporter: null,
     now: () => toEpochMs('10:10:00'),
     shouldReport: () => true,
   } as const;
-  const reporter = createReleaseGroupReporter({
+  const reporter = createGroupReporter({
     ...commonOptions,
     client,
     context,
@@ -92,13 +89,13 @@ const runServiceJob = async (
 ): Promise<void> => {
   const [context, [namespace = '', deployment = '']] = [buildTestRunContext(), name.split('/')];
   const commonOptions = {
-    comment: 'auto',
+    commentMode: 'auto',
     fallbackReporter: null,
     now: () => toEpochMs('10:10:00'),
     shouldReport: () => true,
   } as const;
   const target = { namespace, deployment, cluster };
-  const reporter = createReleaseGroupReporter({ ...commonOptions, client, context, target, warn: expect.fail });
+  const reporter = createGroupReporter({ ...commonOptions, client, context, target, warn: expect.fail });
   const withJobIdentity = ({ plan, ...rollout }: Rollout): Rollout => ({
     ...rollout,
     plan: {
@@ -173,7 +170,7 @@ describe('the combined report for all clusters', () => {
     await createClusterJob(createInProcessClient(github), 'eu').end(promotedRollout);
     for (const name of ['eu', 'us'])
       await createClusterJob(createInProcessClient(github), name).reporter.conclude(
-        buildRejectedRunOutcome('lock-held', 'held'),
+        toRejectedOutcome('lock-held', 'held'),
         [],
         [],
       );

@@ -37,8 +37,8 @@ const readJsonBody = async (request: IncomingMessage): Promise<RecordedGitHubCal
 };
 
 /** Creates the default GitHub timeouts, with this timeout for background requests, which do not block the job. */
-export const createBackgroundTimeouts = (backgroundMs: number): GitHubTimeouts =>
-  createGitHubTimeouts({ ...GITHUB_TIME_LIMITS, backgroundMs });
+export const createBackgroundTimeouts = (backgroundTimeoutMs: number): GitHubTimeouts =>
+  createGitHubTimeouts({ ...GITHUB_TIME_LIMITS, backgroundTimeoutMs });
 
 /** Starts a mock GitHub API server that records each call, and responds with the result of `respond`. */
 export const startScriptedGitHub = async (
@@ -89,7 +89,7 @@ export const buildTestRunContext = (changes: Partial<RunContext> = {}): RunConte
   workspace: null,
   tempFolder: null,
   summaryPath: null,
-  actionUrl: null,
+  actionFilesUrl: null,
   ...changes,
 });
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
   isRollingBackOrNoOpDescription,
-  parseOutcomeFromFailedCommitStatus,
+  parseFailedStatus,
   withoutDeploymentPrefix,
 } from '../../../../src/adapters/github/status-text.ts';
 import { formatCommitStatusDescription } from '../../../../src/report/headline.ts';
@@ -9,7 +9,7 @@ import { ALL_NOTIFICATION_FIXTURES } from '../notifiers/fixtures.ts';
 
 const classifyStatusDescription = (description: string): string => {
   const text = withoutDeploymentPrefix(description);
-  return isRollingBackOrNoOpDescription(text) ? 'interim' : parseOutcomeFromFailedCommitStatus(text);
+  return isRollingBackOrNoOpDescription(text) ? 'interim' : parseFailedStatus(text);
 };
 
 describe('parsing of commit status descriptions', () => {

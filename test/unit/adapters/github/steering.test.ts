@@ -5,7 +5,7 @@ import { parseCommentEvent } from '../../../../src/adapters/github/comment-event
 import type { RunContext } from '../../../../src/adapters/github/context.ts';
 import { buildGitHubReporters } from '../../../../src/adapters/github/reporters.ts';
 import type { RunOutcome } from '../../../../src/base/model/outcome.ts';
-import { buildRejectedRunOutcome } from '../../../../src/base/model/rejection.ts';
+import { toRejectedOutcome } from '../../../../src/base/model/rejection.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { promotedRollout } from '../../../fakes/report-fixtures.ts';
 import { buildTestPlan, toEpochMs } from '../../../fakes/rollout.ts';
@@ -36,8 +36,8 @@ const buildTestReporters = (context: RunContext, isControlCommand: boolean) =>
     context,
     settings: {
       target: { namespace: 'shop', deployment: 'checkout' },
-      comment: 'auto',
-      commitStatus: 'auto',
+      commentMode: 'auto',
+      commitStatusMode: 'auto',
       podLogs: 'off',
       isControlCommand,
     },
@@ -66,7 +66,7 @@ const buildRolloutStartedBy = (run: Partial<Rollout['plan']['run']>): Rollout =>
 
 describe('GitHub reports of a control command', () => {
   test.each([
-    ['a refused command', buildRejectedRunOutcome('command-refused', 'no')],
+    ['a refused command', toRejectedOutcome('command-refused', 'no')],
     [
       'a command that was handed over',
       { kind: 'accepted', reason: { code: 'handed-over', text: 'x', metric: null }, rollouts: [], failed: false },
@@ -91,11 +91,11 @@ describe('GitHub reports of a control command', () => {
     async (code) => {
       const { comment } = commentEventContext;
 
-      await reportOutcome(commentEventContext, buildRejectedRunOutcome(code, 'no'), false);
+      await reportOutcome(commentEventContext, toRejectedOutcome(code, 'no'), false);
       expect(server.calls).toEqual([]);
       await reportOutcome(
         { ...commentEventContext, comment: null, codeOrigin: 'same' },
-        buildRejectedRunOutcome(code, 'no'),
+        toRejectedOutcome(code, 'no'),
         false,
       );
       expect([comment === null, listWriteRequests().length]).toEqual([false, 2]);
@@ -103,7 +103,7 @@ describe('GitHub reports of a control command', () => {
   );
 
   test('a rejected release writes both the comment and the commit status', async () => {
-    await reportOutcome(buildTestRunContext(), buildRejectedRunOutcome('invalid-config', 'no'), false);
+    await reportOutcome(buildTestRunContext(), toRejectedOutcome('invalid-config', 'no'), false);
 
     expect(listWriteRequests()).toHaveLength(2);
   });

@@ -4,7 +4,7 @@ import type { GitHubClient } from '../../../../src/adapters/github/client.ts';
 import { createCommentCommandResponder } from '../../../../src/adapters/github/command-reply.ts';
 import type { RunContext } from '../../../../src/adapters/github/context.ts';
 import type { RunOutcome } from '../../../../src/base/model/outcome.ts';
-import { buildRejectedRunOutcome } from '../../../../src/base/model/rejection.ts';
+import { toRejectedOutcome } from '../../../../src/base/model/rejection.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { buildTestRollout, toEpochMs } from '../../../fakes/rollout.ts';
 import type { MockGitHub } from '../../../sandbox/github/index.ts';
@@ -107,7 +107,7 @@ describe('the actor of a command', () => {
       await authorizeCommandActor(buildCommentRunContext(comment), createSandboxGitHubClient(sandbox.github), 'abort'),
     ).toMatchObject({
       ok: true,
-      value: { login: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
+      value: { login: 'mona', comment: { commandId: `comment-${comment.id}`, pullRequest: 7 } },
     });
   });
 
@@ -121,7 +121,7 @@ describe('the actor of a command', () => {
     });
     if (authorization.ok) return;
     await openTestThread(context, 'rollback').thread.conclude(
-      buildRejectedRunOutcome(authorization.problem.code, authorization.problem.text),
+      toRejectedOutcome(authorization.problem.code, authorization.problem.text),
     );
     expect(listBotReplies()).toEqual([
       expect.stringContaining(
@@ -188,9 +188,7 @@ describe('the reply to a comment command', () => {
 
   test('replies to a refused command with `-1` and one short comment that gives the reason', async () => {
     const { thread } = openTestThread(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')));
-    await thread.conclude(
-      buildRejectedRunOutcome('command-refused', 'mona has the role `read`; it takes `write` or more.'),
-    );
+    await thread.conclude(toRejectedOutcome('command-refused', 'mona has the role `read`; it takes `write` or more.'));
 
     expect(listReactions()).toEqual(['-1']);
     expect(listBotReplies()).toEqual([
@@ -201,10 +199,7 @@ describe('the reply to a comment command', () => {
   test('escapes HTML, mentions, links and commands in a reply', async () => {
     const { thread } = openTestThread(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')));
     await thread.conclude(
-      buildRejectedRunOutcome(
-        'command-refused',
-        '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort',
-      ),
+      toRejectedOutcome('command-refused', '</details><img src=x> @everyone [a](https://evil.example)\n/canary abort'),
     );
 
     const [body = ''] = listBotReplies();
@@ -220,7 +215,7 @@ describe('the reply to a comment command', () => {
       buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
     );
     thread.acknowledge();
-    await thread.conclude(buildRejectedRunOutcome('command-refused', 'no'));
+    await thread.conclude(toRejectedOutcome('command-refused', 'no'));
 
     expect(warnings).toEqual([expect.stringMatching(/comment.*pull-requests: write/)]);
     expect(sandbox.github.requests).toHaveLength(1);
@@ -231,7 +226,7 @@ describe('the reply to a comment command', () => {
       buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
     );
     sandbox.github.comments.length = 0;
-    await thread.conclude(buildRejectedRunOutcome('command-refused', 'the comment is not there any more'));
+    await thread.conclude(toRejectedOutcome('command-refused', 'the comment is not there any more'));
 
     expect(listBotReplies()).toHaveLength(1);
     expect(warnings).toEqual([]);
@@ -247,7 +242,7 @@ describe('the reply to a comment command', () => {
   ] as const)('sends no reaction or reply to %s', async (_, buildContext) => {
     const { thread } = openTestThread(buildContext(sandbox.github));
     thread.acknowledge();
-    await thread.conclude(buildRejectedRunOutcome('untrusted-event', 'no'));
+    await thread.conclude(toRejectedOutcome('untrusted-event', 'no'));
 
     expect(sandbox.github.requests).toEqual([]);
   });

@@ -31,8 +31,8 @@ const reportWholeRollout = async (apiUrl: string, timeoutMs = 10_000) => {
     context: buildTestRunContext(),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout' },
-      comment: 'auto',
-      commitStatus: 'auto',
+      commentMode: 'auto',
+      commitStatusMode: 'auto',
       podLogs: 'auto',
     },
     now: () => toEpochMs('10:04:39'),
@@ -168,8 +168,8 @@ describe('GitHub API errors', () => {
       context: buildTestRunContext(),
       settings: {
         target: { namespace: null, deployment: 'd' },
-        comment: 'auto',
-        commitStatus: 'auto',
+        commentMode: 'auto',
+        commitStatusMode: 'auto',
         podLogs: 'auto',
       },
       now: () => 0,

@@ -9,7 +9,7 @@ import { parseCommentEvent } from '../../../../src/adapters/github/comment-event
 import type { RunContext } from '../../../../src/adapters/github/context.ts';
 import { buildGitHubReporters } from '../../../../src/adapters/github/reporters.ts';
 import { buildCommitStatusName } from '../../../../src/adapters/github/status.ts';
-import { buildRejectedRunOutcome } from '../../../../src/base/model/rejection.ts';
+import { toRejectedOutcome } from '../../../../src/base/model/rejection.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
 import { promotedRollout, rolledBackRollout } from '../../../fakes/report-fixtures.ts';
 import { buildTestPlan, buildTestRollout, toEpochMs } from '../../../fakes/rollout.ts';
@@ -78,8 +78,8 @@ const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) 
     context: buildTestRunContext({ tempFolder: folder, ...context }),
     settings: {
       target: { namespace: 'shop', deployment: 'checkout', ...(cluster === undefined ? {} : { cluster }) },
-      comment: 'auto',
-      commitStatus: 'auto',
+      commentMode: 'auto',
+      commitStatusMode: 'auto',
       podLogs: 'off',
     },
     now: () => toEpochMs('10:04:39'),
@@ -101,7 +101,7 @@ const createReportingRun = ({ mark = null, cluster, context = {} }: RunOptions) 
     endAsSaved,
     reject: () =>
       Promise.all(
-        all.map((reporter) => reporter.conclude(buildRejectedRunOutcome('cluster-unreachable', 'no answer'), [], [])),
+        all.map((reporter) => reporter.conclude(toRejectedOutcome('cluster-unreachable', 'no answer'), [], [])),
       ),
   };
 };
@@ -326,7 +326,7 @@ describe('a named cluster', () => {
       now: () => toEpochMs('10:04:39'),
       warn: () => {},
     });
-    await thread.conclude(buildRejectedRunOutcome('no-rollout', 'no rollout of shop/checkout is open'));
+    await thread.conclude(toRejectedOutcome('no-rollout', 'no rollout of shop/checkout is open'));
 
     expect(store.comments.map(({ body }) => body)).toEqual([expect.stringContaining('was refused in us-east: no')]);
   });

@@ -16,6 +16,6 @@ test.each([
   if (result.kind !== 'release') throw new Error(JSON.stringify(result));
 
   expect(
-    listEndpointPermissions(result.spec, 'shop').map((permission) => [permission.resource, permission.name]),
+    listEndpointPermissions(result.spec, 'shop').map((permission) => [permission.resource, permission.resourceName]),
   ).toEqual([['services/proxy', name]]);
 });

@@ -130,8 +130,8 @@ describe('built-in presets', () => {
 
   test.each(PRESETS)(
     'preset $name has a valid selector, if any, for series that mix both versions',
-    ({ blendedSeries }) => {
-      expect(blendedSeries === null ? [] : findPromqlProblems(blendedSeries.requests, 'counter')).toEqual([]);
+    ({ bothVersionsSeries }) => {
+      expect(bothVersionsSeries === null ? [] : findPromqlProblems(bothVersionsSeries.requests, 'counter')).toEqual([]);
     },
   );
 });

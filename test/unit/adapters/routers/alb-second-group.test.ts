@@ -56,7 +56,7 @@ describe('ALB settings that apply only while an action has one target group', ()
   });
   const readAnnotations = (snapshot: ClusterSnapshot) =>
     getSnapshotObject(snapshot, buildIngressRef()).metadata.annotations ?? {};
-  const FENCING_TOKEN_KEYS = new Set([guard.holder.key, guard.rollbackPatch.key]);
+  const FENCING_TOKEN_KEYS = new Set([guard.holder.key, guard.rollbackToken.key]);
   const readUserAnnotations = (snapshot: ClusterSnapshot) =>
     Object.fromEntries(Object.entries(readAnnotations(snapshot)).filter(([key]) => !FENCING_TOKEN_KEYS.has(key)));
 

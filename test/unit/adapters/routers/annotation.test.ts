@@ -15,7 +15,7 @@ import { buildRouterTarget } from './routes.ts';
 // Tests the routers that keep weights in an annotation, whose text the API server does not validate.
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const FENCING_TOKENS = { [guard.holder.key]: guard.holder.value, [guard.rollbackPatch.key]: guard.rollbackPatch.value };
+const FENCING_TOKENS = { [guard.holder.key]: guard.holder.value, [guard.rollbackToken.key]: guard.rollbackToken.value };
 const target = buildRouterTarget([buildIngressRef()]);
 
 const buildAlbIngress = (text: string): KubeObject => {

@@ -30,7 +30,7 @@ export const withRouteFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapsh
     ...route,
     metadata: {
       ...route.metadata,
-      annotations: { [gatewayGuard.holder.key]: 'token-1', [gatewayGuard.rollbackPatch.key]: 'r-1' },
+      annotations: { [gatewayGuard.holder.key]: 'token-1', [gatewayGuard.rollbackToken.key]: 'r-1' },
     },
   }));
 export const buildClaimedRouteSnapshot = (rules: readonly unknown[]): ClusterSnapshot =>

@@ -109,7 +109,7 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   const applied = Object.fromEntries(profile.appliedConditions.map((type) => [type, 'True']));
 
   test("an accepted generation reaches the verification level of the gateway's profile", () => {
-    expect(verify(acceptByController(name, applied))).toEqual({ kind: 'reached', level: profile.acceptedLevel });
+    expect(verify(acceptByController(name, applied))).toEqual({ kind: 'reached', level: profile.acceptedVerification });
   });
 
   test('waits on a stale or partial acceptance, and reports Accepted=False as a rejection', () => {
@@ -136,7 +136,7 @@ describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   });
 
   test('the Gateway API page lists the profile with its verification level and settle time', () => {
-    const level = { V0: 'written', V1: 'accepted' }[profile.acceptedLevel];
+    const level = { V0: 'written', V1: 'accepted' }[profile.acceptedVerification];
     const page = readFileSync(new URL('../../../../docs/routers/gateway-api.md', import.meta.url), 'utf8');
 
     expect(page).toContain(`| ${profile.title} | ${level}, ${formatDuration(profile.settleMs)} |`);

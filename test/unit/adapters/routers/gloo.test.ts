@@ -34,7 +34,7 @@ const target = buildRouterTarget([glooRouteTableRef], { router: 'gloo' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, glooRouteTableRef);
-  const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
+  const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackToken.key]: 'r-1' };
   return new Map(snapshot).set(toCacheKey(glooRouteTableRef), {
     ...object,
     metadata: { ...object.metadata, annotations },

@@ -32,7 +32,7 @@ const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
-  const annotations = { [guard.holder.key]: guard.holder.value, [guard.rollbackPatch.key]: guard.rollbackPatch.value };
+  const annotations = { [guard.holder.key]: guard.holder.value, [guard.rollbackToken.key]: guard.rollbackToken.value };
   return withUpdatedObject(snapshot, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
 const readCache = (snapshot: ClusterSnapshot, rolloutTarget: Target = target) =>

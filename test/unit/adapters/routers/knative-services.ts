@@ -44,8 +44,8 @@ export const knativeTarget: Target = buildRouterTarget([knativeServiceRef], {
     workload: 'knative',
     title: 'Knative Service',
     stable: STABLE_REVISION,
-    previous: OLD_KNATIVE_TEMPLATE,
-    released: NEW_KNATIVE_TEMPLATE,
+    previousVersion: OLD_KNATIVE_TEMPLATE,
+    newVersion: NEW_KNATIVE_TEMPLATE,
   },
 });
 

@@ -21,7 +21,7 @@ import {
 } from './knative-services.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const FENCING_TOKENS = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
+const FENCING_TOKENS = { [guard.holder.key]: 'token-1', [guard.rollbackToken.key]: 'r-1' };
 const TOKENS_AFTER_PROMOTION = { [guard.holder.key]: 'token-1' };
 
 const toCache = (object: KubeObject): ObjectCache =>

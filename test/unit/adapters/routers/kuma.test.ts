@@ -31,7 +31,7 @@ const target = buildRouterTarget([ref], { router: 'kuma' });
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
 const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const object = getSnapshotObject(snapshot, ref);
-  const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' };
+  const annotations = { [guard.holder.key]: 'token-1', [guard.rollbackToken.key]: 'r-1' };
   return new Map(snapshot).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
 const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, kumaRouter.listReads(target));

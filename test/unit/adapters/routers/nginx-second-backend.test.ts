@@ -188,7 +188,7 @@ test('suggests a VirtualServer for an Ingress of the F5 NGINX controller', () =>
     { annotations },
   );
 
-  expect(nginxRouter.describeOtherController?.(object)).toMatchObject({
+  expect(nginxRouter.explainUnusableRoute?.(object)).toMatchObject({
     wayOut: expect.stringContaining('virtualserver/NAME'),
   });
 });

@@ -129,7 +129,7 @@ describe('support for weights in tenths of a percent', () => {
   };
   const findGranularity = (object: KubeObject, ingressClass: KubeObject | null = null) => {
     const cache = driver.read(buildNginxSnapshot(object));
-    const [ref] = nginxRouter.granularityReads?.(cache, target) ?? [];
+    const [ref] = nginxRouter.listGranularityReads?.(cache, target) ?? [];
     const objects = new Map([
       ...cache.objects,
       ...(ref === undefined ? [] : [[toCacheKey(ref), ingressClass] as const]),

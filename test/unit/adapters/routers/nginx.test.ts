@@ -315,9 +315,7 @@ describe('external edits to the Ingresses during the rollout', () => {
 
 describe("an Ingress that is not recognised as ingress-nginx's", () => {
   const describeController = (ingressClassName: string) =>
-    nginxRouter.describeOtherController?.(
-      buildNginxIngress(buildNginxIngressRef(), [], { spec: { ingressClassName } }),
-    );
+    nginxRouter.explainUnusableRoute?.(buildNginxIngress(buildNginxIngressRef(), [], { spec: { ingressClassName } }));
 
   test('suggests a `route` value that depends on whether the Ingress class is known', () => {
     expect(describeController('tailscale')).toMatchObject({ wayOut: expect.stringContaining('route: replicas') });
@@ -352,7 +350,7 @@ describe('an Ingress whose class does not identify its controller', () => {
 
   test("rejects a classless Ingress served by Traefik, which would treat the canary's as a second rule", () => {
     expect(listCandidates(buildIngressServedBy('traefik'))).toEqual([]);
-    expect(nginxRouter.describeOtherController?.(buildIngressServedBy('traefik'))?.whose).toMatch(
+    expect(nginxRouter.explainUnusableRoute?.(buildIngressServedBy('traefik'))?.whose).toMatch(
       /^is served by Traefik, which does not support/,
     );
     expect(listFindings(buildNginxSnapshot(buildIngressServedBy('traefik')), 'error')).toEqual([

@@ -78,7 +78,7 @@ describe.each([
       name: objectRef.name,
       namespace: objectRef.namespace,
       labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-      annotations: { [guard.rollbackPatch.key]: guard.rollbackPatch.value, [`${NGINX_PREFIX}canary-weight`]: '-1' },
+      annotations: { [guard.rollbackToken.key]: guard.rollbackToken.value, [`${NGINX_PREFIX}canary-weight`]: '-1' },
     },
     spec,
   });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { deserialiseRollout, serialiseRollout } from '../../../../src/adapters/state/saved-rollout.ts';
-import { HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT, SERVICE } from '../../../../src/base/kube/objects.ts';
+import { HPA_KIND, SCALED_OBJECT, SERVICE } from '../../../../src/base/kube/objects.ts';
 import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import type { CopiedResource, PinnedAutoscaler, Target } from '../../../../src/base/model/target.ts';
 import { buildTestPlan, buildTestRollout } from '../../../fakes/rollout.ts';
@@ -17,7 +17,7 @@ const findUnreadableReason = (changes: Partial<Target>): string | null => {
   return saved.kind === 'unreadable' ? saved.why : null;
 };
 
-const HPA = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
+const HPA = createObjectRef(HPA_KIND, 'shop', 'checkout');
 const MIN_REPLICAS_FIELD = { path: '/spec/minReplicas', originalValue: null, pinnedValue: 3 };
 const MAX_REPLICAS_FIELD = { path: '/spec/maxReplicas', originalValue: 9, pinnedValue: 3 };
 const KEDA_PAUSED_FIELD = {

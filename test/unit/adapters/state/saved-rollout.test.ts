@@ -37,7 +37,7 @@ const buildRecordedPause = (
 const buildFullyPopulatedRollout = (): Rollout =>
   buildTestRollout({
     record: { steps: [buildStepRecord(500, '10:02:10')], warnings: ['slow'] },
-    observation: buildTestObservation({ canary: buildTestObservation().stable, changedBy: 'argocd' }),
+    observation: buildTestObservation({ canary: buildTestObservation().stable, routeChangedBy: 'argocd' }),
     control: {
       commands: [buildRecordedPause(1), buildRecordedPause(2, { rejection: 'not open', isAcknowledged: false })],
       paused: { by: 'mona', since: 5 },
@@ -66,7 +66,7 @@ const buildFullyPopulatedRollout = (): Rollout =>
       ],
     },
     plan: buildTestPlan({
-      workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, at: 'weights', ref: 'main' }],
+      workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, trigger: 'weights', ref: 'main' }],
       steps: buildTestPlan().steps.slice(0, 2),
       originalRoutes: { weights: [{ name: 'checkout', weight: 1 }] },
       target: { ...buildTestPlan().target, template: { spec: { containers: [] } }, manifestHash: '0123456789' },
@@ -99,11 +99,11 @@ describe('serialisation of a rollout', () => {
 
   test('saves the canary’s selectors, so that another run counts the same series', () => {
     const { plan } = buildFullyPopulatedRollout();
-    const canary = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
-    const metrics = plan.metrics.map((metric) => (metric.kind === 'counted' ? { ...metric, canary } : metric));
+    const canarySelectors = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
+    const metrics = plan.metrics.map((metric) => (metric.kind === 'counted' ? { ...metric, canarySelectors } : metric));
     const withCanarySelectors = { ...buildFullyPopulatedRollout(), plan: { ...plan, metrics } };
 
-    expect(metrics).toContainEqual(expect.objectContaining({ canary }));
+    expect(metrics).toContainEqual(expect.objectContaining({ canarySelectors }));
     expect(roundTripRollout(withCanarySelectors)).toEqual(withCanarySelectors);
   });
 

@@ -52,7 +52,7 @@ describe('the watchdog Job', () => {
       buildWatchdogJobManifest(
         buildRouteWatchdogOrders({
           rollbackPatches: hostileRequests,
-          lastResort: { ...(hostileRequests[0] as WriteRequest), body: [hostile] },
+          fallbackSelectorPatch: { ...(hostileRequests[0] as WriteRequest), body: [hostile] },
         }),
       ),
     );

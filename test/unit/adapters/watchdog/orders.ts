@@ -33,8 +33,8 @@ export const buildWatchdogPlan = (change: Partial<Plan> = {}): Plan => {
 
 const buildRollbackTokenTest = (kind: string) =>
   JsonPatch.test(
-    buildFencingTokenPath(kind, watchdogFencingGuard.rollbackPatch),
-    watchdogFencingGuard.rollbackPatch.value,
+    buildFencingTokenPath(kind, watchdogFencingGuard.rollbackToken),
+    watchdogFencingGuard.rollbackToken.value,
   );
 
 const buildRouteRollbackPatch = (ref: ReturnType<typeof buildHttpRouteRef>) =>
@@ -53,7 +53,7 @@ export const buildRouteWatchdogOrders = (change: Partial<WatchdogOrders> = {}): 
     buildRouteRollbackPatch(buildHttpRouteRef()),
     buildRouteRollbackPatch(buildGrpcRouteRef('checkout-grpc')),
   ],
-  lastResort: JsonPatch.request(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
+  fallbackSelectorPatch: JsonPatch.request(createObjectRef(SERVICE, 'shop', 'checkout-canary'), [
     buildRollbackTokenTest('Service'),
     JsonPatch.add('/spec/selector', { app: 'checkout' }),
   ]),
@@ -70,7 +70,7 @@ export const buildReplicaWatchdogOrders = (): WatchdogOrders => ({
       JsonPatch.add('/spec/replicas', 0),
     ]),
   ],
-  lastResort: null,
+  fallbackSelectorPatch: null,
 });
 
 const STATE_CONFIG_MAP: KubeObject = {

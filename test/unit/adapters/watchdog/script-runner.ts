@@ -104,11 +104,14 @@ export const runWatchdogScript = (
     writeWorldFile(world, 'patches', '');
     writeWorldFile(world, 'configmaps', `${STATE_CONFIG_MAP_UID} `);
     writeWorldFile(world, 'leases.v1.coordination.k8s.io', 'lease-uid 0 runner');
-    for (const { ref } of [...orders.rollbackPatches, ...(orders.lastResort === null ? [] : [orders.lastResort])])
+    for (const { ref } of [
+      ...orders.rollbackPatches,
+      ...(orders.fallbackSelectorPatch === null ? [] : [orders.fallbackSelectorPatch]),
+    ])
       writeWorldFile(
         world,
         `mark-${findResourceArgument(args, ref.name)}-${ref.name}`,
-        orders.guard.rollbackPatch.value,
+        orders.guard.rollbackToken.value,
       );
     writeWorldFile(world, 'story', `${events.join('\n')}\n`);
     const [program = 'sh', ...programArgs] = [...command, ...args];

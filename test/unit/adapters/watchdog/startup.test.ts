@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { evaluateWatchdogStartup } from '../../../../src/adapters/watchdog/startup.ts';
+import { evaluateStartup } from '../../../../src/adapters/watchdog/startup.ts';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { buildRouteWatchdogOrders } from './orders.ts';
 
@@ -16,7 +16,7 @@ const buildPodInContainerState = (state: object): KubeObject =>
 const RUNNING_POD = buildPodInContainerState({ running: {} });
 
 const evaluateUnreadyJob = (pods: readonly KubeObject[], log = '') =>
-  evaluateWatchdogStartup(plan, { kind: 'unready' }, { pods, log });
+  evaluateStartup(plan, { kind: 'unready' }, { pods, log });
 const matchStartupFailure = (text: string) => ({
   kind: 'failed',
   code: 'watchdog-not-ready',
@@ -45,9 +45,7 @@ test('the watchdog’s startup fails immediately if its image does not exist', (
 test('the watchdog’s startup fails immediately if its Job failed', () => {
   const health = { kind: 'dead', reason: 'BackoffLimitExceeded' } as const;
 
-  expect(evaluateWatchdogStartup(plan, health, { pods: [], log: '' })).toEqual(
-    matchStartupFailure('BackoffLimitExceeded'),
-  );
+  expect(evaluateStartup(plan, health, { pods: [], log: '' })).toEqual(matchStartupFailure('BackoffLimitExceeded'));
 });
 
 test("waits for a watchdog that cannot reach the API server, and shows kubectl's last error", () => {

@@ -7,9 +7,13 @@ import type { Json } from '../../../../src/base/util/units.ts';
 
 const target = { namespace: 'shop', deployment: 'checkout', rolloutId: 'r1', annotations: {} } as Target;
 
-const buildCheckJobSpec = (spec: Json, values = {}): unknown => {
-  const check = { file: 'k8s/a.yaml', timeoutMs: 60_000, at: 'start', manifest: { spec } } as const;
-  return (buildCheckJobCreateRequest(check, { target, step: 0, values, stateUid: 'u' }).body as { spec: unknown }).spec;
+const buildCheckJobSpec = (spec: Json, placeholderValues = {}): unknown => {
+  const check = { file: 'k8s/a.yaml', timeoutMs: 60_000, trigger: 'start', manifest: { spec } } as const;
+  return (
+    buildCheckJobCreateRequest(check, { target, step: 0, placeholderValues, stateConfigMapUid: 'u' }).body as {
+      spec: unknown;
+    }
+  ).spec;
 };
 
 test("a check Job gets no retries and a deadline, and loses an exported Job's TTL and selector", () => {

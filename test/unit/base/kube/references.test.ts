@@ -30,7 +30,9 @@ describe('listRequiredConfigReferences', () => {
     };
 
     expect(
-      listRequiredConfigReferences(template).map(({ kind, name, keys }) => [kind, name, keys.join()].join(' ')),
+      listRequiredConfigReferences(template).map(({ kind, name, requiredKeys }) =>
+        [kind, name, requiredKeys.join()].join(' '),
+      ),
     ).toEqual([
       'Secret keys ',
       'ConfigMap config level,mode',
@@ -41,7 +43,7 @@ describe('listRequiredConfigReferences', () => {
       'ConfigMap one ',
       'Secret two ',
     ]);
-    expect(listRequiredConfigReferences(template)[1]?.where).toBe('containers[app].env[LEVEL]');
+    expect(listRequiredConfigReferences(template)[1]?.fieldPath).toBe('containers[app].env[LEVEL]');
   });
 
   test('omits optional ConfigMap and Secret references', () => {

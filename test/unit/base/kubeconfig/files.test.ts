@@ -201,14 +201,14 @@ describe('kubeconfig sources', () => {
   const homeFiles = { '.kube/config': buildFullKubeconfig('home') };
 
   test("prefers the input, then $KUBECONFIG, then ~/.kube/config, then the pod's ServiceAccount", () => {
-    const serviceAccount = createFolderWithFiles(serviceAccountFiles);
+    const serviceAccountDir = createFolderWithFiles(serviceAccountFiles);
     const folder = createFolderWithFiles({ ...homeFiles, file: buildFullKubeconfig('file') });
     const environment = { ...podEnvironment, HOME: folder, KUBECONFIG: join(folder, 'file') };
     const origins = [
-      loadValidKubeconfig({ serviceAccount, environment, kubeconfig: buildFullKubeconfig('input') }),
-      loadValidKubeconfig({ serviceAccount, environment }),
-      loadValidKubeconfig({ serviceAccount, environment: { ...environment, KUBECONFIG: '' } }),
-      loadValidKubeconfig({ serviceAccount, environment: podEnvironment }),
+      loadValidKubeconfig({ serviceAccountDir, environment, kubeconfig: buildFullKubeconfig('input') }),
+      loadValidKubeconfig({ serviceAccountDir, environment }),
+      loadValidKubeconfig({ serviceAccountDir, environment: { ...environment, KUBECONFIG: '' } }),
+      loadValidKubeconfig({ serviceAccountDir, environment: podEnvironment }),
     ].map(({ origin, server }) => [origin, server]);
 
     expect(origins).toEqual([
@@ -220,14 +220,16 @@ describe('kubeconfig sources', () => {
   });
 
   test('uses the in-cluster config if ~/.kube/config has no current context, as kubectl does', () => {
-    const serviceAccount = createFolderWithFiles(serviceAccountFiles);
+    const serviceAccountDir = createFolderWithFiles(serviceAccountFiles);
     const HOME = createFolderWithFiles({
       '.kube/config': buildFullKubeconfig('home').replace(buildCurrentContextYaml('main'), ''),
     });
 
-    expect(loadValidKubeconfig({ serviceAccount, environment: { ...podEnvironment, HOME } }).namespace).toBe('runners');
+    expect(loadValidKubeconfig({ serviceAccountDir, environment: { ...podEnvironment, HOME } }).namespace).toBe(
+      'runners',
+    );
     expect(
-      loadValidKubeconfig({ serviceAccount, environment: { ...podEnvironment, HOME }, context: 'main' }).namespace,
+      loadValidKubeconfig({ serviceAccountDir, environment: { ...podEnvironment, HOME }, context: 'main' }).namespace,
     ).toBe('home');
     expect(getLoadError({ environment: { HOME } })).toMatch(/^kubeconfig-no-context: .*: main$/);
   });
@@ -237,17 +239,17 @@ describe('kubeconfig sources', () => {
     ['is empty', { file: '' }, /^kubeconfig-wrong-content: .*empty/],
     ['is invalid YAML', { file: `${KUBECONFIG_HEADER}clusters: [` }, /^kubeconfig-unreadable: .*\$KUBECONFIG.*line 3/],
   ])('does not fall back to the in-cluster config if the $KUBECONFIG file %s', (_name, files, pattern) => {
-    const serviceAccount = createFolderWithFiles(serviceAccountFiles);
+    const serviceAccountDir = createFolderWithFiles(serviceAccountFiles);
     const environment = { ...podEnvironment, KUBECONFIG: join(createFolderWithFiles(files), 'file') };
 
-    expect(getLoadError({ serviceAccount, environment })).toMatch(pattern);
+    expect(getLoadError({ serviceAccountDir, environment })).toMatch(pattern);
   });
 
   test('KUBECONFIG=/dev/null selects the in-cluster config', () => {
     const environment = { ...podEnvironment, HOME: createFolderWithFiles(homeFiles), KUBECONFIG: devNull };
 
     expect(
-      loadValidKubeconfig({ serviceAccount: createFolderWithFiles(serviceAccountFiles), environment }).server,
+      loadValidKubeconfig({ serviceAccountDir: createFolderWithFiles(serviceAccountFiles), environment }).server,
     ).toBe('https://10.0.0.1');
     expect(getLoadError({ environment: { KUBECONFIG: devNull } })).toContain('kubeconfig-missing');
   });

@@ -259,7 +259,9 @@ test("stays on its original cluster if another job switches the kubeconfig's con
 });
 
 test("describes the selected cluster and its source, without the URL's credentials", () => {
-  const { originLine } = createTestClusterClient({ kubeconfig: buildTestKubeconfig('https://user:pass@k8s.example/') });
+  const { connectionLogLine } = createTestClusterClient({
+    kubeconfig: buildTestKubeconfig('https://user:pass@k8s.example/'),
+  });
 
-  expect(originLine).toBe('cluster https://k8s.example, from the kubeconfig input (context "main")');
+  expect(connectionLogLine).toBe('cluster https://k8s.example, from the kubeconfig input (context "main")');
 });

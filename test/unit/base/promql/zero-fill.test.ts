@@ -65,7 +65,7 @@ describe('the success rate of a version without successes', () => {
   const SUCCESS_RATE_QUERY = 'sum(r{pod=~"c-.*", code=~"2.."}) / sum(r{pod=~"c-.*"})';
   const sampleQueryFailingAtZero = async (metricsText: string, query: string) => {
     const { source } = createInMemoryPrometheus(buildSamplesFromExposition(metricsText));
-    const boundQuery = { ...POD_MEASURED_QUERY, query, failsAtZero: true } as BoundQuery;
+    const boundQuery = { ...POD_MEASURED_QUERY, query, hasPositiveMin: true } as BoundQuery;
     return (await source.sample([boundQuery], 0, Date.now(), scrapeSignal))[0];
   };
 
@@ -95,7 +95,7 @@ describe('the success rate of a version without successes', () => {
   ])('rejects the release if stable has no success series: %s', async (_, query, min, allow) => {
     const { source } = createInMemoryPrometheus(buildSamplesFromExposition(formatSeries('code="500"')));
     const { findings } = await source.check(
-      [{ ...POD_MEASURED_QUERY, query, limits: { min, max: null } } as BoundQuery],
+      [{ ...POD_MEASURED_QUERY, query, thresholds: { min, max: null } } as BoundQuery],
       scrapeSignal,
     );
 

@@ -21,7 +21,7 @@ const renderCutoverInstructions = (objects: Readonly<Record<string, object>>): s
     TEST_MIGRATION_REQUEST,
   ).migrations[0]?.cutover;
   if (!cutover?.ok) return `no order: ${cutover?.problem}`;
-  return `${[...cutover.value.before, renderCutoverScript(cutover.value), ...cutover.value.after].join('\n\n')}\n`;
+  return `${[...cutover.value.manualTasksBefore, renderCutoverScript(cutover.value), ...cutover.value.manualTasksAfter].join('\n\n')}\n`;
 };
 
 const SECRET_ENV = { env: [{ name: 'KEY', value: 'opensesame' }] };

@@ -11,7 +11,7 @@ import { ADAPTER_CATALOG } from '../../../../src/front-ends/bootstrap/configure.
 export const TEST_MIGRATION_REQUEST: MigrationRequest = {
   deployment: null,
   namespace: null,
-  action: 'OWNER/canary-rollout@v1',
+  actionRef: 'OWNER/canary-rollout@v1',
   catalogue: ADAPTER_CATALOG,
 };
 

@@ -58,8 +58,8 @@ describe('rewriteQueryWithVersionPlaceholders', () => {
   const names = {
     deployment: 'web',
     services: ['web', 'web-canary'],
-    apps: ['front'],
-    labels: { role: 'canary' },
+    appLabelValues: ['front'],
+    canaryOnlyLabels: { role: 'canary' },
     sharesOneService: false,
   };
 

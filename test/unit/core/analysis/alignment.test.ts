@@ -5,11 +5,15 @@ import { alignCanaryAndStableScrapes } from '../../../../src/core/analysis/count
 
 const buildReading = (pod: string, from: number, requests: number, failures = 0): OpenReading => ({
   ...{ pod, from: from * 1000, to: (from + 30) * 1000, requests, failures: [failures], counts: {} },
-  ...{ step: 0, warmth: 'warm' },
+  ...{ step: 0, warmUpPhase: 'warm' },
 });
 
-const alignCanaryWithStable = (canary: readonly OpenReading[], stable: readonly OpenReading[], targetCount = 1) =>
-  alignCanaryAndStableScrapes(canary, { subject: canary, reference: stable, targetCount, scrapeMs: 30_000 });
+const alignCanaryWithStable = (
+  canary: readonly OpenReading[],
+  stable: readonly OpenReading[],
+  referenceTargetCount = 1,
+) =>
+  alignCanaryAndStableScrapes(canary, { subject: canary, reference: stable, referenceTargetCount, scrapeMs: 30_000 });
 
 describe('time alignment of canary and stable readings', () => {
   const canary = [buildReading('c', 40, 100, 10)];
@@ -34,7 +38,7 @@ describe('time alignment of canary and stable readings', () => {
     const stable = [buildReading('s', -10, 900), buildReading('s', 20, 900), buildReading('s', 50, 900, 90)];
 
     expect(alignCanaryWithStable(canary, stable).settled).toMatchObject([
-      { cautiousReference: { requests: 900, failures: [90] }, reference: { requests: 900, failures: [60] } },
+      { worstCaseReference: { requests: 900, failures: [90] }, reference: { requests: 900, failures: [60] } },
     ]);
   });
 
@@ -60,7 +64,7 @@ describe('time alignment of canary and stable readings', () => {
 
     expect(alignCanaryWithStable(canary, stable, 2)).toMatchObject({
       settled: [],
-      provisional: [{ reference: { requests: 300 }, referenceRequests: 600 }],
+      provisional: [{ reference: { requests: 300 }, totalReferenceRequests: 600 }],
       openReadings: canary,
       uncovered: [],
     });
@@ -70,8 +74,8 @@ describe('time alignment of canary and stable readings', () => {
     const stable = [-20, 10, 40, 70].map((from) => buildReading('s', from, 900));
 
     expect(alignCanaryWithStable([...canary, buildReading('c', 70, 100)], stable).settled).toMatchObject([
-      { reference: { requests: 1_800 }, referenceRequests: 900 },
-      { reference: { requests: 900 }, referenceRequests: 900 },
+      { reference: { requests: 1_800 }, totalReferenceRequests: 900 },
+      { reference: { requests: 900 }, totalReferenceRequests: 900 },
     ]);
   });
 

@@ -23,7 +23,7 @@ const INSENSITIVE_CALIBRATION: Calibration = {
   dispersion: 1e6,
   tolerance: 2,
   latencyBounds: [],
-  evidenceShare: 1,
+  evidenceWeight: 1,
   history: null,
 };
 
@@ -31,19 +31,19 @@ const anyCalibration: fc.Arbitrary<Calibration> = fc.record(
   {
     dispersion: fc.oneof(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 1e6 })),
     tolerance: fc.constantFrom(1.1, 2, 1_000),
-    evidenceShare: fc.constantFrom(1, 2 / 3, 0.01),
+    evidenceWeight: fc.constantFrom(1, 2 / 3, 0.01),
     learnsDispersion: fc.constant(true as const),
     latencyBounds: fc.constant([]),
     history: fc.constant(null),
   },
-  { requiredKeys: ['dispersion', 'tolerance', 'evidenceShare', 'latencyBounds', 'history'] },
+  { requiredKeys: ['dispersion', 'tolerance', 'evidenceWeight', 'latencyBounds', 'history'] },
 );
 
 const buildCalibratedRollout = (calibration: Calibration, spec: CountedSpec = COUNTED_ERROR_METRIC): Rollout =>
   recordCounterTotals(
     buildRolloutAtFirstWeight({
       metrics: [spec],
-      analysis: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: calibration } },
+      analysis: { ...DEFAULT_PLANNED_ANALYSIS, calibrations: { errors: calibration } },
     }),
     1,
     {
@@ -95,7 +95,7 @@ describe('the obvious-failure rule under any calibration', () => {
 
   test('forecasts the cost of a total failure to within one request of the real analysis', () => {
     const steps = [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 }));
-    const schedule = { steps, analysis: DEFAULT_PLANNED_ANALYSIS, sampleMs: 100, scrapeMs: 0 };
+    const schedule = { steps, analysis: DEFAULT_PLANNED_ANALYSIS, pollIntervalMs: 100, scrapeMs: 0 };
     fc.assert(
       fc.property(
         anyCalibration,
@@ -105,7 +105,7 @@ describe('the obvious-failure rule under any calibration', () => {
             spec: COUNTED_ERROR_METRIC,
             calibration,
             requestsPerSecond: 12,
-            rates: [{ bound: null, failureRatio }],
+            failureRatios: [{ bound: null, failureRatio }],
           };
           const forecast = estimateCostOfFullyBrokenCanary(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
 
@@ -199,7 +199,7 @@ describe('the obvious-failure rule', () => {
       stable: [0, 76],
     });
     const stateBounds = { namespace: 'shop', deployment: 'checkout', routeKinds: [] };
-    const starts = [{ difference: { weight: 3.8, sum: 3.8 } }];
+    const starts = [{ riskDifference: { weight: 3.8, sum: 3.8 } }];
 
     expect(getFirstMetricEvidence(rollout).starts).toMatchObject(starts);
     expect(deserialiseRollout(serialiseRollout(rollout, { id: 'run', runUrl: null }), stateBounds)).toMatchObject({

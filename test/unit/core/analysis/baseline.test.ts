@@ -55,7 +55,7 @@ describe("the test against stable's baseline", () => {
 
   /** Returns the highest evidence score that any of the polls reaches. */
   const computePeakScore = (baseline: RequestCounts, polls: readonly RequestCounts[], dispersion = 1): number => {
-    const settings = { steps: 2, tolerance: 1.1, dispersion, ceiling: null, floor: null };
+    const settings = { stepCount: 2, tolerance: 1.1, dispersion, ceiling: null, floor: null };
     let stream: EvidenceStream = {
       ...createSequentialTestState(null),
       total: { stable: baseline, canary: NO_REQUEST_COUNTS },

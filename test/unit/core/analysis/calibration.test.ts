@@ -51,7 +51,7 @@ const TRAFFIC_LEVELS = [
 
 const calibrateAtEachTrafficLevel = (
   historyOptions: Omit<GeneratedHistoryOptions, 'seed' | 'rate' | 'base'>,
-): readonly (readonly Omit<Calibration, 'evidenceShare'>[])[] =>
+): readonly (readonly Omit<Calibration, 'evidenceWeight'>[])[] =>
   TRAFFIC_LEVELS.map((traffic) =>
     SEEDS.map((seed) => calibrateMetric(ERRORS, generateCounterHistory({ seed, ...traffic, ...historyOptions }), 1)),
   );

@@ -87,7 +87,7 @@ describe('request counts of a version', () => {
     ]);
 
     expect(sumAnalysedReadings(counted)).toEqual([{ requests: 40, failures: 0 }]);
-    expect(counted?.step).toEqual({ requests: 60, failures: 0 });
+    expect(counted?.stepCounts).toEqual({ requests: 60, failures: 0 });
   });
 
   test('attributes failures to the pod on which they happened', () => {
@@ -124,7 +124,7 @@ describe('request counts of a version', () => {
     expect(sumAnalysedReadings(counted)).toEqual([{ requests: 10, failures: 10 }]);
     expect(Object.entries(counted?.failuresByPod ?? {})).toEqual([[name, 10]]);
     expect(afterDecrease?.suspectedResets.map(({ pod }) => pod)).toEqual([name]);
-    expect(afterPodPoll?.podsWithDrop).toEqual([name]);
+    expect(afterPodPoll?.podsWithCounterDrop).toEqual([name]);
     expect(Object.keys(Object.prototype)).toEqual([]);
   });
 });
@@ -169,7 +169,7 @@ describe('a counter that decreased', () => {
     );
 
     expect(sumAnalysedReadings(afterPodPoll)).toEqual([{ requests: 7, failures: 2 }]);
-    expect([afterPodPoll?.suspectedResets, afterPodPoll?.podsWithDrop]).toEqual([[], []]);
+    expect([afterPodPoll?.suspectedResets, afterPodPoll?.podsWithCounterDrop]).toEqual([[], []]);
     expect(afterPodPoll?.restartFingerprints).toEqual({ 'canary|a': 'uid/1/' });
   });
 
@@ -202,7 +202,7 @@ describe('a counter that decreased', () => {
     const counted = countSamplesInOrder([[before], [after, decreaseOptions], [after, podPoll]], metric);
 
     expect(sumAnalysedReadings(counted[2])).toEqual([]);
-    expect(counted[2]?.podsWithDrop).toEqual(['a']);
+    expect(counted[2]?.podsWithCounterDrop).toEqual(['a']);
   });
 
   test('resumes counting once a decreased counter exceeds its previous maximum', () => {
@@ -323,7 +323,7 @@ describe('counting of latency histograms', () => {
       { requests: 100, failures: 20 },
       { requests: 100, failures: 1 },
     ]);
-    expect([counted?.step, counted?.failuresByPod]).toEqual([{ requests: 100, failures: 20 }, {}]);
+    expect([counted?.stepCounts, counted?.failuresByPod]).toEqual([{ requests: 100, failures: 20 }, {}]);
   });
 
   test('counts nothing, and does not throw, for a histogram without bounds', () => {
@@ -337,7 +337,7 @@ describe('counting of latency histograms', () => {
     );
     const [counted] = countSamplesInOrder([[sample, { bounds: [] }]], createMetricState('latency', []));
 
-    expect([sumAnalysedReadings(counted), counted?.step]).toEqual([[], { requests: 0, failures: 0 }]);
+    expect([sumAnalysedReadings(counted), counted?.stepCounts]).toEqual([[], { requests: 0, failures: 0 }]);
   });
 
   test('stops counting a pod’s whole histogram if one of its buckets decreased', () => {

@@ -10,7 +10,7 @@ test('a finding at full load is not excused while no recent scrape has a request
     ...started,
     traffic: { ...started.traffic, desired: { ...started.traffic.desired, canary: ALL_TRAFFIC } },
   };
-  const errors = { signal: 'errors', countName: toStreamCountName(0), route: null } as const;
+  const errors = { signal: 'errors', countKind: toStreamCountName(0), route: null } as const;
 
   expect(assessSymptom(rollout, getFirstMetricState(rollout), errors)).toEqual({ kind: 'unmeasured' });
 });

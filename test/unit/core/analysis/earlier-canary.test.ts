@@ -22,7 +22,7 @@ const POLL_MS = 5_000;
 const SCRAPE_COUNT = 12;
 const SIGNALS: Signals = {
   ...{ disabledChecks: [], statusLabel: null, podLabel: null, routeLabels: [], routes: [] },
-  ...{ probes: [], scrapes: 'not-counted', baseline: [] },
+  ...{ probes: [], scrapeCounting: 'not-counted', baselineFailureRatios: [] },
 };
 
 type Points = Series['points'];

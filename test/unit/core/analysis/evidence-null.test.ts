@@ -127,7 +127,7 @@ const computeProbabilityEverTrue = (
 };
 
 const buildSettings = (overrides: Partial<EvidenceSettings>): EvidenceSettings => ({
-  steps: 3,
+  stepCount: 3,
   tolerance: 1.1,
   dispersion: 1,
   ceiling: null,

@@ -24,7 +24,7 @@ import {
 /** The seed is fixed, so every run is the same. fast-check prints it when a property fails. */
 const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: chooseCaseCount(150, 1_000) };
 
-const DEFAULT_SETTINGS: EvidenceSettings = { steps: 5, tolerance: 1.1, dispersion: 1, ceiling: null, floor: null };
+const DEFAULT_SETTINGS: EvidenceSettings = { stepCount: 5, tolerance: 1.1, dispersion: 1, ceiling: null, floor: null };
 
 const buildCounts = (requests: number, failures: number): RequestCounts => ({ requests, failures });
 const buildTick = (
@@ -63,7 +63,7 @@ const anyCountsUpTo = (requests: number, failures: number): fc.Arbitrary<Request
 const anyRatio = fc.integer({ min: 1, max: 5_000 }).map((part) => part / 10_000);
 
 const anySettings: fc.Arbitrary<EvidenceSettings> = fc.record({
-  steps: fc.integer({ min: 1, max: 5 }),
+  stepCount: fc.integer({ min: 1, max: 5 }),
   tolerance: fc.constantFrom(1, 1.1, 1.25, 1.7),
   dispersion: fc.constantFrom(1, 1.4, 3, 20),
   ceiling: fc.option(anyRatio),
@@ -112,7 +112,7 @@ describe('properties of the evidence score', () => {
       fc.property(anyFewCounts, (countPairs) => {
         const ticks = countPairs.map(({ subject, reference }) => buildTick(subject, reference));
 
-        expectCloseTo(scoreTicks(ticks, { ...DEFAULT_SETTINGS, steps: 1 }), computeExactScore(ticks), 1e-12);
+        expectCloseTo(scoreTicks(ticks, { ...DEFAULT_SETTINGS, stepCount: 1 }), computeExactScore(ticks), 1e-12);
       }),
       PROPERTY_OPTIONS,
     );
@@ -197,13 +197,13 @@ describe('properties of the evidence score', () => {
     fc.assert(
       fc.property(anyTicksWithCounts(anyExtremeCounts), anySettings, (ticks, settings) => {
         const evidence = accumulateEvidence(ticks, settings);
-        const { starts, ceiling, floor, upperBoundLogRatios, subject, reference } = evidence;
+        const { starts, ceiling, floorLogRatios, upperBoundLogRatios, subject, reference } = evidence;
         const numbers = [
           ...[
             ...starts.flatMap(({ logRatios }) => logRatios),
             ...ceiling.subject,
             ...ceiling.reference,
-            ...floor,
+            ...floorLogRatios,
             ...upperBoundLogRatios,
           ],
           ...[subject, reference].flatMap(({ requests, failures }) => [requests, failures]),
@@ -270,7 +270,7 @@ describe('computeEvidenceScore', () => {
     const healthyTicks = [0, 1, 2, 3].map((step) => buildTick(buildCounts(20_000, 20), buildCounts(20_000, 20), step));
     const bad = buildTick(buildCounts(4_000, 40), buildCounts(1_000, 1), 4);
 
-    const lastStepScore = scoreTicks([bad], { ...DEFAULT_SETTINGS, steps: 1 });
+    const lastStepScore = scoreTicks([bad], { ...DEFAULT_SETTINGS, stepCount: 1 });
 
     expect(scoreTicks([...healthyTicks, bad])).toBeGreaterThan((0.3 / 4) * lastStepScore);
     expect(scoreTicks([...healthyTicks, bad])).toBeLessThan(0.2 * lastStepScore);
@@ -361,7 +361,7 @@ describe('computeEvidenceScore', () => {
   test('starts no separate test for a step beyond the planned steps', () => {
     const ticks = [0, 1, 2].map((step) => buildTick(buildCounts(100, 1), buildCounts(900, 3), step));
 
-    const { starts } = accumulateEvidence(ticks, { ...DEFAULT_SETTINGS, steps: 2 });
+    const { starts } = accumulateEvidence(ticks, { ...DEFAULT_SETTINGS, stepCount: 2 });
 
     expect(starts.map(({ step }) => step)).toEqual([0, 1]);
   });

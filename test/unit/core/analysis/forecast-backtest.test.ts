@@ -17,7 +17,7 @@ import {
 
 const BACKTEST_PLAN: BacktestPlan = {
   steps: [60_000, 60_000, 60_000, 60_000, 60_000].map((ms) => ({ ms })),
-  sampleMs: 5_000,
+  pollIntervalMs: 5_000,
   analysis: CALIBRATED_ANALYSIS,
 };
 
@@ -56,13 +56,13 @@ describe('runBacktest', () => {
     expect(runBacktestOrThrow([buildMetricHistory(STEADY_TRAFFIC)])).toMatchObject({
       pods: 6,
       windowMs: 300_000,
-      releases: 6 * 35,
+      runCount: 6 * 35,
     });
   });
 
   test('finds almost no false positives if failures are independent', () => {
     const rolledBack = [1, 2, 3, 4].map(
-      (seed) => runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, seed })]).rolledBack,
+      (seed) => runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, seed })]).rollbackCount,
     );
 
     // The four seeds give 840 A/A runs, and the simulated false positive rate is below 1 in 100.
@@ -74,9 +74,9 @@ describe('runBacktest', () => {
     const uncorrected = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
     const corrected = runBacktestOrThrow([buildMetricHistory(burstyTraffic, { dispersion: 5 })]);
 
-    expect(uncorrected.rolledBack / uncorrected.releases).toBeGreaterThan(0.1);
-    expect(uncorrected.byMetric).toEqual({ errors: uncorrected.rolledBack });
-    expect(corrected.rolledBack / corrected.releases).toBeLessThanOrEqual(1 / 30);
+    expect(uncorrected.rollbackCount / uncorrected.runCount).toBeGreaterThan(0.1);
+    expect(uncorrected.failedRunsByMetric).toEqual({ errors: uncorrected.rollbackCount });
+    expect(corrected.rollbackCount / corrected.runCount).toBeLessThanOrEqual(1 / 30);
     expect(corrected.remedies).toEqual([]);
   });
 
@@ -84,53 +84,53 @@ describe('runBacktest', () => {
     for (const burstSize of [1, 3, 5]) {
       const intervals = generatePodIntervals({ ...STEADY_TRAFFIC, clump: burstSize, seed: 10 + burstSize });
       const recent = intervalsToCounterSample(intervals.filter(({ from }) => from >= HISTORY_END - 15 * 60_000));
-      const calibration = { ...calibrateMetric(COUNTED_ERROR_METRIC, recent, 1), evidenceShare: 1 };
+      const calibration = { ...calibrateMetric(COUNTED_ERROR_METRIC, recent, 1), evidenceWeight: 1 };
       const backtest = runBacktestOrThrow([
         { spec: COUNTED_ERROR_METRIC, calibration, streams: [{ bound: null, intervals }] },
       ]);
 
-      expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
+      expect(backtest.rollbackCount / backtest.runCount).toBeLessThanOrEqual(1 / 30);
     }
   });
 
   test('suggests a phi and a `floor` that each reduce false positives enough on the same history', () => {
     const burstyTraffic = { ...STEADY_TRAFFIC, clump: 5 };
-    const { remedies, releases } = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
+    const { remedies, runCount } = runBacktestOrThrow([buildMetricHistory(burstyTraffic)]);
     const dispersion = remedies.find((remedy) => remedy.kind === 'dispersion');
     const floor = remedies.find((remedy) => remedy.kind === 'floor');
     if (dispersion?.kind !== 'dispersion' || floor?.kind !== 'floor') throw new Error('remedies are missing');
 
-    expect(remedies.every(({ rolledBack }) => rolledBack <= releases / 30)).toBe(true);
+    expect(remedies.every(({ rolledBack }) => rolledBack <= runCount / 30)).toBe(true);
     expect(dispersion.dispersion).toBeGreaterThanOrEqual(1.5);
     expect(dispersion.dispersion).toBeLessThanOrEqual(6);
     expect(
-      runBacktestOrThrow([buildMetricHistory(burstyTraffic, { dispersion: dispersion.dispersion })]).rolledBack,
+      runBacktestOrThrow([buildMetricHistory(burstyTraffic, { dispersion: dispersion.dispersion })]).rollbackCount,
     ).toBe(dispersion.rolledBack);
-    expect(runBacktestOrThrow([buildMetricHistory(burstyTraffic, {}, { floor: floor.floor })]).rolledBack).toBe(
+    expect(runBacktestOrThrow([buildMetricHistory(burstyTraffic, {}, { floor: floor.floor })]).rollbackCount).toBe(
       floor.rolledBack,
     );
   });
 
   test('rolls back a pod that is worse than the others, and names the metric that failed', () => {
     const [unevenMetric, healthyMetric] = [
-      buildMetricHistory(STEADY_TRAFFIC, { evidenceShare: 0.5 }),
-      buildMetricHistory({ ...STEADY_TRAFFIC, seed: 2 }, { evidenceShare: 0.5 }, { name: 'other' }),
+      buildMetricHistory(STEADY_TRAFFIC, { evidenceWeight: 0.5 }),
+      buildMetricHistory({ ...STEADY_TRAFFIC, seed: 2 }, { evidenceWeight: 0.5 }, { name: 'other' }),
     ];
     const intervals = (unevenMetric.streams[0]?.intervals ?? []).map((tick) =>
       tick.pod.endsWith('-3') ? { ...tick, failures: Math.min(tick.requests, 5 * tick.failures) } : tick,
     );
     const backtest = runBacktestOrThrow([{ ...unevenMetric, streams: [{ bound: null, intervals }] }, healthyMetric]);
 
-    expect(backtest.rolledBack).toBeGreaterThanOrEqual(30);
-    expect(backtest.byMetric['errors']).toBeGreaterThanOrEqual(30);
-    expect(backtest.byMetric['other'] ?? 0).toBeLessThanOrEqual(2);
+    expect(backtest.rollbackCount).toBeGreaterThanOrEqual(30);
+    expect(backtest.failedRunsByMetric['errors']).toBeGreaterThanOrEqual(30);
+    expect(backtest.failedRunsByMetric['other'] ?? 0).toBeLessThanOrEqual(2);
   });
 
   test('counts a dry-run metric’s failures without rolling anything back', () => {
     const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 5 }, {}, { dryRun: true })]);
 
-    expect(backtest).toMatchObject({ rolledBack: 0, heldCount: 0, remedies: [] });
-    expect(backtest.byMetric['errors']).toBeGreaterThan(10);
+    expect(backtest).toMatchObject({ rollbackCount: 0, heldCount: 0, remedies: [] });
+    expect(backtest.failedRunsByMetric['errors']).toBeGreaterThan(10);
   });
 
   test('finds few false positives during an incident that hits all pods equally', () => {
@@ -145,20 +145,20 @@ describe('runBacktest', () => {
       { ...steadyMetric, calibration: buildTestCalibration({ dispersion: 8 }), streams: [{ bound: null, intervals }] },
     ]);
 
-    expect(backtest.rolledBack / backtest.releases).toBeLessThanOrEqual(1 / 30);
+    expect(backtest.rollbackCount / backtest.runCount).toBeLessThanOrEqual(1 / 30);
   });
 
   test('holds some A/A runs at the end of a step, but fewer than it rolls back', () => {
-    const { heldCount, rolledBack } = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 2 })]);
+    const { heldCount, rollbackCount } = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 2 })]);
 
     expect(heldCount).toBeGreaterThan(0);
-    expect(heldCount).toBeLessThan(rolledBack);
+    expect(heldCount).toBeLessThan(rollbackCount);
   });
 
   test('still detects bursts in pods that are scraped every 15s at different offsets', () => {
     const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, clump: 5, scrapeMs: 15_000 })]);
 
-    expect(backtest.rolledBack / backtest.releases).toBeGreaterThan(0.1);
+    expect(backtest.rollbackCount / backtest.runCount).toBeGreaterThan(0.1);
   });
 
   test('reports that a backtest is impossible with one pod', () => {
@@ -181,7 +181,7 @@ describe('runBacktest', () => {
     const steps = [3_600_000, 3_600_000, 3_600_000, 3_600_000].map((ms) => ({ ms }));
     const backtest = runBacktestOrThrow([buildMetricHistory(STEADY_TRAFFIC)], { steps });
 
-    expect(backtest.releases).toBe(6);
+    expect(backtest.runCount).toBe(6);
     expect(backtest.windowMs).toBeGreaterThan(2.9 * 3_600_000);
   });
 
@@ -191,7 +191,7 @@ describe('runBacktest', () => {
       ({ pod, from }) => !pod.endsWith('-0') || from > HISTORY_END - 1_800_000,
     );
 
-    expect(runBacktestOrThrow([{ ...traffic, streams: [{ bound: null, intervals: ticksWithLatePod }] }]).releases).toBe(
+    expect(runBacktestOrThrow([{ ...traffic, streams: [{ bound: null, intervals: ticksWithLatePod }] }]).runCount).toBe(
       5 * 35 + 6,
     );
   });
@@ -200,6 +200,6 @@ describe('runBacktest', () => {
     const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, pods: 150, requestsPerSecond: 300 })]);
 
     expect(backtest.pods).toBe(75);
-    expect(backtest.releases).toBe(75 * 35);
+    expect(backtest.runCount).toBe(75 * 35);
   });
 });

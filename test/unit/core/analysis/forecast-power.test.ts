@@ -23,7 +23,7 @@ import {
 const SCHEDULE: ForecastSchedule = {
   steps: [0.05, 0.1, 0.2, 0.5, 0.8].map((share) => ({ share, ms: 60_000 })),
   analysis: CALIBRATED_ANALYSIS,
-  sampleMs: 5_000,
+  pollIntervalMs: 5_000,
   scrapeMs: 0,
 };
 
@@ -31,7 +31,7 @@ const buildTrafficProfile = (requestsPerSecond: number, failureRatio: number, di
   spec: COUNTED_ERROR_METRIC,
   calibration: buildTestCalibration({ dispersion }),
   requestsPerSecond,
-  rates: [{ bound: null, failureRatio }],
+  failureRatios: [{ bound: null, failureRatio }],
 });
 
 const getDetection = (detections: readonly Detection[], worse: RegressionFactor): Detection => {
@@ -54,12 +54,12 @@ interface SimulatedDetection {
  * least three failures.
  */
 const simulateDetection = (
-  { spec, calibration, requestsPerSecond, rates }: TrafficProfile,
+  { spec, calibration, requestsPerSecond, failureRatios }: TrafficProfile,
   worse: RegressionFactor,
   firstBadStep: number,
   lastStep: number,
 ): SimulatedDetection => {
-  const [rate] = rates;
+  const [rate] = failureRatios;
   const healthyRatio = rate?.failureRatio ?? 0;
   const random = createMulberry32Random(7);
   const settings = buildEvidenceSettings(spec, calibration, SCHEDULE.steps.length, rate?.bound ?? null);
@@ -71,7 +71,7 @@ const simulateDetection = (
     let evidence = NO_EVIDENCE;
     let ms = 0;
     for (const [step, { share, ms: length }] of SCHEDULE.steps.slice(0, lastStep + 1).entries())
-      for (let at = 0; at < length; at += SCHEDULE.sampleMs) {
+      for (let at = 0; at < length; at += SCHEDULE.pollIntervalMs) {
         const ratio = step < firstBadStep ? healthyRatio : badRatio;
         const drawCounts = (part: number, failing: number) => {
           const requests = drawPoissonCount(random, requestsPerSecond * 5 * part);
@@ -85,7 +85,7 @@ const simulateDetection = (
         };
         evidence = updateEvidence(evidence, tick, settings);
         if (step < firstBadStep) continue;
-        ms += SCHEDULE.sampleMs;
+        ms += SCHEDULE.pollIntervalMs;
         if (computeEvidenceScore(evidence, settings) >= 30 && evidence.subject.failures >= 3) return ms;
       }
     return Number.POSITIVE_INFINITY;
@@ -134,7 +134,7 @@ describe('estimateDetectionTimes', () => {
       );
       if (medianMs === null || median === null) throw new Error('not seen');
 
-      expect(Math.abs(medianMs - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.sampleMs));
+      expect(Math.abs(medianMs - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.pollIntervalMs));
       expect(isReliable).toBe(true);
       expect(detectedShare).toBeGreaterThanOrEqual(0.9);
     });
@@ -170,7 +170,7 @@ describe('estimateDetectionTimes', () => {
       if (medianMs === null || median === null) throw new Error(`step ${step}: not seen`);
 
       expect(medianMs).toBeLessThanOrEqual(60_000);
-      expect(Math.abs(medianMs - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.sampleMs));
+      expect(Math.abs(medianMs - median)).toBeLessThanOrEqual(Math.max(0.25 * median, SCHEDULE.pollIntervalMs));
     }
   });
 
@@ -228,7 +228,7 @@ describe('estimateDetectionTimes', () => {
   test('delays detection with a 15s scrape interval, and still detects a regression at weight 100', () => {
     const withSlowScrapes = estimateDetectionTimes(
       buildTrafficProfile(100, 0.01),
-      { ...SCHEDULE, sampleMs: 15_000, scrapeMs: 15_000 },
+      { ...SCHEDULE, pollIntervalMs: 15_000, scrapeMs: 15_000 },
       0,
       4,
     );
@@ -252,7 +252,7 @@ describe('estimateCostOfFullyBrokenCanary', () => {
       estimateCostOfFullyBrokenCanary(buildTrafficProfile(1000, 0.01), {
         ...SCHEDULE,
         scrapeMs: 15_000,
-        sampleMs: 15_000,
+        pollIntervalMs: 15_000,
       }),
     ).toEqual({
       detectionMs: 15_000,

@@ -42,8 +42,8 @@ const buildCalibratedPlan = (
     metrics,
     analysis: {
       ...CALIBRATED_ANALYSIS,
-      metrics: Object.fromEntries(
-        metrics.map(({ name }) => [name, buildTestCalibration({ evidenceShare: 1 / metrics.length, ...calibration })]),
+      calibrations: Object.fromEntries(
+        metrics.map(({ name }) => [name, buildTestCalibration({ evidenceWeight: 1 / metrics.length, ...calibration })]),
       ),
     },
     ...changes,
@@ -186,7 +186,7 @@ describe('advice in the forecast', () => {
     if (first?.kind !== 'first-weight') throw new Error('no such advice');
 
     expect(first.weight).toBe(100);
-    expect(first.improved.requests).toBeLessThan(first.now.requests / 4);
+    expect(first.afterChange.requests).toBeLessThan(first.beforeChange.requests / 4);
   });
 
   test('does not advise a smaller first weight if traffic is split by pods', () => {
@@ -207,11 +207,11 @@ describe('advice in the forecast', () => {
     );
     const longer = advice.find(({ kind }) => kind === 'interval');
     if (longer?.kind !== 'interval') throw new Error('no such advice');
-    const advisedPlan = { steps: buildSteps([500, 1_000, 2_000, 5_000, 8_000], longer.firstMs) };
+    const advisedPlan = { steps: buildSteps([500, 1_000, 2_000, 5_000, 8_000], longer.firstIntervalMs) };
 
-    expect(longer.now).toBe(3);
-    expect(longer.improved).toBe(2);
-    expect(longer.firstMs).toBeLessThanOrEqual(100_000);
+    expect(longer.beforeChange).toBe(3);
+    expect(longer.afterChange).toBe(2);
+    expect(longer.firstIntervalMs).toBeLessThanOrEqual(100_000);
     expect(computeAdvice(advisedPlan, {}).filter(({ kind }) => kind === 'interval')).toEqual([]);
   });
 

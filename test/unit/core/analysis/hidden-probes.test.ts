@@ -8,8 +8,15 @@ import { withCountedScrapes } from '../../../../src/preflight/preset-signals.ts'
 import { createRandomStream } from '../../../sandbox/random.ts';
 
 const SIGNALS: Signals = {
-  ...{ disabledChecks: [], statusLabel: null, podLabel: 'pod', routeLabels: [], routes: [], scrapes: 'not-counted' },
-  ...{ baseline: [], probes: [] },
+  ...{
+    disabledChecks: [],
+    statusLabel: null,
+    podLabel: 'pod',
+    routeLabels: [],
+    routes: [],
+    scrapeCounting: 'not-counted',
+  },
+  ...{ baselineFailureRatios: [], probes: [] },
 };
 const TWO_PROBES = Array.from({ length: 2 }, () => ({ intervalMs: 10_000, isStartup: false }));
 
@@ -65,12 +72,14 @@ test.each([
 ])('takes scrapes as %s, given %o', (expected, history) => {
   const signals = { ...SIGNALS, probes: TWO_PROBES.map((probe) => ({ ...probe, route: null })) };
 
-  expect(detectWhetherScrapesAreCounted(buildHistory({ probes: 2, ...history }), signals).scrapes).toBe(expected);
+  expect(detectWhetherScrapesAreCounted(buildHistory({ probes: 2, ...history }), signals).scrapeCounting).toBe(
+    expected,
+  );
 });
 
 test.each([
-  ['path', { scrapes: 'counted', directScrape: { prometheusMs: 30_000, scrapes: 'maybe' } }],
-  ['endpoint', { scrapes: 'not-counted' }],
+  ['path', { scrapeCounting: 'counted', directScrape: { prometheusMs: 30_000, scrapeCounting: 'maybe' } }],
+  ['endpoint', { scrapeCounting: 'not-counted' }],
 ])('a series with %s="metrics" gives the other metrics %o', (label, expected) => {
   const requests = [
     {

@@ -108,8 +108,8 @@ describe('extractCounterIncrements', () => {
     const extracted = extractCounterIncrements({}, [points], { ...OPTIONS, since: 2_500 });
 
     expect(extracted.increments).toEqual([
-      { from: 2_000, to: 3_000, amount: 20, pod: 'p', id: 'a' },
-      { from: 3_000, to: 4_000, amount: 30, pod: 'p', id: 'a' },
+      { from: 2_000, to: 3_000, amount: 20, pod: 'p', seriesId: 'a' },
+      { from: 3_000, to: 4_000, amount: 30, pod: 'p', seriesId: 'a' },
     ]);
   });
 

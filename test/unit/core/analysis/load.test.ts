@@ -17,7 +17,7 @@ interface MockResponse {
 
 const REQUEST: PlannedRequest = {
   ...{ method: 'GET', path: '/a', port: '80', scheme: 'http', rate: 5 },
-  ...{ status: null, timeoutMs: 5_000, minSize: null, comparesLatency: true },
+  ...{ expectedStatus: null, timeoutMs: 5_000, minResponseBytes: null, comparesLatency: true },
 };
 const ANALYSIS_SETTINGS = { rollbackOdds: 30, minFailures: 3, ignoreFirstMs: 0 };
 
@@ -33,10 +33,16 @@ const runLoad = (
       const version = slot % 2 === 0 ? 'canary' : 'stable';
       const { status = 200, bytes = 1_000, ms = 40 } = respond(version, second);
       const podAgeMs = version === 'canary' ? second * 1_000 : Number.POSITIVE_INFINITY;
-      return { request: 0, version: version, latencyMs: ms, podAgeMs, response: { kind: 'response', status, bytes } };
+      return {
+        requestIndex: 0,
+        version: version,
+        latencyMs: ms,
+        podAgeMs,
+        response: { kind: 'response', status, bytes },
+      };
     });
     const options = {
-      load: { requests: [request], rounds: 60 },
+      load: { requests: [request], minRounds: 60 },
       analysis: ANALYSIS_SETTINGS,
       step: Math.floor(second / 60) - 1,
     };
@@ -52,15 +58,15 @@ const respondByVersion =
 
 test.each<[string, MockResponse, MockResponse, Partial<PlannedRequest>, string | null]>([
   ['a 404', { status: 404 }, {}, {}, 'errors'],
-  ['an expected 404', { status: 404 }, { status: 404 }, { status: 404 }, null],
+  ['an expected 404', { status: 404 }, { status: 404 }, { expectedStatus: 404 }, null],
   ['a redirect instead of a page', { status: 302, bytes: 0 }, {}, {}, 'size'],
   ['an empty body instead of 2 bytes', { bytes: 0 }, { bytes: 2 }, {}, 'size'],
   ['a fifth of the body', { bytes: 200 }, {}, {}, 'size'],
   ['a third of the body', { bytes: 333 }, {}, {}, null],
   ['2 bytes instead of 15', { bytes: 2 }, { bytes: 15 }, {}, null],
   ['an empty body like stable', { bytes: 0 }, { bytes: 0 }, {}, null],
-  ['an empty body with `min-size: 0`', { bytes: 0 }, {}, { minSize: 0 }, null],
-  ['a body below `min-size`', { bytes: 800 }, {}, { minSize: 900 }, 'size'],
+  ['an empty body with `min-size: 0`', { bytes: 0 }, {}, { minResponseBytes: 0 }, null],
+  ['a body below `min-size`', { bytes: 800 }, {}, { minResponseBytes: 900 }, 'size'],
   ['50 ms instead of 5 ms', { ms: 50 }, { ms: 5 }, {}, null],
   ['1.5 s instead of 1 s', { ms: 1_500 }, { ms: 1_000 }, {}, null],
   ['300 ms instead of 40 ms', { ms: 300 }, {}, {}, 'latency'],
@@ -74,7 +80,7 @@ test.each<[string, MockResponse, MockResponse, Partial<PlannedRequest>, string |
 });
 
 test('detects a canary that fails every load request within 6 rounds', () => {
-  expect(runLoad(respondByVersion({ status: 500 })).rounds).toBeLessThanOrEqual(6);
+  expect(runLoad(respondByVersion({ status: 500 })).analysedRounds).toBeLessThanOrEqual(6);
 });
 
 test('does not fail the canary for a cold start or a single two-second pause', () => {
@@ -87,7 +93,7 @@ test('does not fail the canary for a cold start or a single two-second pause', (
 });
 
 test('does not analyse load rounds in which both versions fail every request', () => {
-  expect(runLoad(() => ({ status: 502 }))).toMatchObject({ rounds: 0, answeredAt: null, failure: null });
+  expect(runLoad(() => ({ status: 502 }))).toMatchObject({ analysedRounds: 0, answeredAt: null, failure: null });
 });
 
 test('fails fewer than 1 in 30 A/A runs with errors, a long latency tail and bodies of any size', () => {

@@ -144,11 +144,11 @@ describe('a rollout whose `requests` selects gauges', () => {
       dispersion: 1,
       tolerance: 1.1,
       latencyBounds: [],
-      evidenceShare: 1,
+      evidenceWeight: 1,
       history: { durationMs: 900_000, requestsPerSecond: 9, failureRatio: 0 },
     };
     const { analysis } = buildRolloutAtFirstWeight().plan;
-    const rollout = buildRolloutAtFirstWeight({ analysis: { ...analysis, metrics: { errors: calibration } } });
+    const rollout = buildRolloutAtFirstWeight({ analysis: { ...analysis, calibrations: { errors: calibration } } });
 
     expect(getFirstMetricState(recordStableValues(rollout, rate)).noDataReason).toBeNull();
   });

@@ -19,7 +19,7 @@ import {
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';
 import { LATENCY_HISTOGRAM_METRIC } from '../rollout/verdict-builders.ts';
 
-const NO_HISTORY_CALIBRATION = { ...calibrateMetric(COUNTED_ERROR_METRIC, null, 1), evidenceShare: 1 };
+const NO_HISTORY_CALIBRATION = { ...calibrateMetric(COUNTED_ERROR_METRIC, null, 1), evidenceWeight: 1 };
 
 /** Estimates phi after a burst of five canary failures and two minutes of scrapes of four stable pods. */
 const estimatePhiFromStableFailures = (failures: (block: number, pod: number) => number): number => {
@@ -38,7 +38,7 @@ const estimatePhiFromStableFailures = (failures: (block: number, pod: number) =>
 const recordFirstCanaryFailures = (failures: number): Rollout => {
   const start = buildRolloutAtFirstWeight({
     metrics: [COUNTED_ERROR_METRIC],
-    analysis: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
+    analysis: { ...DEFAULT_PLANNED_ANALYSIS, calibrations: { errors: NO_HISTORY_CALIBRATION } },
   });
   return recordCounterTotals(recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] }), 6, {
     canary: [failures, 25],
@@ -66,7 +66,7 @@ describe('burst size estimation without history', () => {
   test('holds the weight after a burst that is a large share of the requests, until more requests decide', () => {
     const start = buildRolloutAtFirstWeight({
       metrics: [COUNTED_ERROR_METRIC],
-      analysis: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
+      analysis: { ...DEFAULT_PLANNED_ANALYSIS, calibrations: { errors: NO_HISTORY_CALIBRATION } },
     });
     const burst = recordCounterTotals(recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] }), 2, {
       canary: [12, 31],
@@ -96,7 +96,7 @@ describe('burst size estimation without history', () => {
     (failures, requests, stableRequests) => {
       const start = buildRolloutAtFirstWeight({
         metrics: [COUNTED_ERROR_METRIC],
-        analysis: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
+        analysis: { ...DEFAULT_PLANNED_ANALYSIS, calibrations: { errors: NO_HISTORY_CALIBRATION } },
       });
       const afterFirstPoll = recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] });
 
@@ -111,7 +111,7 @@ describe('burst size estimation without history', () => {
   test('rolls back a canary that fails every request while stable fails some', () => {
     const start = buildRolloutAtFirstWeight({
       metrics: [COUNTED_ERROR_METRIC],
-      analysis: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: NO_HISTORY_CALIBRATION } },
+      analysis: { ...DEFAULT_PLANNED_ANALYSIS, calibrations: { errors: NO_HISTORY_CALIBRATION } },
     });
     const afterFirstPoll = recordCounterTotals(start, 1, { canary: [0, 0], stable: [0, 0] });
 
@@ -129,10 +129,14 @@ describe('burst size estimation without history', () => {
   ])(
     'with %i slow requests of 31 on the canary and %i on stable in one scrape, the verdict is %s',
     (canary, stable, kind) => {
-      const latency = { ...calibrateMetric(LATENCY_HISTOGRAM_METRIC, null, 1), latencyBounds: [0.1], evidenceShare: 1 };
+      const latency = {
+        ...calibrateMetric(LATENCY_HISTOGRAM_METRIC, null, 1),
+        latencyBounds: [0.1],
+        evidenceWeight: 1,
+      };
       const start = buildRolloutAtFirstWeight({
         metrics: [LATENCY_HISTOGRAM_METRIC],
-        analysis: { ...DEFAULT_PLANNED_ANALYSIS, metrics: { latency } },
+        analysis: { ...DEFAULT_PLANNED_ANALYSIS, calibrations: { latency } },
       });
       const afterFirstPoll = recordLatencyTotals(start, 1, { canary: [0, 0], stable: [0, 0] });
       const { verdict } = getFirstMetricState(

@@ -9,8 +9,15 @@ import { checkMultiWorkerCounters } from '../../../../src/core/analysis/counting
 import { withoutProbeRequests } from '../../../../src/core/analysis/counting/probes.ts';
 
 const SIGNALS: Signals = {
-  ...{ disabledChecks: [], statusLabel: 'code', podLabel: 'pod', routeLabels: [], routes: [], scrapes: 'not-counted' },
-  baseline: [],
+  ...{
+    disabledChecks: [],
+    statusLabel: 'code',
+    podLabel: 'pod',
+    routeLabels: [],
+    routes: [],
+    scrapeCounting: 'not-counted',
+  },
+  baselineFailureRatios: [],
   probes: [{ route: null, intervalMs: 10_000, isStartup: false }],
 };
 
@@ -78,7 +85,7 @@ describe('subtraction of probe requests without a path label', () => {
   });
 
   test('subtracts a smoke test request once', () => {
-    const smokeRequests = { at: 20_000, requests: [{ path: '/pay', status: null }] };
+    const smokeRequests = { at: 20_000, requests: [{ path: '/pay', expectedStatus: null }] };
     const signals = { ...SIGNALS, probes: [] };
 
     expect(
@@ -92,8 +99,8 @@ describe('subtraction of probe requests without a path label', () => {
     const signals = {
       ...SIGNALS,
       probes: [],
-      scrapes: 'counted',
-      directScrape: { prometheusMs: 15_000, scrapes: 'not-counted' },
+      scrapeCounting: 'counted',
+      directScrape: { prometheusMs: 15_000, scrapeCounting: 'not-counted' },
     };
     const everySecond = buildReadings(Array(60).fill([1])).map((reading, index) => ({
       ...reading,
@@ -108,7 +115,11 @@ describe('subtraction of probe requests without a path label', () => {
   });
 
   test("a new pod's first direct scrapes lose at most one user for each probe", () => {
-    const signals = { ...SIGNALS, scrapes: 'counted', directScrape: { prometheusMs: 15_000, scrapes: 'maybe' } };
+    const signals = {
+      ...SIGNALS,
+      scrapeCounting: 'counted',
+      directScrape: { prometheusMs: 15_000, scrapeCounting: 'maybe' },
+    };
     const everySecond = buildReadings([[0], [0], [5], [5]]).map((reading, index) => ({
       ...reading,
       from: index * 1_000,
@@ -119,7 +130,7 @@ describe('subtraction of probe requests without a path label', () => {
   });
 
   test('subtracts scrape requests until a reading shows that the app does not count them', () => {
-    const signals = { ...SIGNALS, probes: [], scrapes: 'maybe' };
+    const signals = { ...SIGNALS, probes: [], scrapeCounting: 'maybe' };
 
     expect(
       countUserRequests(buildReadings([[1], [3], [0], [3]]), { signals }).map(([requestCount]) => requestCount),

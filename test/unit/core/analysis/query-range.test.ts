@@ -28,8 +28,8 @@ describe('shortenQueryRanges', () => {
   test('shortens the canary’s ranges to the rollout’s start, and lists the excluded parts', () => {
     expect(shortenRanges(`sum(rate(${WORKLOAD_SELECTOR}[5m])) + sum(rate(${WORKLOAD_SELECTOR} [ 1m30s ]))`)).toEqual({
       query: `sum(rate(${WORKLOAD_SELECTOR}[40s])) + sum(rate(${WORKLOAD_SELECTOR} [ 40s ]))`,
-      at: ROLLOUT_START,
-      earlier: [`${WORKLOAD_SELECTOR}[260s]`, `${WORKLOAD_SELECTOR}[50s]`],
+      periodStart: ROLLOUT_START,
+      cutOffSelectors: [`${WORKLOAD_SELECTOR}[260s]`, `${WORKLOAD_SELECTOR}[50s]`],
     });
   });
 
@@ -57,7 +57,9 @@ describe('shortenQueryRanges', () => {
   ])(
     'shortens stable’s range for `max-increase` only if the value is independent of its length: %s',
     (query, isShortened) => {
-      expect(shortenRanges(query, 'stable', RELATIVE_THRESHOLD)?.at).toBe(isShortened ? ROLLOUT_START : undefined);
+      expect(shortenRanges(query, 'stable', RELATIVE_THRESHOLD)?.periodStart).toBe(
+        isShortened ? ROLLOUT_START : undefined,
+      );
       expect(shortenRanges(query, 'stable')).toBeNull();
     },
   );
@@ -84,7 +86,7 @@ const buildValueSample = (version: VersionRole, [value, shortenedValue]: RangeVa
   if (shortenedValue === undefined) return whole;
   return {
     ...whole,
-    shortened:
+    shortenedRangeSample:
       shortenedValue === null ? { ...whole, kind: 'no-data', why: 'empty' } : { ...whole, value: shortenedValue },
   };
 };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/readings.ts';
+import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
 import { findWorstRoute } from '../../../../src/core/analysis/comparison/route-errors.ts';
 
 type Counts = readonly [failures: number, requests: number];
@@ -26,15 +26,15 @@ test('six failures beside six successes on stable are strong evidence against a 
   const worst = compareRoutes([6, 6], [0, 6]);
 
   expect(worst?.route).toBe('/pay');
-  expect(worst?.odds).toBeGreaterThan(300);
+  expect(worst?.evidenceScore).toBeGreaterThan(300);
 });
 
 test('the same failures are weak evidence in a service that fails in bursts of six', () => {
-  expect(compareRoutes([6, 6], [0, 6], 6)?.odds).toBeLessThan(5);
+  expect(compareRoutes([6, 6], [0, 6], 6)?.evidenceScore).toBeLessThan(5);
 });
 
 test('a route that is broken on both versions is no evidence', () => {
-  expect(compareRoutes([60, 60], [60, 60])?.odds).toBeLessThan(1);
+  expect(compareRoutes([60, 60], [60, 60])?.evidenceScore).toBeLessThan(1);
 });
 
 test.each([0.01, 0.1, 0.3, 0.5, 0.9])('equal versions with an error rate of %d expect a score of at most 1', (rate) => {
@@ -49,7 +49,7 @@ test.each([0.01, 0.1, 0.3, 0.5, 0.9])('equal versions with an error rate of %d e
         const canary: Counts = [canaryFailures, canaryRequests];
         const stable: Counts = [stableFailures, stableRequests];
         const probability = computeBinomialProbability(canary, rate) * computeBinomialProbability(stable, rate);
-        expectedScore += probability * (compareRoutes(canary, stable)?.odds ?? Number.NaN);
+        expectedScore += probability * (compareRoutes(canary, stable)?.evidenceScore ?? Number.NaN);
       }
     }
     expect(expectedScore).toBeLessThanOrEqual(1);

@@ -46,7 +46,7 @@ describe('a measurement checked against thresholds', () => {
           measurements,
           failedInStep,
           failedInRollout: failedInStep,
-          why: null,
+          lastFailureReason: null,
           versionUnderTest: 'canary',
         }).kind,
       ).toBe(kind);
@@ -58,7 +58,7 @@ const buildMeasurementCounts = (change: Partial<MeasurementCounts>): Measurement
   measurements: 1,
   failedInStep: 0,
   failedInRollout: 0,
-  why: null,
+  lastFailureReason: null,
   versionUnderTest: 'canary',
   ...change,
 });
@@ -74,25 +74,25 @@ describe('the explanation of a threshold verdict', () => {
     [
       'when a measurement failed',
       P99_THRESHOLD_METRIC,
-      { failedInStep: 1, why: BREACH_TEXT },
+      { failedInStep: 1, lastFailureReason: BREACH_TEXT },
       `canary value ${BREACH_TEXT}`,
     ],
     [
       'for the updated stable',
       P99_THRESHOLD_METRIC,
-      { failedInStep: 1, why: BREACH_TEXT, versionUnderTest: 'stable' },
+      { failedInStep: 1, lastFailureReason: BREACH_TEXT, versionUnderTest: 'stable' },
       `stable value ${BREACH_TEXT}`,
     ],
     [
       'while failures are within `failure-limit`',
       specWithFailureLimit,
-      { failedInStep: 2, why: BREACH_TEXT },
+      { failedInStep: 2, lastFailureReason: BREACH_TEXT },
       '2 of 2 tolerated failures',
     ],
     [
       'when failures exceed `failure-limit`',
       specWithFailureLimit,
-      { failedInStep: 3, why: BREACH_TEXT },
+      { failedInStep: 3, lastFailureReason: BREACH_TEXT },
       `canary value ${BREACH_TEXT} (3 failed measurements, 2 tolerated)`,
     ],
     [
@@ -112,7 +112,7 @@ describe('`failed-checks`', () => {
   test.each<[string, Partial<MeasurementCounts>, string, string]>([
     [
       'hold the weight while a check fails',
-      { failedInStep: 1, failedInRollout: 1, why: BREACH_TEXT },
+      { failedInStep: 1, failedInRollout: 1, lastFailureReason: BREACH_TEXT },
       'held',
       `canary value ${BREACH_TEXT} (failed check 1 of 3)`,
     ],
@@ -130,7 +130,7 @@ describe('`failed-checks`', () => {
     ],
     [
       'roll back immediately on the third failure',
-      { failedInStep: 1, failedInRollout: 3, why: BREACH_TEXT },
+      { failedInStep: 1, failedInRollout: 3, lastFailureReason: BREACH_TEXT },
       'failed',
       `canary value ${BREACH_TEXT} (failed check 3 of 3)`,
     ],

@@ -25,7 +25,7 @@ const buildHistory = (perMinute: number, minutes = 15): Sample => ({
 const { analysis } = buildTestSpec({});
 const buildStepSettings = (minRequests = 20) => ({
   steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, approval: false })),
-  analysis: { ...analysis, minRequests, isPerStep: true as const },
+  analysis: { ...analysis, minRequests, isMinRequestsPerStep: true as const },
   noDataTimeoutMs: 5 * MINUTE,
 });
 
@@ -43,7 +43,7 @@ describe('low traffic without `min-requests`', () => {
     expect(findWarning(buildHistory(perMinute), byDefault)).toMatchObject({
       severity: 'warning',
       code: 'metric-no-data',
-      cannotSucceed: true,
+      failsHealthyRelease: true,
       advice: expect.stringContaining('`on-no-data: ignore`'),
     });
   });

@@ -14,7 +14,7 @@ test.each([
   const spec = {
     name: 'errors',
     kind: 'counted',
-    signals: { scrapes, probes: [PROBE, PROBE] },
+    signals: { scrapeCounting: scrapes, probes: [PROBE, PROBE] },
   } as unknown as MetricSpec;
   const step = { configuredWeight: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, approval: false };
   const rollout = buildTestRollout({ plan: buildTestPlan({ metrics: [spec], steps: [step] }), step: 0 });

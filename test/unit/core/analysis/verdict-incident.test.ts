@@ -12,7 +12,7 @@ const POLL_SECONDS = 5;
 const INCIDENT_SECONDS = 60;
 
 const METRIC_WITH_CEILING = { ...COUNTED_ERROR_METRIC, ceiling: 0.02 };
-const CALIBRATION = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceShare: 1, history: null };
+const CALIBRATION = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceWeight: 1, history: null };
 const SETTINGS = buildEvidenceSettings(METRIC_WITH_CEILING, CALIBRATION, WEIGHTS.length, null);
 const NO_REQUESTS: RequestCounts = { requests: 0, failures: 0 };
 const ENOUGH_REQUESTS: RequestCounts = { requests: 99, failures: 0 };
@@ -41,7 +41,7 @@ const isVerdictFailed = (evidence: Evidence, step: number): boolean => {
     evidence,
   };
   const state = { streams: [stream], step: { stable: ENOUGH_REQUESTS, canary: ENOUGH_REQUESTS }, failuresByPod: {} };
-  const analysis = { ...DEFAULT_PLANNED_ANALYSIS, metrics: { errors: CALIBRATION } };
+  const analysis = { ...DEFAULT_PLANNED_ANALYSIS, calibrations: { errors: CALIBRATION } };
   return (
     analyseMetrics([{ spec: METRIC_WITH_CEILING, state }], { ...DEFAULT_ANALYSIS_CONTEXT, analysis, step })[0]?.kind ===
     'failed'

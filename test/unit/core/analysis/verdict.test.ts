@@ -41,7 +41,7 @@ const REQUIRES_EVIDENCE: Partial<AnalysisContext> = {
   isLastStep: true,
 };
 const HELD_LONG_ENOUGH: Partial<AnalysisContext> = { isHeldLongEnough: true };
-const UPDATED_STABLE: Partial<AnalysisContext> = { versionUnderTest: 'stable', steps: 2 };
+const UPDATED_STABLE: Partial<AnalysisContext> = { versionUnderTest: 'stable', stepCount: 2 };
 const INCIDENT_POLL = buildPollCounts([8, 100], [152, 1_900]);
 
 const LATE_FAILURE_POLLS = [buildPollCounts([1, 732], [8, 5_267]), buildPollCounts([67, 234], [1, 266], { step: 2 })];
@@ -218,22 +218,22 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   [
     'two metrics, one failed',
     [
-      buildSinglePollMetric([9, 125], [2, 2_375], { spec: TWO_METRICS.errors, calibration: { evidenceShare: 2 / 3 } }),
+      buildSinglePollMetric([9, 125], [2, 2_375], { spec: TWO_METRICS.errors, calibration: { evidenceWeight: 2 / 3 } }),
       {
         spec: TWO_METRICS.slow,
         streams: [{ bound: 0.25, ticks: [buildPollCounts([1, 125], [20, 2_375])] }],
-        calibration: { evidenceShare: 1 / 3 },
+        calibration: { evidenceWeight: 1 / 3 },
       },
     ],
   ],
   [
     'two metrics, suspicious together',
     [
-      buildSinglePollMetric([3, 125], [3, 2_375], { spec: TWO_METRICS.errors, calibration: { evidenceShare: 2 / 3 } }),
+      buildSinglePollMetric([3, 125], [3, 2_375], { spec: TWO_METRICS.errors, calibration: { evidenceWeight: 2 / 3 } }),
       {
         spec: TWO_METRICS.slow,
         streams: [{ bound: 0.25, ticks: [buildPollCounts([5, 125], [20, 2_375])] }],
-        calibration: { evidenceShare: 1 / 3 },
+        calibration: { evidenceWeight: 1 / 3 },
       },
     ],
   ],
@@ -316,7 +316,7 @@ describe('analysis of several metrics', () => {
   });
 
   test('averages the metrics’ evidence scores by their weights', () => {
-    const half = { calibration: { evidenceShare: 0.5 } };
+    const half = { calibration: { evidenceWeight: 0.5 } };
     const [alone] = computeVerdictsFromCounts([buildSinglePollMetric([3, 125], [2, 2_375])]);
     const [merged, other] = computeVerdictsFromCounts([
       { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
@@ -328,7 +328,7 @@ describe('analysis of several metrics', () => {
   });
 
   test('fails only the metric with the strongest evidence, even if another is bad too', () => {
-    const half = { calibration: { evidenceShare: 0.5 } };
+    const half = { calibration: { evidenceWeight: 0.5 } };
     const worse = {
       ...buildSinglePollMetric([90, 100], [0, 1_900]),
       spec: { ...COUNTED_ERROR_METRIC, name: 'worse' },
@@ -393,7 +393,7 @@ describe('analysis of a latency metric', () => {
   });
 
   test('counts a latency metric without bounds as a score of 1', () => {
-    const half = { calibration: { evidenceShare: 0.5 } };
+    const half = { calibration: { evidenceWeight: 0.5 } };
     const alone = analyseSingleMetric(buildSinglePollMetric([3, 125], [2, 2_375])).evidenceScore ?? 0;
     const [merged] = computeVerdictsFromCounts([
       { ...buildSinglePollMetric([3, 125], [2, 2_375]), ...half },
@@ -446,7 +446,7 @@ describe('robustness of verdicts', () => {
     expect(getMetricCalibration(DEFAULT_PLANNED_ANALYSIS, 'constructor')).toMatchObject({
       dispersion: 1,
       tolerance: 1.1,
-      evidenceShare: 1,
+      evidenceWeight: 1,
     });
   });
 

@@ -30,9 +30,9 @@ export const buildStatusWithInstances = (containerInstances: VersionStatus['rest
   uid: 'u',
   replicas: 1,
   ready: 1,
-  endpoints: null,
+  readyEndpoints: null,
   rolledOut: true,
-  template: 't',
+  templateHash: 't',
   images: [],
   imageIds: [],
   problem: null,
@@ -93,4 +93,4 @@ export const buildStateWithInstances = (
 
 /** Sums the analysed readings of a poll for each stream. Returns [] if the poll had no new scrape. */
 export const sumAnalysedReadings = (counted: PollCounts | undefined) =>
-  (counted?.readings[0]?.failures ?? []).map((_, stream) => sumScrapedCounts(counted?.analysed ?? [], stream));
+  (counted?.readings[0]?.failures ?? []).map((_, stream) => sumScrapedCounts(counted?.analysedReadings ?? [], stream));

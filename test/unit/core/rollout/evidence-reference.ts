@@ -84,14 +84,14 @@ const computeMixtureLikelihoodRatio = (
   );
 
 export const computeReferenceScore = (ticks: readonly EvidenceObservation[], settings: EvidenceSettings): number => {
-  const { steps, tolerance, dispersion, ceiling, floor } = settings;
+  const { stepCount, tolerance, dispersion, ceiling, floor } = settings;
   const scoreAgainstLimit = (limit: number): number =>
-    averageOverStepStarts(ticks, steps, (startTicks) =>
+    averageOverStepStarts(ticks, stepCount, (startTicks) =>
       computeMixtureLikelihoodRatio(startTicks, dispersion, (tick, ratio) =>
         computeOneSampleLogRatio(tick, tick.subject, limit, ratio),
       ),
     );
-  const relativeScore = averageOverStepStarts(ticks, steps, (startTicks) =>
+  const relativeScore = averageOverStepStarts(ticks, stepCount, (startTicks) =>
     computeMixtureLikelihoodRatio(startTicks, dispersion, (tick, ratio) =>
       computeTwoSampleLogRatio(tick, ratio, tolerance),
     ),

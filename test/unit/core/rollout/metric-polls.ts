@@ -15,9 +15,9 @@ export const ROLLOUT_START: Ms = 1_000_000;
 export const EMPTY_OBSERVATION: NonNullable<Rollout['observation']> = {
   at: ROLLOUT_START,
   desiredTraffic: toTrafficSplit(500),
-  traffic: null,
+  observedTraffic: null,
   trafficProblem: null,
-  changedBy: null,
+  routeChangedBy: null,
   hasDesiredTraffic: true,
   verification: null,
   progress: null,

@@ -1,4 +1,4 @@
-import { HORIZONTAL_POD_AUTOSCALER } from '../../../../src/base/kube/objects.ts';
+import { HPA_KIND } from '../../../../src/base/kube/objects.ts';
 import type { CountedSpec, MeasuredSpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Plan, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
 import type { RouterCapabilities } from '../../../../src/base/model/traffic.ts';
@@ -61,16 +61,16 @@ export const DEFAULT_PLANNED_ANALYSIS: PlannedAnalysis = {
   requireEvidence: null,
   ignoreFirstMs: 0,
   mode: 'decide',
-  metrics: {},
+  calibrations: {},
 };
 
 /** Target fields for a stable with a HorizontalPodAutoscaler, which is copied for the canary. */
 export const AUTOSCALED_TARGET: Pick<Plan['target'], 'autoscaler' | 'copiedResources'> = {
   autoscaler: {
-    ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout' },
+    ref: { ...HPA_KIND, namespace: 'shop', name: 'checkout' },
     fields: [{ path: '/spec/minReplicas', originalValue: 1, pinnedValue: 3 }],
   },
-  copiedResources: [{ ref: { ...HORIZONTAL_POD_AUTOSCALER, namespace: 'shop', name: 'checkout-canary' }, body: {} }],
+  copiedResources: [{ ref: { ...HPA_KIND, namespace: 'shop', name: 'checkout-canary' }, body: {} }],
 };
 
 /** The original state of a canary Deployment that the user already has. */
@@ -85,8 +85,8 @@ export const CANARY_AS_NEXT_STABLE: NonNullable<Plan['target']['revisions']> = {
   workload: 'versions',
   title: 'Service',
   stable: 'checkout-1',
-  previous: null,
-  released: null,
+  previousVersion: null,
+  newVersion: null,
 };
 
 /** Builds a plan with three steps of 30s for three stable pods. */
@@ -123,7 +123,7 @@ export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
     fromImages: [{ container: 'checkout', image: 'checkout:1' }],
     stableReplicas: 3,
     stableTemplateHash: 'template-1',
-    uids: {},
+    lockedObjectUids: {},
     originalRoutes: null,
     analysis: DEFAULT_PLANNED_ANALYSIS,
     policy: UNGATED_ROLLOUT_POLICY,
@@ -137,7 +137,7 @@ export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
       noDataTimeoutMs: 60_000,
       verifyTimeoutMs: 60_000,
       settleMs: 2_000,
-      revertWaitMs: 2_000,
+      gitOpsRevertWaitMs: 2_000,
       pollIntervalMs: 5_000,
       counterIntervalMs: 1_000,
       queryIntervalMs: 5_000,

@@ -57,14 +57,16 @@ const latencyPlan: Partial<Plan> = {
   metrics: [LATENCY_HISTOGRAM_METRIC],
   analysis: {
     ...DEFAULT_PLANNED_ANALYSIS,
-    metrics: { latency: { dispersion: 1, tolerance: 1.1, latencyBounds: [0.25], evidenceShare: 1, history: null } },
+    calibrations: {
+      latency: { dispersion: 1, tolerance: 1.1, latencyBounds: [0.25], evidenceWeight: 1, history: null },
+    },
   },
 };
 const buildRequireEvidencePlan = (requireEvidence: number): Partial<Plan> => ({
   analysis: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence },
 });
 
-const smokeTest = { file: 'smoke-test.yml', timeoutMs: 60_000, at: 'weights', ref: 'main' } as const;
+const smokeTest = { file: 'smoke-test.yml', timeoutMs: 60_000, trigger: 'weights', ref: 'main' } as const;
 const workflowCheckPlan: Partial<Plan> = {
   metrics: [],
   workflows: [smokeTest],
@@ -79,7 +81,10 @@ const SCENARIOS: readonly Scenario[] = [
   },
   { file: 'workflow-fails', plan: workflowCheckPlan, trouble: { runs: { takesMs: 12_000, ends: 'failure' } } },
   { file: 'workflow-hangs', plan: workflowCheckPlan, trouble: { runs: { takesMs: 3_600_000, ends: 'success' } } },
-  { file: 'workflow-at-the-start-only', plan: { ...workflowCheckPlan, workflows: [{ ...smokeTest, at: 'start' }] } },
+  {
+    file: 'workflow-at-the-start-only',
+    plan: { ...workflowCheckPlan, workflows: [{ ...smokeTest, trigger: 'start' }] },
+  },
   {
     file: 'workflow-where-pods-are-the-weight',
     plan: { ...workflowCheckPlan, capabilities: POD_SPLIT_CAPABILITIES, steps: podSteps },

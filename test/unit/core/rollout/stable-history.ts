@@ -10,14 +10,14 @@ export const buildTestCalibration = (changes: Partial<Calibration> = {}): Calibr
   dispersion: 1,
   tolerance: 1.1,
   latencyBounds: [],
-  evidenceShare: 1,
+  evidenceWeight: 1,
   history: null,
   ...changes,
 });
 
 export const CALIBRATED_ANALYSIS: PlannedAnalysis = {
   ...DEFAULT_PLANNED_ANALYSIS,
-  metrics: { errors: buildTestCalibration() },
+  calibrations: { errors: buildTestCalibration() },
 };
 
 /**

@@ -20,7 +20,7 @@ describe('stage flags', () => {
 
   test('a stage that measures `query` metrics also analyses them', () => {
     for (const name of listStagesWithFlag('hasConstantWeight'))
-      expect(getStageProperties({ name }).metrics, name).toBe('analysed');
+      expect(getStageProperties({ name }).metricsMode, name).toBe('analysed');
   });
 
   test('a rollout never reaches a failover or a fallback stage in sequence', () => {

@@ -51,7 +51,7 @@ export const LATENCY_HISTOGRAM_METRIC: LatencySpec = {
 export const DEFAULT_ANALYSIS_CONTEXT: AnalysisContext = {
   analysis: DEFAULT_PLANNED_ANALYSIS,
   versionUnderTest: 'canary',
-  steps: 5,
+  stepCount: 5,
   isHeldLongEnough: false,
   isLastStep: false,
   canaryPods: 1,
@@ -59,25 +59,25 @@ export const DEFAULT_ANALYSIS_CONTEXT: AnalysisContext = {
 
 const toRequestCounts = ([failures, requests]: readonly [number, number]): RequestCounts => ({ requests, failures });
 
-const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceShare: 1, history: null };
+const CALIBRATION: Calibration = { dispersion: 1, tolerance: 1.1, latencyBounds: [], evidenceWeight: 1, history: null };
 
 const withMetricCalibrations = (
   metrics: readonly MetricUnderAnalysis[],
   analysis: PlannedAnalysis,
 ): PlannedAnalysis => ({
   ...analysis,
-  metrics: Object.fromEntries(
+  calibrations: Object.fromEntries(
     metrics.map(({ spec = COUNTED_ERROR_METRIC, calibration }) => [spec.name, { ...CALIBRATION, ...calibration }]),
   ),
 });
 
 const buildMetricInput = (
   metric: MetricUnderAnalysis,
-  { analysis, steps, versionUnderTest }: AnalysisContext,
+  { analysis, stepCount, versionUnderTest }: AnalysisContext,
 ): MetricInput => {
   const { spec = COUNTED_ERROR_METRIC, ticks, streams, failuresByPod = {} } = metric;
   const buildStream = (bound: number | null, polls: readonly PollFailureCounts[]): EvidenceStream => {
-    const settings = buildEvidenceSettings(spec, getMetricCalibration(analysis, spec.name), steps, bound);
+    const settings = buildEvidenceSettings(spec, getMetricCalibration(analysis, spec.name), stepCount, bound);
     const other = getOtherVersion(versionUnderTest);
     let stream = createSequentialTestState(bound);
     for (const { step = 0, frozen = null, ...poll } of polls) {

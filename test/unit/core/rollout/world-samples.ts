@@ -41,7 +41,7 @@ export const querySimulatedMetric = (
       requests: [requests],
       failures: [buildSeries(({ failures }) => failures)],
     };
-  const { latencyBounds = [] } = plan.analysis.metrics[metric] ?? {};
+  const { latencyBounds = [] } = plan.analysis.calibrations[metric] ?? {};
   const fast = buildSeries((point) => point.requests - point.slow);
   return {
     metric,

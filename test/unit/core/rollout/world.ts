@@ -342,15 +342,15 @@ export const isSimulatedStableReady = (world: SimulatedWorld, faults: SimulatedF
 const buildVersionStatus = (
   replicas: number,
   ready: number,
-  template: string,
+  templateHash: string,
   restartFingerprints: VersionStatus['restartFingerprints'],
 ): VersionStatus => ({
-  uid: template,
+  uid: templateHash,
   replicas,
   ready,
-  endpoints: ready,
+  readyEndpoints: ready,
   rolledOut: ready === replicas,
-  template,
+  templateHash,
   images: [],
   imageIds: [],
   problem: ready < replicas ? 'ContainerCreating' : null,
@@ -382,9 +382,9 @@ export const observeSimulatedWorld = (
   return {
     at: world.now,
     desiredTraffic: effect.desired,
-    traffic: { canary: world.weight, headerRouting: null, mirror: 0 },
+    observedTraffic: { canary: world.weight, headerRouting: null, mirror: 0 },
     trafficProblem: null,
-    changedBy: null,
+    routeChangedBy: null,
     hasDesiredTraffic: isWeightInEffect && !isChangedByOthers,
     verification: isConfirmed
       ? { kind: 'reached', level: plan.capabilities.verificationLevel }
@@ -401,7 +401,7 @@ export const observeSimulatedWorld = (
         world.stableImage === 'old' ? template : 'template-2',
         getContainerInstances('stable', 0),
       ),
-      ...(world.stableImage === 'new' && plan.target.revisions === undefined && { isReleased: true }),
+      ...(world.stableImage === 'new' && plan.target.revisions === undefined && { hasNewVersion: true }),
     },
     canary:
       canary === null
@@ -413,7 +413,7 @@ export const observeSimulatedWorld = (
               'template-2',
               getContainerInstances('canary', world.restarts),
             ),
-            ...(plan.target.revisions !== undefined && { isReleased: true }),
+            ...(plan.target.revisions !== undefined && { hasNewVersion: true }),
             images: world.pair === 'found' ? [] : plan.target.images,
           },
   };

@@ -15,7 +15,7 @@ import type { Terminal } from '../../../../src/front-ends/cli/terminal.ts';
 
 const parseCommandLine = async (args: readonly string[]): Promise<ParsedOptions> => {
   let parsedOptions: ParsedOptions = {};
-  const root = buildCommandLineParser({ name: 'canary-rollout', version: '1.0.0', args }, async (_, options) => {
+  const root = buildCommandLineParser({ programName: 'canary-rollout', version: '1.0.0', args }, async (_, options) => {
     parsedOptions = options;
   });
   await root.parseAsync(args, { from: 'user' });
@@ -52,7 +52,7 @@ test.each(SUBCOMMANDS)(
   'the help of `$name` has examples that parse, and lists only existing inputs',
   async (subcommand) => {
     expect(subcommand.examples.length).toBeGreaterThan(0);
-    expect(subcommand.inputs.filter((name) => findInputDefinition(name) === null)).toEqual([]);
+    expect(subcommand.inputsInHelp.filter((name) => findInputDefinition(name) === null)).toEqual([]);
     for (const [, args] of subcommand.examples) {
       const words = args.replace(/ [|<>].*/, '').match(/'[^']*'|\S+/g) ?? [];
       expect((await readFlagInputs([subcommand.name, ...words])).errors).toEqual([]);
@@ -89,7 +89,7 @@ test('resolves paths from the current directory, and lets only typed paths leave
 
   expect(readInputsFromFlags(parsed, {}, here)).toMatchObject({
     values: { manifest: 'package.json', apply: `${outsidePath}\nk8s/*.yaml` },
-    namedPaths: [outsidePath],
+    explicitPaths: [outsidePath],
   });
   expect(join(parent, readInputsFromFlags(parsed, {}, parent).values['manifest'] ?? '')).toBe(
     join(here, 'package.json'),
@@ -103,13 +103,31 @@ test('the kubeconfig for Helm and kubectl has the selected context and the --as 
     contexts: ['a', 'b'].map((name) => ({ name, context: { cluster: name, user: 'ada' } })),
     'current-context': 'a',
   });
-  const parsed = await parseCommandLine(['plan', '--as', 'ci', '--as-group', 'x', '--as-group', 'y', '--as-uid', '7']);
+  const parsedOptions = await parseCommandLine([
+    'plan',
+    '--as',
+    'ci',
+    '--as-group',
+    'x',
+    '--as-group',
+    'y',
+    '--as-uid',
+    '7',
+  ]);
   const [terminal, cancelled] = [{ isInteractive: false } as Terminal, new AbortController().signal];
-  const parts = { name: '', command: 'plan', workspace: '.', environment: {}, parsed, terminal, cancelled };
+  const parts = {
+    programName: '',
+    command: 'plan',
+    workspace: '.',
+    environment: {},
+    parsedOptions,
+    terminal,
+    cancelled,
+  };
   const { connect } = createCliInvocation({
     ...parts,
     secrets: createSecretMasker(),
-    flags: readInputsFromFlags(parsed, {}, '.'),
+    flags: readInputsFromFlags(parsedOptions, {}, '.'),
   });
   const cluster = connect?.({ kubeconfig, context: 'b', environment: {}, userAgent: 'test', findProxy: () => null });
 

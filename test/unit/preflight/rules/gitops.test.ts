@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { downgradeAllowedErrors } from '../../../../src/base/findings/allow.ts';
-import { HORIZONTAL_POD_AUTOSCALER } from '../../../../src/base/kube/objects.ts';
+import { HPA_KIND } from '../../../../src/base/kube/objects.ts';
 import { createObjectRef } from '../../../../src/base/kube/refs.ts';
 import { gitopsCheck } from '../../../../src/preflight/rules/gitops/ownership.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
@@ -317,7 +317,7 @@ describe('a route that a GitOps tool manages', () => {
 });
 
 describe('a HorizontalPodAutoscaler that the rollout holds and a GitOps tool manages', () => {
-  const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, 'shop', 'checkout');
+  const ref = createObjectRef(HPA_KIND, 'shop', 'checkout');
   const fields = [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 }];
   const buildHpa = (metadata: OwnerMetadata) => ({
     apiVersion: ref.apiVersion,

@@ -39,7 +39,7 @@ const runReleaseInMemory = async (
       resolveCalls += 1;
       return healthyWorkload.resolve(...args);
     },
-    observe: () => ({ stable, canary: stable && { ...stable, template: 'template-2' } }),
+    observe: () => ({ stable, canary: stable && { ...stable, templateHash: 'template-2' } }),
   };
   const host: Host = {
     log: { entry: ({ text }) => lines.push(text), warning: (text) => lines.push(text) },
@@ -50,7 +50,7 @@ const runReleaseInMemory = async (
       holder: { id: 'laptop', runUrl: null },
       rolloutId: 'r1',
     },
-    reporters: { progress: ({ phase }) => phases.push(phase), reportOther: async () => true, notifier: null },
+    reporters: { progress: ({ phase }) => phases.push(phase), reportForeignRollout: async () => true, notifier: null },
   };
   const { routers, unsupportedRouters, clusterChecks, watchdog, provider, presets } = buildPreflightInput(cluster);
   const adapters: Adapters = {

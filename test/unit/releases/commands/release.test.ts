@@ -51,7 +51,7 @@ const buildReleaseInput = (store: Partial<StateStore>): ReleaseInput => ({
   cancelled: new AbortController().signal,
   log: () => undefined,
   onLocked: () => undefined,
-  progress: () => undefined,
+  onMilestone: () => undefined,
 });
 
 const haltedRollout: SavedRollout = {
@@ -120,7 +120,7 @@ describe('progress reports', () => {
   test('does not report progress each time that metrics data appears or disappears', async () => {
     const clock = createFakeClock();
     let reportCount = 0;
-    const progress = (): void => {
+    const onMilestone = (): void => {
       reportCount += 1;
     };
     let sampleCount = 0;
@@ -141,7 +141,7 @@ describe('progress reports', () => {
     const plan = buildSplitRoutePlan({ metrics: [{ ...P99_THRESHOLD_METRIC, intervalMs: 5_000 }] });
     const steps = plan.steps.slice(0, 1).map((step) => ({ ...step, intervalMs: 600_000 }));
     const { stable } = buildTestObservation();
-    const buildVersionState = (template: string) => (stable === null ? null : { ...stable, template });
+    const buildVersionState = (templateHash: string) => (stable === null ? null : { ...stable, templateHash });
     const workloadWithCanary: Workload = {
       ...mockWorkload,
       observe: () => ({ stable: buildVersionState('template-1'), canary: buildVersionState('template-2') }),
@@ -153,7 +153,7 @@ describe('progress reports', () => {
     });
 
     const { outcome } = await runRolloutToEnd(
-      { holder: { id: 'run', runUrl: null }, progress, store: createMockStateStore() },
+      { holder: { id: 'run', runUrl: null }, onMilestone, store: createMockStateStore() },
       context,
       createInitialRollout({ ...plan, steps }, clock.now()),
     );
@@ -177,7 +177,7 @@ describe('releasing the lock after a rollout', () => {
       },
     });
     const { outcome } = await runRolloutToEnd(
-      { holder: { id: 'run', runUrl: null }, progress: () => undefined, store },
+      { holder: { id: 'run', runUrl: null }, onMilestone: () => undefined, store },
       createMockReconcileContext(createFakeCluster()),
       ended,
     );

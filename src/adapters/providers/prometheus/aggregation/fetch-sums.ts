@@ -81,16 +81,16 @@ const fetchShard = async (
   matchers: readonly string[],
   signal: AbortSignal,
 ): Promise<Result<readonly LabelledSeries[], QueryProblem>> => {
-  const busiest = narrowCounterSource(getRequestCounterSource(query), [...matchers, ...plan.busiestSeries]);
+  const busiest = narrowCounterSource(getRequestCounterSource(query), [...matchers, ...plan.busiestSeriesMatchers]);
   const subquery = buildSumSubquery(narrowCounterSource(source, matchers), plan, grouping);
   const response = await fetchAtScrapeTimes(
     runQuery,
-    { ...subquery, timeSelector: selectTotalSeries(busiest) },
+    { ...subquery, timestampSelector: selectTotalSeries(busiest) },
     range,
     signal,
   );
   if (!response.ok) return response;
-  const pods = new Set(response.value.untimedLabels.map((labels) => labels[plan.podLabel] ?? ''));
+  const pods = new Set(response.value.labelsWithoutTimestamp.map((labels) => labels[plan.podLabel] ?? ''));
   const series = dropIncompleteLastScrapes(response.value, plan.targetLabels).filter(
     ({ labels }) => !pods.has(labels[plan.podLabel] ?? ''),
   );
@@ -110,13 +110,13 @@ export const buildSumSubquery = (
   { labels, partitions, stepMs }: SeriesGrouping,
 ): ScrapeSubquery => {
   const buildExpressions = (step: SubqueryStep): readonly string[] =>
-    partitions.map(({ matchers, mergedLabel }) => {
+    partitions.map(({ matchers, collapsedRouteLabel }) => {
       const counters = selectCountersInStep(narrowCounterSource(source, matchers), step);
-      const sum = `sum by (${labels.filter((label) => label !== mergedLabel).join(', ')}) (${counters})`;
-      return mergedLabel === null ? sum : withConstantLabel(sum, mergedLabel, OTHER_ROUTES);
+      const sum = `sum by (${labels.filter((label) => label !== collapsedRouteLabel).join(', ')}) (${counters})`;
+      return collapsedRouteLabel === null ? sum : withConstantLabel(sum, collapsedRouteLabel, OTHER_ROUTES);
     });
   const selector = selectTotalSeries(source);
-  return { buildExpressions, selector, timeSelector: selector, targetLabels, stepMs };
+  return { buildExpressions, selector, timestampSelector: selector, targetLabels, stepMs };
 };
 
 const hasDecrease = ({ points }: LabelledSeries): boolean =>
@@ -160,7 +160,7 @@ const POD_NAME_ENDINGS = [...'bcdfghjklmnpqrstvwxz2456789'];
  * port in `instance` is skipped, because all pods have the same one.
  */
 const listShardMatchers = ({ source, plan, grouping, range }: SumRequest): readonly (readonly string[])[] => {
-  const series = source.role === 'buckets' ? plan.series : plan.totalSeries;
+  const series = source.role === 'buckets' ? plan.seriesCount : plan.requestSeriesCount;
   const bytes = series * (LABEL_BYTES + (POINT_BYTES * (range.to - range.from)) / grouping.stepMs);
   const count = Math.min(
     POD_NAME_ENDINGS.length,

@@ -33,7 +33,7 @@ import { buildLabelValuesKey, listScrapeTargetLabels } from './subquery.ts';
 export interface SeriesPartition {
   readonly matchers: readonly string[];
   /** The route label that is replaced by `(other)` in this partition. Null if its routes keep their names. */
-  readonly mergedLabel: string | null;
+  readonly collapsedRouteLabel: string | null;
 }
 
 export interface SeriesGrouping {
@@ -45,12 +45,12 @@ export interface SeriesGrouping {
 }
 
 export interface AggregationPlan extends SourceSize {
-  readonly poll: SeriesGrouping;
-  readonly history: SeriesGrouping;
+  readonly pollGrouping: SeriesGrouping;
+  readonly historyGrouping: SeriesGrouping;
   readonly targetLabels: readonly string[];
-  readonly scrapeMs: Ms;
+  readonly scrapeIntervalMs: Ms;
   /** The label matchers for the busiest series of a pod, which nearly every pod has. */
-  readonly busiestSeries: readonly string[];
+  readonly busiestSeriesMatchers: readonly string[];
   readonly maxRawSeries: number;
 }
 
@@ -84,7 +84,7 @@ export const planAggregation = async (
   if (!size.ok) return size;
   if (size.value === null) return ok(null);
   const totals = { ...source, selector: selectTotalSeries(source) };
-  const exampleSource = narrowCounterSource(totals, [size.value.largestPod]);
+  const exampleSource = narrowCounterSource(totals, [size.value.largestPodMatcher]);
   const example = await fetchCounterSeries(
     runQuery,
     query,
@@ -107,10 +107,10 @@ export const planAggregation = async (
   const labels = [...new Set([...targetLabels, ...statusLabels, ...listFailureLabels(query), ...routeLabels, 'le'])];
   const isLatency = query.kind === 'latency';
   const httpStatusLabel = exampleLabels.find(([name, value]) => isStatusLabel(name) && isStatusCodeOrClass(value))?.[0];
-  const scrapeMs = estimateScrapeInterval(example.value.series) ?? ASSUMED_SCRAPE_MS;
+  const scrapeIntervalMs = estimateScrapeInterval(example.value.series) ?? ASSUMED_SCRAPE_MS;
   const buildGrouping = (routeCount: number, minStepMs: Ms): SeriesGrouping => ({
     labels,
-    stepMs: Math.max(minStepMs, Math.ceil(STEP_SHARE_OF_SCRAPE_INTERVAL * scrapeMs)),
+    stepMs: Math.max(minStepMs, Math.ceil(STEP_SHARE_OF_SCRAPE_INTERVAL * scrapeIntervalMs)),
     partitions: partitionByRoute(
       routeLabels.at(-1),
       routes.value.slice(0, routeCount),
@@ -120,11 +120,11 @@ export const planAggregation = async (
   });
   return ok({
     ...size.value,
-    poll: buildGrouping(MAX_NAMED_ROUTES, 0),
-    history: buildGrouping(isLatency ? MAX_LATENCY_HISTORY_ROUTES : MAX_NAMED_ROUTES, HISTORY_STEP_MS),
+    pollGrouping: buildGrouping(MAX_NAMED_ROUTES, 0),
+    historyGrouping: buildGrouping(isLatency ? MAX_LATENCY_HISTORY_ROUTES : MAX_NAMED_ROUTES, HISTORY_STEP_MS),
     targetLabels,
-    scrapeMs,
-    busiestSeries: listBusiestSeriesMatchers(example.value.series, targetLabels),
+    scrapeIntervalMs,
+    busiestSeriesMatchers: listBusiestSeriesMatchers(example.value.series, targetLabels),
     maxRawSeries,
   });
 };
@@ -196,12 +196,12 @@ const partitionByRoute = (
   probePaths: readonly string[],
   statusLabel: string | undefined,
 ): readonly SeriesPartition[] => {
-  if (routeLabel === undefined) return [{ matchers: [], mergedLabel: null }];
+  if (routeLabel === undefined) return [{ matchers: [], collapsedRouteLabel: null }];
   const split = (namedRoutes: readonly string[], matchers: readonly string[]): readonly SeriesPartition[] => {
     const pattern = JSON.stringify([PROBE_ROUTES_PATTERN, ...namedRoutes.map(escapePromqlRegex)].join('|'));
     return [
-      { matchers: [...matchers, `${routeLabel}!~${pattern}`], mergedLabel: routeLabel },
-      { matchers: [...matchers, `${routeLabel}=~${pattern}`], mergedLabel: null },
+      { matchers: [...matchers, `${routeLabel}!~${pattern}`], collapsedRouteLabel: routeLabel },
+      { matchers: [...matchers, `${routeLabel}=~${pattern}`], collapsedRouteLabel: null },
     ];
   };
   if (statusLabel === undefined) return split([...probePaths, ...routes], []);
@@ -216,9 +216,9 @@ export const createSumLabelMapper = ({
   labels: names,
   partitions,
 }: SeriesGrouping): ((labels: LabelledSeries['labels']) => LabelledSeries['labels']) => {
-  const compiledPartitions = partitions.map(({ matchers, mergedLabel }) => ({
+  const compiledPartitions = partitions.map(({ matchers, collapsedRouteLabel }) => ({
     selector: compileSelector(addSelectorMatchers('series', matchers)),
-    mergedLabel,
+    mergedLabel: collapsedRouteLabel,
   }));
   return (labels) => {
     const entries = Object.entries(labels);

@@ -22,12 +22,12 @@ const NATIVE_SERIES_COST = 4;
 const MAX_BUCKETS = 100;
 
 export interface SourceSize {
-  readonly series: number;
+  readonly seriesCount: number;
   /** The number of series that count all requests. For a classic histogram, these are the `+Inf` buckets. */
-  readonly totalSeries: number;
+  readonly requestSeriesCount: number;
   readonly podLabel: string;
   /** The label matcher for the pod that has the most series. */
-  readonly largestPod: string;
+  readonly largestPodMatcher: string;
 }
 
 /**
@@ -46,17 +46,17 @@ export const measureLargeSource = async (
   const [largest] = pods.toSorted((a, b) => b.count - a.count);
   if (largest === undefined || response.value.type !== 'vector') return ok(null);
   const podLabel = POD_LABELS.find((label) => Object.hasOwn(largest.labels, label)) ?? 'pod';
-  const largestPod = `${podLabel}=${JSON.stringify(largest.labels[podLabel] ?? '')}`;
-  const totalSeries = pods.reduce((sum, { count }) => sum + count, 0);
-  let series = totalSeries;
-  if (source.role === 'buckets' && totalSeries * MAX_BUCKETS > maxRawSeries) {
-    const podSource = narrowCounterSource(source, [largestPod]);
+  const largestPodMatcher = `${podLabel}=${JSON.stringify(largest.labels[podLabel] ?? '')}`;
+  const requestSeriesCount = pods.reduce((sum, { count }) => sum + count, 0);
+  let seriesCount = requestSeriesCount;
+  if (source.role === 'buckets' && requestSeriesCount * MAX_BUCKETS > maxRawSeries) {
+    const podSource = narrowCounterSource(source, [largestPodMatcher]);
     const buckets = await runQuery(`count(${podSource.selector}) / count(${selectTotalSeries(podSource)})`, at, signal);
     if (!buckets.ok) return buckets;
-    series *= buckets.value.series[0]?.points[0]?.[1] ?? 1;
+    seriesCount *= buckets.value.series[0]?.points[0]?.[1] ?? 1;
   }
-  const cost = source.histogramFunction === undefined ? series : NATIVE_SERIES_COST * series;
-  return ok(cost > maxRawSeries ? { series, totalSeries, podLabel, largestPod } : null);
+  const cost = source.histogramFunction === undefined ? seriesCount : NATIVE_SERIES_COST * seriesCount;
+  return ok(cost > maxRawSeries ? { seriesCount, requestSeriesCount, podLabel, largestPodMatcher } : null);
 };
 
 /** The same range as `PREFLIGHT_QUERY_RANGE`. */
@@ -75,7 +75,7 @@ export const fetchRepresentativeSeries = async (
 ): Promise<PrometheusQueryResult> => {
   const size = await measureLargeSource(runQuery, source, { at, maxRawSeries: MAX_RAW_SERIES }, signal);
   if (!size.ok) return size;
-  const narrowSource = narrowCounterSource(source, size.value === null ? [] : [size.value.largestPod]);
+  const narrowSource = narrowCounterSource(source, size.value === null ? [] : [size.value.largestPodMatcher]);
   const { selector, histogramFunction } = narrowSource;
   if (histogramFunction === undefined) return runQuery(buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE), at, signal);
   // A subquery needs an explicit time. The count has the provider's time, and is empty for ordinary series.

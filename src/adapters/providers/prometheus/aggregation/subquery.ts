@@ -28,7 +28,7 @@ export interface ScrapeSubquery {
   /** The selector whose series are counted in each scrape. */
   readonly selector: string;
   /** The selector whose samples give the time of each scrape. */
-  readonly timeSelector: string;
+  readonly timestampSelector: string;
   readonly targetLabels: readonly string[];
   readonly stepMs: Ms;
 }
@@ -37,8 +37,8 @@ export interface SubqueryResult {
   readonly series: readonly LabelledSeries[];
   /** For each scrape target, the number of the selector's series in each scrape. */
   readonly seriesCounts: readonly LabelledSeries[];
-  /** The labels of the results that lack a point, because `timeSelector` has no sample in that scrape. */
-  readonly untimedLabels: readonly Labels[];
+  /** The labels of the results that lack a point, because `timestampSelector` has no sample in that scrape. */
+  readonly labelsWithoutTimestamp: readonly Labels[];
 }
 
 /**
@@ -69,7 +69,7 @@ export const isExpressionResult = ({ labels }: LabelledSeries): boolean => label
 
 export const fetchAtScrapeTimes = async (
   runQuery: RunQuery,
-  { buildExpressions, selector, timeSelector, targetLabels, stepMs }: ScrapeSubquery,
+  { buildExpressions, selector, timestampSelector, targetLabels, stepMs }: ScrapeSubquery,
   { from, to }: TimeRange,
   signal: AbortSignal,
 ): Promise<Result<SubqueryResult, QueryProblem>> => {
@@ -80,7 +80,7 @@ export const fetchAtScrapeTimes = async (
   const step = { stepMs, offset: offsetMs === 0 ? '' : ` offset ${offsetMs}ms` };
   const byTarget = `by (${targetLabels.join(', ')})`;
   const parts = [
-    withConstantLabel(`max ${byTarget} (timestamp(${timeSelector}${step.offset}))`, PART_LABEL, 'time'),
+    withConstantLabel(`max ${byTarget} (timestamp(${timestampSelector}${step.offset}))`, PART_LABEL, 'time'),
     withConstantLabel(`count ${byTarget} (${selectSampleInStep(selector, step)})`, PART_LABEL, 'size'),
     ...buildExpressions(step),
   ];
@@ -106,5 +106,5 @@ export const fetchAtScrapeTimes = async (
   };
   const series = (seriesByPart.get(undefined) ?? []).map(withScrapeTimes);
   const seriesCounts = (seriesByPart.get('size') ?? []).map(withScrapeTimes);
-  return ok({ series, seriesCounts, untimedLabels: [...untimed] });
+  return ok({ series, seriesCounts, labelsWithoutTimestamp: [...untimed] });
 };

@@ -143,7 +143,7 @@ const probeMetricsEndpoint = async (
       (name) => !stored.some((sample) => sample.metric === name && isBusy(sample)),
     ),
     explanation,
-    scraper: createAppPodScraper({ ...proxyOnlyOptions, spec, roundMs: MIN_ROUND_INTERVAL_MS }),
+    scraper: createAppPodScraper({ ...proxyOnlyOptions, spec, minRoundIntervalMs: MIN_ROUND_INTERVAL_MS }),
   };
 };
 

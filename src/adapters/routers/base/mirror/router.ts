@@ -9,7 +9,7 @@ import { formatWeight } from '../../../../base/util/format.ts';
 import { type BasisPoints, ok } from '../../../../base/util/units.ts';
 import { aboutRoute } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';
-import { buildFencingTokenTest, buildUnchangedSpecTests, mergeOperationsIntoPatch } from '../patches.ts';
+import { buildFencingTokenTest, buildSpecTests, mergeIntoPatch } from '../patches.ts';
 
 /** A route rule that targets stable, with the share of its requests that is mirrored to the canary. */
 export interface MirroredRule {
@@ -20,7 +20,7 @@ export interface MirroredRule {
   /** Builds the operations that add the canary's mirror entry or change its share. */
   readonly setShare: (share: BasisPoints) => readonly PatchOperation[];
   /** The operations that remove the canary's mirror entry, if the rule has one. */
-  readonly remove: readonly PatchOperation[];
+  readonly removeOperations: readonly PatchOperation[];
 }
 
 /** Describes how one route kind mirrors requests to the canary. Its functions are pure. */
@@ -63,7 +63,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       const operations = rules
         .filter(({ share }) => share !== null && (isDeferred || share !== 0))
         .flatMap((rule) => [...rule.identityTests, ...rule.setShare(0)]);
-      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.rollbackPatch)], operations);
+      requests = mergeIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.rollbackToken)], operations);
     }
     return requests;
   };
@@ -92,11 +92,11 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       if (!weightRequests.ok) return weightRequests;
       let requests = weightRequests.value;
       for (const { ref, object, rules } of listMirroredRoutes(cache, target)) {
-        const guards = [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
+        const guards = [...buildSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
         const operations = rules
           .filter(({ share }) => share !== desiredTraffic.mirror)
           .flatMap((rule) => rule.setShare(desiredTraffic.mirror));
-        requests = mergeOperationsIntoPatch(requests, ref, guards, operations);
+        requests = mergeIntoPatch(requests, ref, guards, operations);
       }
       return ok(requests);
     },
@@ -109,8 +109,8 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       for (const { ref, rules } of listMirroredRoutes(cache, target)) {
         const operations = rules
           .filter(({ share }) => share !== null)
-          .flatMap((rule) => [...rule.identityTests, ...rule.remove]);
-        requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
+          .flatMap((rule) => [...rule.identityTests, ...rule.removeOperations]);
+        requests = mergeIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
       }
       return requests;
     },

@@ -25,14 +25,14 @@ export type ServiceNameField = readonly [pointer: string, name: string, naming?:
  */
 export interface PreviewRouteAdapter {
   /** The patterns by which the route can match a header's value. */
-  readonly headerPatterns: readonly HeaderPatternType[];
+  readonly supportedPatternTypes: readonly HeaderPatternType[];
   /** Returns true if this adapter handles the route's kind and API group. */
   readonly handlesKind: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
   /**
    * Builds the preview route by copying the user's rules that route to `service`, and adding the preview's header or
    * cookie condition to each. The copied rules still route to `service`.
    */
-  readonly copy: (
+  readonly buildPreviewRoute: (
     object: KubeObject,
     service: string,
     headerRouting: HeaderRouting,
@@ -63,13 +63,13 @@ export interface PreviewRule {
   /** JSON Patch `test` operations that fail if the preview rule has moved within the route. */
   readonly identityTests: readonly PatchOperation[];
   readonly pointAtService: (service: string) => readonly PatchOperation[];
-  readonly remove: readonly PatchOperation[];
+  readonly removeOperations: readonly PatchOperation[];
 }
 
 /** Describes how to insert preview rules into the user's own route. Its functions are pure. */
 export interface PreviewRulesAdapter {
   /** The patterns by which the route can match a header's value. */
-  readonly headerPatterns: readonly HeaderPatternType[];
+  readonly supportedPatternTypes: readonly HeaderPatternType[];
   /**
    * Builds the operations that add a preview rule ahead of each rule for `service`. The new rule has the same
    * conditions plus the preview's header or cookie, and routes to `previewService`. Fails with a reason if that is

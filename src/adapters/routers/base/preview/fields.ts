@@ -10,7 +10,7 @@ import type { HeaderRouting } from '../../../../base/model/traffic.ts';
 import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok } from '../../../../base/util/units.ts';
 import { reportPreviewUnsupported } from '../findings.ts';
-import { buildFencingTokenTest, mergeOperationsIntoPatch } from '../patches.ts';
+import { buildFencingTokenTest, mergeIntoPatch } from '../patches.ts';
 import type { RouteFieldValue } from '../sibling/adapter.ts';
 import type { FindPublicAddress } from './adapter.ts';
 
@@ -20,13 +20,13 @@ import type { FindPublicAddress } from './adapter.ts';
  */
 export interface PreviewFieldsAdapter {
   /** The patterns by which the route can match a header's value. */
-  readonly headerPatterns: readonly HeaderPatternType[];
-  readonly listOpenFields: (headerRouting: HeaderRouting) => readonly RouteFieldValue[];
+  readonly supportedPatternTypes: readonly HeaderPatternType[];
+  readonly listEnablingFields: (headerRouting: HeaderRouting) => readonly RouteFieldValue[];
   /**
    * Returns the field values that turn the preview off by matching no request. They can safely overwrite any current
    * value.
    */
-  readonly listClosedFields: (headerRouting: HeaderRouting) => readonly RouteFieldValue[];
+  readonly listDisablingFields: (headerRouting: HeaderRouting) => readonly RouteFieldValue[];
   readonly findAddress?: FindPublicAddress;
   /** Explains why the router cannot match the preview's header or cookie. Returns null if it can. */
   readonly describeObstacle: (headerRouting: HeaderRouting) => string | null;
@@ -53,13 +53,13 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
     isDeferred: boolean,
   ): readonly WriteRequest[] => {
     if (target.preview === undefined) return weightRequests;
-    const disabledFields = adapter.listClosedFields(target.preview.headerRouting);
+    const disabledFields = adapter.listDisablingFields(target.preview.headerRouting);
     const operations = disabledFields.map(([pointer, value]) => JsonPatch.add(pointer, value));
     let requests = weightRequests;
     for (const { ref, copy } of listCanaryCopies(cache, target)) {
       if (copy === null || !isCreatedByRollout(copy, guard)) continue;
       if (!isDeferred && hasFieldValues(copy, disabledFields)) continue;
-      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.rollbackPatch)], operations);
+      requests = mergeIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.rollbackToken)], operations);
     }
     return requests;
   };
@@ -69,7 +69,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       ...router.capabilities,
       supportsHeader: true,
       supportsCookie: true,
-      headerPatterns: adapter.headerPatterns,
+      headerPatterns: adapter.supportedPatternTypes,
     },
     preview: { permissions: [], supportsPreviewPod: false, findPublicAddress: adapter.findAddress ?? (() => null) },
     check: (cache, target, original) => {
@@ -86,7 +86,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       const headerRouting = target.preview?.headerRouting;
       if (!traffic.ok || headerRouting === undefined) return traffic;
       const isOpen = listCanaryCopies(cache, target).every(({ copy }) =>
-        hasFieldValues(copy, adapter.listOpenFields(headerRouting)),
+        hasFieldValues(copy, adapter.listEnablingFields(headerRouting)),
       );
       return ok({ ...traffic.value, headerRouting: isOpen ? headerRouting : null });
     },
@@ -102,8 +102,8 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       if (!weightRequests.ok || headerRouting === undefined) return weightRequests;
       const desiredFields =
         desiredTraffic.headerRouting === null
-          ? adapter.listClosedFields(headerRouting)
-          : adapter.listOpenFields(headerRouting);
+          ? adapter.listDisablingFields(headerRouting)
+          : adapter.listEnablingFields(headerRouting);
       let requests = weightRequests.value;
       for (const { ref, copy } of listCanaryCopies(cache, target)) {
         const operations: PatchOperation[] = [];
@@ -112,7 +112,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
           if (currentValue === value) continue;
           operations.push(value === null ? JsonPatch.remove(pointer) : JsonPatch.add(pointer, value));
         }
-        requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
+        requests = mergeIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
       }
       return ok(requests);
     },
@@ -123,7 +123,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
     verify: (cache, target, desiredTraffic, original) => {
       const { headerRouting } = desiredTraffic;
       const pendingCopy = listCanaryCopies(cache, target).find(
-        ({ copy }) => headerRouting !== null && !hasFieldValues(copy, adapter.listOpenFields(headerRouting)),
+        ({ copy }) => headerRouting !== null && !hasFieldValues(copy, adapter.listEnablingFields(headerRouting)),
       );
       if (pendingCopy !== undefined)
         return {

@@ -9,12 +9,7 @@ import type { TrafficRouter } from '../../../../base/ports/traffic-router.ts';
 import { ok, problem } from '../../../../base/util/units.ts';
 import { isRouteAnnotatedByThisRollout, reportPreviewUnsupported } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';
-import {
-  applyPendingPatches,
-  buildFencingTokenTest,
-  buildUnchangedSpecTests,
-  mergeOperationsIntoPatch,
-} from '../patches.ts';
+import { applyPendingPatches, buildFencingTokenTest, buildSpecTests, mergeIntoPatch } from '../patches.ts';
 import type { PreviewRule, PreviewRulesAdapter } from './adapter.ts';
 
 interface RouteWithPreviewRules {
@@ -64,8 +59,8 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     for (const route of readRoutes(cache, target)) {
       const guards = [buildFencingTokenTest(route.ref, guard.holder)];
       const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
-      const operations = patchedRules.toReversed().flatMap((rule) => [...rule.identityTests, ...rule.remove]);
-      requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
+      const operations = patchedRules.toReversed().flatMap((rule) => [...rule.identityTests, ...rule.removeOperations]);
+      requests = mergeIntoPatch(requests, route.ref, guards, operations);
     }
     return requests;
   };
@@ -76,10 +71,10 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
   ): readonly WriteRequest[] => {
     let requests = weightRequests;
     for (const route of readRoutes(cache, target)) {
-      const guards = [buildFencingTokenTest(route.ref, guard.rollbackPatch)];
+      const guards = [buildFencingTokenTest(route.ref, guard.rollbackToken)];
       const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
       const operations = buildOperationsPointingRulesAtService(patchedRules, target.service ?? '', isDeferred);
-      requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
+      requests = mergeIntoPatch(requests, route.ref, guards, operations);
     }
     return requests;
   };
@@ -89,7 +84,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       ...router.capabilities,
       supportsHeader: true,
       supportsCookie: true,
-      headerPatterns: adapter.headerPatterns,
+      headerPatterns: adapter.supportedPatternTypes,
     },
     preview: { permissions: [], supportsPreviewPod: true, findPublicAddress: adapter.findAddress ?? (() => null) },
     check: (cache, target, original) => {
@@ -131,18 +126,18 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       let requests = weightRequests.value;
       for (const route of readRoutes(cache, target)) {
         const { ref, object, rules } = route;
-        const guards = [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
+        const guards = [...buildSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
         if (rules.length === 0 && headerRouting !== undefined) {
           const insertion = adapter.addRules(object, service, previewService, headerRouting);
           if (!insertion.ok) return problem(`${formatObjectRef(ref)}: ${insertion.problem}`);
-          requests = mergeOperationsIntoPatch(requests, ref, guards, insertion.value);
+          requests = mergeIntoPatch(requests, ref, guards, insertion.value);
           // New preview rules already route to the preview Service.
           if (desiredTraffic.headerRouting !== null) continue;
         }
         const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
         const desiredService = desiredTraffic.headerRouting === null ? service : previewService;
         const operations = buildOperationsPointingRulesAtService(patchedRules, desiredService);
-        requests = mergeOperationsIntoPatch(requests, ref, guards, operations);
+        requests = mergeIntoPatch(requests, ref, guards, operations);
       }
       return ok(requests);
     },

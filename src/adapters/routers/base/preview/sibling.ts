@@ -132,7 +132,7 @@ const planPreviewRoute = (
     return ok([buildPatchPointingPreviewAtService(pair, copy, to, guard.holder, conditionTests)]);
   }
   if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
-  const content = adapter.copy(userRoute, service, headerRouting);
+  const content = adapter.buildPreviewRoute(userRoute, service, headerRouting);
   if (!content.ok) return problem(`${formatObjectRef(ref)}: ${content.problem}`);
   // The annotations are copied because they select the controller and configure authentication, such as Kong's plugins.
   const createRequest = buildManagedCreate(
@@ -189,7 +189,7 @@ const checkPreviewSupport = (
     }
     const object = cache.get(ref);
     if (object === null || isRouteAnnotatedByThisRollout({ object }, target)) continue;
-    const content = adapter.copy(object, target.service ?? '', headerRouting);
+    const content = adapter.buildPreviewRoute(object, target.service ?? '', headerRouting);
     if (!content.ok) {
       reportPreviewUnsupported(ref, content.problem, headerRouting, report);
       continue;
@@ -227,12 +227,12 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     for (const pair of listPairs(cache, target)) {
       if (pair.copy === null || !isCreatedByRollout(pair.copy, guard)) continue;
       if (isDeferred || !doesPreviewRoutePointAtService(pair, service))
-        requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.rollbackPatch));
+        requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.rollbackToken));
     }
     return requests;
   };
   const headerPatterns = HEADER_PATTERN_TYPES.filter((type) =>
-    adapters.every((adapter) => adapter.headerPatterns.includes(type)),
+    adapters.every((adapter) => adapter.supportedPatternTypes.includes(type)),
   );
   return {
     ...router,

@@ -13,12 +13,12 @@ export type TargetWithServices = Target & { readonly service: string; readonly c
 /** A part of a route object, such as a host and path, that routes to a Service. */
 export interface RouteLocation {
   /** The location's name in messages, such as `checkout.example/`. */
-  readonly text: string;
+  readonly displayName: string;
   /**
    * A key that identifies a host and path, so that it can be matched between the user's route and the canary's copy of
    * that route.
    */
-  readonly signature: string;
+  readonly matchKey: string;
 }
 
 /**
@@ -27,7 +27,7 @@ export interface RouteLocation {
  */
 export interface SharedRouteField {
   /** The field's name in messages, such as `spec.ingressClassName`. */
-  readonly text: string;
+  readonly fieldPath: string;
   /** The JSON Pointer to the shared field. */
   readonly pointer: string;
   /** The field's value in the user's route, or null if it is absent. */
@@ -44,7 +44,7 @@ export interface UserRoute {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   /** The other objects of the same kind in the namespace, excluding the copies that this action creates. */
-  readonly siblings: readonly KubeObject[];
+  readonly otherRoutes: readonly KubeObject[];
 }
 
 /**
@@ -62,7 +62,7 @@ export interface SiblingRouteAdapter {
   /** Returns true if this router handles the object. It is needed if several routers use the same kind. */
   readonly handlesObject?: (object: KubeObject) => boolean;
   /** True if `check` needs the other objects of this kind in the namespace. */
-  readonly readsSiblings: boolean;
+  readonly needsOtherRoutes: boolean;
   /**
    * Lists the locations in the object that route to this Service. On failure, the message is a clause that follows the
    * object's name.
@@ -80,12 +80,12 @@ export interface SiblingRouteAdapter {
    */
   readonly routesToService: (object: KubeObject, service: ServiceHost) => boolean | null;
   /** Builds the canary's copy of the route, without a weight. */
-  readonly copy: (object: KubeObject, target: TargetWithServices) => ManagedObjectContent;
+  readonly buildCanaryRoute: (object: KubeObject, target: TargetWithServices) => ManagedObjectContent;
   /**
    * Lists the fields, such as the ingress class, that must be equal in the user's route and the canary's copy of it.
    * Hosts and paths are not included. The API server may fill in defaults for absent fields.
    */
-  readonly sharedFields: (object: KubeObject) => readonly SharedRouteField[];
+  readonly listSharedFields: (object: KubeObject) => readonly SharedRouteField[];
   /** The JSON Pointer to the weight in the canary's copy of the route. */
   readonly weightPointer: string;
   /** The weight value that sends the canary no traffic. */
@@ -93,12 +93,12 @@ export interface SiblingRouteAdapter {
   /** Lists the fields that a rollback must also set, because they keep clients on the canary at weight 0. */
   readonly listRollbackFields?: (target: Target) => readonly RouteFieldValue[];
   /** Lists the field values that give the canary this share of traffic, with the weight last. */
-  readonly write: (share: BasisPoints, target: Target) => readonly RouteFieldValue[];
+  readonly buildWeightFields: (share: BasisPoints, target: Target) => readonly RouteFieldValue[];
   /**
    * Reads the canary's share of traffic from the canary's copy of a route. Returns null if the copy has no weight that
    * this rollout could have set.
    */
-  readonly read: (object: KubeObject) => BasisPoints | null;
+  readonly readCanaryWeight: (object: KubeObject) => BasisPoints | null;
   /** The path of the weight field, as shown in plans and messages. */
   readonly weightField: string;
   /**

@@ -15,7 +15,7 @@ import {
   toTargetWithServices,
 } from './copies.ts';
 
-const checkRouteBeforeRollout = (
+const checkUserRoute = (
   route: UserRoute,
   target: TargetWithServices,
   adapter: SiblingRouteAdapter,
@@ -34,8 +34,8 @@ const checkRouteDuringRollout = (
   original: Json,
   report: ReportFinding,
 ): void => {
-  for (const { text } of listAddedRouteLocations(pair, target, adapter, original)) {
-    const problem = `: ${text} was added during the rollout and is not in ${formatObjectRef(pair.copyRef)}; its traffic may stay on stable`;
+  for (const { displayName } of listAddedRouteLocations(pair, target, adapter, original)) {
+    const problem = `: ${displayName} was added during the rollout and is not in ${formatObjectRef(pair.copyRef)}; its traffic may stay on stable`;
     report('route-changed', aboutRoute(pair, problem));
   }
 };
@@ -63,7 +63,7 @@ export const checkRoutesForCanaryCopies = (
     const isRolloutStarted = isRouteAnnotatedByThisRollout(route, target);
     checkRouteMetadata(route, report);
     adapter.check(route, targetWithServices, isRolloutStarted, report);
-    if (!isRolloutStarted) checkRouteBeforeRollout(route, targetWithServices, adapter, report);
+    if (!isRolloutStarted) checkUserRoute(route, targetWithServices, adapter, report);
     else if (original !== undefined) checkRouteDuringRollout(pair, targetWithServices, adapter, original, report);
   }
 };

@@ -25,7 +25,6 @@ import type { Target } from '../../../../base/model/target.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../../../../base/util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../../base/util/units.ts';
 import { buildFencingTokenTest } from '../patches.ts';
-import type { Unvalidated } from '../typed-fields.ts';
 import type {
   RouteFieldValue,
   RouteLocation,
@@ -104,14 +103,14 @@ export const buildSameKindListRef = (ref: ObjectRef): ListRef => createListRef(r
 export const readUserRoute = (cache: ObjectCache, ref: ObjectRef, object: KubeObject): UserRoute => ({
   ref,
   object,
-  siblings: cache
+  otherRoutes: cache
     .list(buildSameKindListRef(ref))
     .filter(({ metadata }) => metadata.name !== ref.name && metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE),
 });
 
 /** Converts a route's locations to the JSON that is saved in the rollout's `original` state. */
 export const serializeRouteLocations = (locations: readonly RouteLocation[]): Json =>
-  locations.map(({ text, signature }) => ({ text, signature }));
+  locations.map(({ displayName, matchKey }) => ({ text: displayName, signature: matchKey }));
 
 /**
  * Parses the locations that a route had when the rollout started. The saved state comes from the cluster, so malformed
@@ -120,9 +119,9 @@ export const serializeRouteLocations = (locations: readonly RouteLocation[]): Js
 export const parseSavedRouteLocations = (original: Json | undefined, ref: ObjectRef): readonly RouteLocation[] => {
   const locations: RouteLocation[] = [];
   for (const value of asArray(asRecord(original)[toCacheKey(ref)])) {
-    const saved: Unvalidated<RouteLocation> = asRecord(value);
-    const signature = asString(saved.signature);
-    if (signature !== null) locations.push({ signature, text: asString(saved.text) ?? 'a rule' });
+    const saved = asRecord(value);
+    const matchKey = asString(saved['signature']);
+    if (matchKey !== null) locations.push({ matchKey, displayName: asString(saved['text']) ?? 'a rule' });
   }
   return locations;
 };
@@ -143,18 +142,18 @@ export const describeControllerMismatch = (
   if (userRoute === null || copy === null) return null;
   const differsInCopy = ({ pointer, value }: SharedRouteField): boolean =>
     toCanonicalJson(getValueAtPointer(copy, pointer) ?? null) !== toCanonicalJson(value);
-  const sharedField = adapter.sharedFields(userRoute).find(differsInCopy);
+  const sharedField = adapter.listSharedFields(userRoute).find(differsInCopy);
   if (sharedField === undefined) return null;
   const copyValue = formatFieldValue(getValueAtPointer(copy, sharedField.pointer));
   const userValue = formatFieldValue(sharedField.value);
-  return `${formatObjectRef(copyRef)}: ${sharedField.text} is ${copyValue}, but ${userValue} in ${formatObjectRef(ref)}. A different controller may serve it`;
+  return `${formatObjectRef(copyRef)}: ${sharedField.fieldPath} is ${copyValue}, but ${userValue} in ${formatObjectRef(ref)}. A different controller may serve it`;
 };
 
 const findMissingRouteLocation = (
   locations: readonly RouteLocation[],
   expectedLocations: readonly RouteLocation[],
 ): RouteLocation | null =>
-  expectedLocations.find(({ signature }) => !locations.some((location) => location.signature === signature)) ?? null;
+  expectedLocations.find(({ matchKey }) => !locations.some((location) => location.matchKey === matchKey)) ?? null;
 
 /**
  * Describes another client's edit that breaks the traffic split, in the user's route or in the canary's copy of it.
@@ -174,13 +173,13 @@ export const describeOutsideRouteEdit = (
   const originalLocations = original === undefined ? locations.value : parseSavedRouteLocations(original, ref);
   const missingInRoute = findMissingRouteLocation(locations.value, originalLocations);
   if (missingInRoute !== null)
-    return `${formatObjectRef(ref)}: ${missingInRoute.text} no longer routes to Service ${service}`;
+    return `${formatObjectRef(ref)}: ${missingInRoute.displayName} no longer routes to Service ${service}`;
   if (copy === null) return null;
   const copyLocations = adapter.findLocations(copy, namespace, canaryService);
   if (!copyLocations.ok) return `${formatObjectRef(copyRef)}: ${copyLocations.problem}`;
   const missingInCopy = findMissingRouteLocation(copyLocations.value, originalLocations);
   if (missingInCopy !== null)
-    return `${formatObjectRef(copyRef)}: ${missingInCopy.text} no longer routes to Service ${canaryService}`;
+    return `${formatObjectRef(copyRef)}: ${missingInCopy.displayName} no longer routes to Service ${canaryService}`;
   return describeControllerMismatch(pair, adapter);
 };
 
@@ -195,8 +194,8 @@ export const listAddedRouteLocations = (
   original: Json,
 ): readonly RouteLocation[] => {
   const locations = userRoute === null ? null : adapter.findLocations(userRoute, target.namespace, target.service);
-  const originalSignatures = new Set(parseSavedRouteLocations(original, ref).map(({ signature }) => signature));
-  return locations?.ok === true ? locations.value.filter(({ signature }) => !originalSignatures.has(signature)) : [];
+  const originalSignatures = new Set(parseSavedRouteLocations(original, ref).map(({ matchKey }) => matchKey));
+  return locations?.ok === true ? locations.value.filter(({ matchKey }) => !originalSignatures.has(matchKey)) : [];
 };
 
 /** Reads the canary's weight from its copy of the route. The weight is 0 if the copy does not exist. */
@@ -204,7 +203,7 @@ export const readCanaryCopyWeight = (
   { copy, copyRef }: SiblingPair,
   adapter: SiblingRouteAdapter,
 ): Result<BasisPoints, string> => {
-  const share = copy === null ? 0 : adapter.read(copy);
+  const share = copy === null ? 0 : adapter.readCanaryWeight(copy);
   return share !== null && share <= ALL_TRAFFIC
     ? ok(share)
     : problem(`${formatObjectRef(copyRef)}: ${adapter.weightField} no longer holds a weight set by this rollout`);
@@ -227,7 +226,7 @@ const buildSameControllerPatchTests = (
 ): readonly PatchOperation[] =>
   userRoute === null || share === 0
     ? []
-    : adapter.sharedFields(userRoute).map(({ pointer, value }) => JsonPatch.test(pointer, value));
+    : adapter.listSharedFields(userRoute).map(({ pointer, value }) => JsonPatch.test(pointer, value));
 
 /**
  * Builds the request that creates the canary's copy of a route, always with weight 0. A create request cannot test that
@@ -243,13 +242,13 @@ const buildCanaryRouteCreateRequest = (
   adapter: SiblingRouteAdapter,
   guard: FencingGuard,
 ): WriteRequest => {
-  const request = buildManagedCreate(pair.copyRef, adapter.copy(userRoute, target), target, guard);
+  const request = buildManagedCreate(pair.copyRef, adapter.buildCanaryRoute(userRoute, target), target, guard);
   const operations = adapter
-    .write(0, target)
+    .buildWeightFields(0, target)
     .filter(([, value]) => value !== null)
     .map(([pointer, value]) => JsonPatch.add(pointer, value));
-  const canRollBack = readFencingToken(userRoute, guard.rollbackPatch) === guard.rollbackPatch.value;
-  if (!canRollBack) operations.push(JsonPatch.remove(buildFencingTokenPath(pair.ref.kind, guard.rollbackPatch)));
+  const canRollBack = readFencingToken(userRoute, guard.rollbackToken) === guard.rollbackToken.value;
+  if (!canRollBack) operations.push(JsonPatch.remove(buildFencingTokenPath(pair.ref.kind, guard.rollbackToken)));
   return { ...request, body: applyJsonPatch(request.body, operations) };
 };
 
@@ -274,19 +273,21 @@ export const planCanaryCopyWeight = (
     if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
     const createRequest = buildCanaryRouteCreateRequest(pair, userRoute, target, adapter, guard);
     if (share === 0) return ok([createRequest]);
-    const initialFields = new Map(adapter.write(0, target));
+    const initialFields = new Map(adapter.buildWeightFields(0, target));
     const weightOperations = [
       buildFencingTokenTest(copyRef, guard.holder),
       JsonPatch.test(adapter.weightPointer, adapter.zeroWeight),
       ...buildSameControllerPatchTests(userRoute, adapter, share),
       ...buildSetFieldOperations(
-        adapter.write(share, target).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
+        adapter
+          .buildWeightFields(share, target)
+          .filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
       ),
     ];
     return ok([createRequest, JsonPatch.request(copyRef, weightOperations)]);
   }
   const changes = adapter
-    .write(share, target)
+    .buildWeightFields(share, target)
     .filter(([pointer, value]) => !isSameJsonValue(getValueAtPointer(copy, pointer), value));
   if (changes.length === 0) return ok([]);
   const operations = [
@@ -307,16 +308,16 @@ export const buildCanaryRouteRollbackPatch = (
   { copyRef }: PairWithCopy,
   target: Target,
   adapter: SiblingRouteAdapter,
-  { rollbackPatch }: FencingGuard,
+  { rollbackToken }: FencingGuard,
 ): WriteRequest =>
   JsonPatch.request(copyRef, [
-    buildFencingTokenTest(copyRef, rollbackPatch),
+    buildFencingTokenTest(copyRef, rollbackToken),
     ...buildSetFieldOperations(adapter.listRollbackFields?.(target) ?? []),
     JsonPatch.add(adapter.weightPointer, adapter.zeroWeight),
   ]);
 
 export const isCanaryCopyRolledBack = (copy: KubeObject, target: Target, adapter: SiblingRouteAdapter): boolean =>
-  adapter.read(copy) === 0 &&
+  adapter.readCanaryWeight(copy) === 0 &&
   (adapter.listRollbackFields?.(target) ?? []).every(([pointer, value]) =>
     isSameJsonValue(getValueAtPointer(copy, pointer), value),
   );

@@ -46,12 +46,12 @@ export interface SiblingRouterDefinition {
   readonly writtenFields: TrafficRouter['writtenFields'];
 }
 
-const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingRouteAdapter): readonly Permission[] => [
+const listSiblingRouterPermissions = ({ kind, needsOtherRoutes }: SiblingRouteAdapter): readonly Permission[] => [
   ...listRouteKindPermissions([kind]),
   {
     group: getApiGroup(kind),
     resource: kind.plural,
-    verbs: readsSiblings ? ['list', 'create', 'delete'] : ['create', 'delete'],
+    verbs: needsOtherRoutes ? ['list', 'create', 'delete'] : ['create', 'delete'],
     why: `create and delete the canary ${kind.kind}`,
   },
 ];
@@ -153,7 +153,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
     listReads: (target) => {
       const refs = [...target.routes, ...listCopyRefs(target)];
       const [firstRoute] = target.routes;
-      return adapter.readsSiblings && firstRoute !== undefined ? [...refs, buildSameKindListRef(firstRoute)] : refs;
+      return adapter.needsOtherRoutes && firstRoute !== undefined ? [...refs, buildSameKindListRef(firstRoute)] : refs;
     },
     check: (cache, target, original) =>
       collectFindings((report) => checkRoutesForCanaryCopies(cache, target, adapter, original, report)),

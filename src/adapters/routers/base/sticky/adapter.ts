@@ -17,18 +17,18 @@ export interface StickyRoute {
   readonly cookie: StickyCookie;
   /** The value that `StickyAdapter.recordOriginal` returned before the first write. */
   readonly original: Json;
-  /** The round that `write` sets. A cookie for stable from another round must not pin its client. */
-  readonly round?: number | undefined;
+  /** The round that `buildPinningPatch` sets. A cookie for stable from another round must not pin its client. */
+  readonly cookieGeneration?: number | undefined;
 }
 
 /** Returns the text that makes a cookie's name or value specific to the route's round. */
-export const getStickyRoundSuffix = ({ round }: Pick<StickyRoute, 'round'>): string =>
-  round === undefined ? '' : `-r${round}`;
+export const getStickyRoundSuffix = ({ cookieGeneration }: Pick<StickyRoute, 'cookieGeneration'>): string =>
+  cookieGeneration === undefined ? '' : `-r${cookieGeneration}`;
 
 /** Describes how one router pins a client to stable or the canary with a cookie. Its functions are pure. */
 export interface StickyAdapter {
   /** The route kinds that support sticky sessions, as text for messages. */
-  readonly kinds: string;
+  readonly kindsDescription: string;
   /** Checks that the route supports sticky sessions, before the first write. */
   readonly check: (route: StickyRoute, report: ReportFinding) => void;
   /**
@@ -36,7 +36,7 @@ export interface StickyAdapter {
    * see them. All other rules keep their indexes.
    */
   readonly withoutCookieRules?: (route: StickyRoute) => KubeObject;
-  /** Returns the user's original value of a field that `write` replaces. */
+  /** Returns the user's original value of a field that `buildPinningPatch` replaces. */
   readonly recordOriginal?: (route: StickyRoute) => Json;
   /** Lists the versions to which a cookie currently pins clients, regardless of the weights. */
   readonly listPinnedVersions: (route: StickyRoute) => readonly StickyVersion[];
@@ -46,15 +46,15 @@ export interface StickyAdapter {
    * Builds the operations that start or stop pinning clients, or none if nothing has to change. The route already has
    * its new weights.
    */
-  readonly write: (route: StickyRoute, shouldPin: boolean) => readonly PatchOperation[];
+  readonly buildPinningPatch: (route: StickyRoute, shouldPin: boolean) => readonly PatchOperation[];
   /**
    * Builds the operations that unpin clients from the canary in a rollback. The operations must stay valid after any
-   * later `write`, and must test the list positions that they rely on.
+   * later `buildPinningPatch`, and must test the list positions that they rely on.
    */
   readonly unpinClients: (route: StickyRoute) => readonly PatchOperation[];
-  /** Builds the operations that remove all sticky session settings that `write` added. */
+  /** Builds the operations that remove all sticky session settings that `buildPinningPatch` added. */
   readonly remove: (route: StickyRoute) => readonly PatchOperation[];
-  /** Lists the fields that `write` changes, for display in a plan. */
+  /** Lists the fields that `buildPinningPatch` changes, for display in a plan. */
   readonly listWrittenFields: (route: StickyRoute) => readonly string[];
 }
 

@@ -14,8 +14,8 @@ import { buildCookieHeaderRegex } from '../../../../base/model/header-routing.ts
 import { asArray, asRecord, toCanonicalJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import type { Backend, RouteAdapter, RouteRule } from '../weighted/adapter.ts';
-import { cloneWith } from '../weighted/entries.ts';
 import { hasStableBackend, listBackendsByRole, pairStableAndCanaryBackends } from '../weighted/rules.ts';
+import { cloneWith } from '../weighted/write-backends.ts';
 import {
   getStickyRoundSuffix,
   reportStickyUnsupported,
@@ -27,12 +27,12 @@ import {
 /** A rule in the user's route that has stable as a backend. */
 export interface SourceRule {
   readonly rule: RouteRule;
-  readonly fields: UnknownRecord;
+  readonly rawRule: UnknownRecord;
 }
 
 /** Describes how one route kind writes the rules that route by the sticky session cookie. Its functions are pure. */
 export interface CookieRuleFormat {
-  readonly kinds: string;
+  readonly kindsDescription: string;
   /**
    * `rulesField` names the field of `spec` that holds the route's rules. `matchesField` names the field of a rule that
    * holds its match conditions.
@@ -45,8 +45,8 @@ export interface CookieRuleFormat {
    * Where the rules that match the sticky session cookie are inserted. If the router uses the first matching rule, they
    * go directly before the rule that they copy. Otherwise they go at the end.
    */
-  readonly position: 'before' | 'end';
-  readonly rules: RouteAdapter['parseRules'];
+  readonly insertPosition: 'before' | 'end';
+  readonly parseRules: RouteAdapter['parseRules'];
   /** Builds a copy of the rule that also matches the `Cookie` header against the pattern, and has only this backend. */
   readonly copy: (route: StickyRoute, rule: UnknownRecord, pattern: string, backend: UnknownRecord) => UnknownRecord;
   /**
@@ -58,7 +58,7 @@ export interface CookieRuleFormat {
    * Returns true if the rules that match the sticky session cookie must also set it in their responses, as Traefik
    * requires.
    */
-  readonly repeatsCookie?: (route: StickyRoute) => boolean;
+  readonly mustResendCookie?: (route: StickyRoute) => boolean;
   readonly check: (route: StickyRoute, sources: readonly SourceRule[], report: ReportFinding) => void;
   /** Returns the field path of the rules that match the sticky session cookie, for display in a plan. */
   readonly formatFieldPath: (route: StickyRoute) => string;
@@ -84,14 +84,14 @@ const formatSetCookieHeader = (route: StickyRoute, version: StickyVersion): stri
 const withRoundOfCookieRule = (route: StickyRoute, rule: UnknownRecord | undefined): StickyRoute => {
   const [, suffix] = JSON.stringify(rule ?? null).split(`${route.cookie.name}=stable-r`);
   const round = Number.parseInt(suffix ?? '', 10);
-  return { ...route, round: Number.isNaN(round) ? undefined : round };
+  return { ...route, cookieGeneration: Number.isNaN(round) ? undefined : round };
 };
 
 const jsonContainsText = (value: unknown, text: string): boolean => JSON.stringify(value ?? null).includes(text);
 
 interface CookieRule {
   readonly index: number;
-  readonly fields: UnknownRecord;
+  readonly rawRule: UnknownRecord;
   readonly version: StickyVersion;
   readonly pinsClient: boolean;
 }
@@ -101,13 +101,13 @@ const listSpecRules = ({ rulesField }: CookieRuleFormat, { object }: StickyRoute
 
 const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly CookieRule[] => {
   const cookieRules: CookieRule[] = [];
-  for (const [index, fields] of listSpecRules(format, route).entries()) {
-    const matches = fields[format.matchesField];
+  for (const [index, rawRule] of listSpecRules(format, route).entries()) {
+    const matches = rawRule[format.matchesField];
     for (const version of VERSIONS) {
       if (!jsonContainsText(matches, `${route.cookie.name}=${version}`)) continue;
-      const pattern = buildVersionCookiePattern(withRoundOfCookieRule(route, fields), version, true);
+      const pattern = buildVersionCookiePattern(withRoundOfCookieRule(route, rawRule), version, true);
       const pinsClient = jsonContainsText(matches, pattern);
-      cookieRules.push({ index, fields, version, pinsClient });
+      cookieRules.push({ index, rawRule, version, pinsClient });
     }
   }
   return cookieRules;
@@ -133,7 +133,7 @@ const readWeightedRules = (
   object: KubeObject,
   { target }: StickyRoute,
 ): readonly RouteRule[] => {
-  const rules = format.rules(object, target);
+  const rules = format.parseRules(object, target);
   return rules.ok
     ? rules.value.filter(({ backends }) => backends[0]?.pointer.startsWith(`/spec/${format.rulesField}/`))
     : [];
@@ -142,7 +142,7 @@ const readWeightedRules = (
 const listUserRulesWithStableBackend = (format: CookieRuleFormat, route: StickyRoute): readonly SourceRule[] =>
   readWeightedRules(format, withoutCookieRules(format, route), route)
     .filter(hasStableBackend)
-    .map((rule) => ({ rule, fields: listSpecRules(format, route)[rule.index] ?? {} }));
+    .map((rule) => ({ rule, rawRule: listSpecRules(format, route)[rule.index] ?? {} }));
 
 type SplitRule = SourceRule & Readonly<Record<StickyVersion, Backend>>;
 
@@ -191,12 +191,13 @@ const buildCookieRules = (
   shouldPin: boolean,
 ): readonly Json[] =>
   VERSIONS.map((version) => {
-    const cookie = shouldPin && format.repeatsCookie?.(route) === true ? formatSetCookieHeader(route, version) : null;
+    const cookie =
+      shouldPin && format.mustResendCookie?.(route) === true ? formatSetCookieHeader(route, version) : null;
     const backend = {
       ...split[version].fields,
       [format.headers]: buildBackendHeaders(format, route, split[version], cookie),
     };
-    return cloneWith(format.copy(route, split.fields, buildVersionCookiePattern(route, version, shouldPin), backend));
+    return cloneWith(format.copy(route, split.rawRule, buildVersionCookiePattern(route, version, shouldPin), backend));
   });
 
 type IndexedRule = readonly [index: number, rule: Json];
@@ -215,7 +216,7 @@ const buildCookieRulesWithIndexes = (
     index - existingRules.filter((copy) => copy.index < index).length;
   return listRulesWithStableAndCanary(format, route).flatMap((split, splitIndex) => {
     const start = toIndexWithoutCookieRules(
-      format.position === 'before' ? split.rule.index : listSpecRules(format, route).length,
+      format.insertPosition === 'before' ? split.rule.index : listSpecRules(format, route).length,
     );
     return buildCookieRules(format, route, split, shouldPin).map(
       (rule, offset): IndexedRule => [start + VERSIONS.length * splitIndex + offset, rule],
@@ -239,7 +240,7 @@ const buildStickySessionOperations = (
     ),
   );
   const desiredRules = buildCookieRulesWithIndexes(format, route, shouldPin);
-  const existingRules = listCookieRules(format, route).map(({ index, fields }) => [index, fields]);
+  const existingRules = listCookieRules(format, route).map(({ index, rawRule }) => [index, rawRule]);
   if (toCanonicalJson(desiredRules) === toCanonicalJson(existingRules)) return cookieOperations;
   const addOperations = desiredRules.map(([index, rule]) => JsonPatch.add(`/spec/${format.rulesField}/${index}`, rule));
   return [...cookieOperations, ...buildRemoveCookieRulesOperations(format, route), ...addOperations];
@@ -256,11 +257,11 @@ const buildRemoveStickinessOperations = (format: CookieRuleFormat, route: Sticky
 const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute): readonly PatchOperation[] =>
   listCookieRules(format, route)
     .filter(({ version }) => version === 'canary')
-    .flatMap(({ index, fields }) => {
+    .flatMap(({ index, rawRule }) => {
       const pointer = `/spec/${format.rulesField}/${index}/${format.matchesField}`;
       const backends =
         readWeightedRules(format, route.object, route).find((rule) => rule.index === index)?.backends ?? [];
-      const disabledMatches = JSON.stringify(fields[format.matchesField])
+      const disabledMatches = JSON.stringify(rawRule[format.matchesField])
         .split(buildVersionCookiePattern(route, 'canary', true))
         .join(buildVersionCookiePattern(route, 'canary', false));
       return [
@@ -272,7 +273,7 @@ const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute
 const hasStickySessionsOnAllRules = (format: CookieRuleFormat, route: StickyRoute): boolean => {
   const splits = listRulesWithStableAndCanary(format, route);
   const cookieRules = listCookieRules(format, route);
-  const current = withRoundOfCookieRule(route, cookieRules.find(({ version }) => version === 'stable')?.fields);
+  const current = withRoundOfCookieRule(route, cookieRules.find(({ version }) => version === 'stable')?.rawRule);
   const isVersionPinned = (version: StickyVersion): boolean =>
     cookieRules.filter((copy) => copy.pinsClient && copy.version === version).length === splits.length &&
     splits.every((split) => jsonContainsText(split[version].fields, formatSetCookieHeader(current, version)));
@@ -282,7 +283,7 @@ const hasStickySessionsOnAllRules = (format: CookieRuleFormat, route: StickyRout
 const checkRuleSupportsStickiness = (
   format: CookieRuleFormat,
   route: StickyRoute,
-  { rule, fields }: SourceRule,
+  { rule, rawRule }: SourceRule,
   report: ReportFinding,
 ): void => {
   const rejectRule = (reason: string, advice: string): void =>
@@ -298,15 +299,15 @@ const checkRuleSupportsStickiness = (
     listBackendsByRole(rule, 'foreign').some(({ weight }) => weight > 0)
   ) {
     rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
-  } else if (mentionsHeader(fields[format.matchesField], 'cookie')) {
+  } else if (mentionsHeader(rawRule[format.matchesField], 'cookie')) {
     rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
-  } else if (mentionsHeader(fields, 'set-cookie')) {
+  } else if (mentionsHeader(rawRule, 'set-cookie')) {
     rejectRule('already changes the Set-Cookie header', 'Set that cookie in the application, or remove `sticky`.');
   }
 };
 
 export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapter => ({
-  kinds: format.kinds,
+  kindsDescription: format.kindsDescription,
   check: (route, report) => {
     const sources = listUserRulesWithStableBackend(format, route);
     format.check(route, sources, report);
@@ -318,7 +319,7 @@ export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapte
       .filter(({ pinsClient }) => pinsClient)
       .map(({ version }) => version),
   isPinned: (route) => hasStickySessionsOnAllRules(format, route),
-  write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
+  buildPinningPatch: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
   unpinClients: (route) => buildUnpinCanaryOperations(format, route),
   remove: (route) => buildRemoveStickinessOperations(format, route),
   listWrittenFields: (route) => [

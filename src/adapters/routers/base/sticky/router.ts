@@ -10,12 +10,7 @@ import { asRecord } from '../../../../base/util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../../base/util/units.ts';
 import { isRouteAnnotatedByThisRollout } from '../findings.ts';
 import { listExistingRoutes } from '../kinds.ts';
-import {
-  applyPendingPatches,
-  buildFencingTokenTest,
-  buildUnchangedSpecTests,
-  mergeOperationsIntoPatch,
-} from '../patches.ts';
+import { applyPendingPatches, buildFencingTokenTest, buildSpecTests, mergeIntoPatch } from '../patches.ts';
 import type { StickyAdapter, StickyRoute } from './adapter.ts';
 
 /** Returns the key under which a route's original sticky session settings are saved, next to its original weights. */
@@ -32,7 +27,7 @@ const listStickyRoutes = (cache: ObjectCache, target: Target, original?: Json): 
   }));
 };
 
-const withoutStickiness = ({ sticky: _sticky, stickyRound: _round, ...traffic }: Traffic): Traffic => traffic;
+const withoutStickiness = ({ sticky: _sticky, stickyCookieResets: _round, ...traffic }: Traffic): Traffic => traffic;
 
 /**
  * Reads whether clients are pinned to a version. Fails if a cookie overrides the weights for only one version, or on
@@ -56,7 +51,7 @@ const readStickySessionState = (
 };
 
 /** Adds operations to each route's weight patch, so that no proxy sees new weights with old sticky session settings. */
-const mergeStickyOperationsIntoWeightPatches = (
+const mergeStickyPatches = (
   weightRequests: readonly WriteRequest[],
   routes: readonly StickyRoute[],
   guard: FencingGuard,
@@ -64,9 +59,9 @@ const mergeStickyOperationsIntoWeightPatches = (
 ): readonly WriteRequest[] => {
   let requests = weightRequests;
   for (const route of routes) {
-    const guards = [...buildUnchangedSpecTests(route.object), buildFencingTokenTest(route.ref, guard.holder)];
+    const guards = [...buildSpecTests(route.object), buildFencingTokenTest(route.ref, guard.holder)];
     const operations = buildOperations({ ...route, object: applyPendingPatches(requests, route) });
-    requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
+    requests = mergeIntoPatch(requests, route.ref, guards, operations);
   }
   return requests;
 };
@@ -90,14 +85,14 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
   ): readonly WriteRequest[] => {
     let requests = weightRequests;
     for (const route of routes) {
-      const guards = [buildFencingTokenTest(route.ref, guard.rollbackPatch)];
-      requests = mergeOperationsIntoPatch(requests, route.ref, guards, adapter.unpinClients(route));
+      const guards = [buildFencingTokenTest(route.ref, guard.rollbackToken)];
+      requests = mergeIntoPatch(requests, route.ref, guards, adapter.unpinClients(route));
     }
     return requests;
   };
   return {
     ...router,
-    sticky: adapter.kinds,
+    stickyKindsText: adapter.kindsDescription,
     readTraffic: (cache, target, original) => {
       const traffic = router.readTraffic(withoutCookieRules(cache, target), target, original);
       if (!traffic.ok) return traffic;
@@ -133,8 +128,11 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
       if (!weightRequests.ok) return weightRequests;
       const routes = listStickyRoutes(cache, target, original);
       return ok(
-        mergeStickyOperationsIntoWeightPatches(weightRequests.value, routes, guard, (route) =>
-          adapter.write({ ...route, round: desiredTraffic.stickyRound }, desiredTraffic.sticky === true),
+        mergeStickyPatches(weightRequests.value, routes, guard, (route) =>
+          adapter.buildPinningPatch(
+            { ...route, cookieGeneration: desiredTraffic.stickyCookieResets },
+            desiredTraffic.sticky === true,
+          ),
         ),
       );
     },
@@ -156,12 +154,7 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
       ),
     restore: (cache, target, original, guard) => {
       const weightRequests = router.restore(withoutCookieRules(cache, target), target, original, guard);
-      return mergeStickyOperationsIntoWeightPatches(
-        weightRequests,
-        listStickyRoutes(cache, target, original),
-        guard,
-        adapter.remove,
-      );
+      return mergeStickyPatches(weightRequests, listStickyRoutes(cache, target, original), guard, adapter.remove);
     },
     verify: (cache, target, desiredTraffic, original) => {
       const pinning = readStickySessionState(adapter, listStickyRoutes(cache, target), desiredTraffic.canary);

@@ -27,7 +27,7 @@ export interface Backend {
   /** The backend's current effective weight, including a default for an omitted weight. */
   readonly weight: number;
   /** The weight as it is written in the route, or null if the field is omitted. */
-  readonly writtenWeight: number | null;
+  readonly explicitWeight: number | null;
   /** A key that identifies the backend even if it moves within the list. */
   readonly key: string;
   /** A key that is equal for a stable backend and its canary copy. It is usually the port. */
@@ -40,12 +40,12 @@ export interface Backend {
 /** A part of a route object that splits requests between a list of backends. */
 export interface RouteRule {
   /** The field of `spec` that holds the rule, such as `tcp`. Set only for kinds that have rules in several fields. */
-  readonly section?: string;
+  readonly specField?: string;
   readonly index: number;
   /** The rule's location for messages, such as `spec.rules[0]`. */
   readonly text: string;
   /** A key built from the rule's match conditions. Outside edits to the rest of the rule do not change it. */
-  readonly signature: string;
+  readonly matchKey: string;
   readonly backends: readonly Backend[];
   /**
    * Records how the user wrote the route rule, so that cleanup can restore that form. Null for a plain list of
@@ -171,7 +171,7 @@ export interface RouteAdapter {
    * Builds the operations that insert a canary backend next to this stable backend. Indexes refer to the list before
    * the first insertion.
    */
-  readonly insert: (
+  readonly insertCanaryBackend: (
     rule: RouteRule,
     stable: Backend,
     weights: Weights,
@@ -191,14 +191,14 @@ export interface RouteAdapter {
    */
   readonly missingWeightIsZero?: boolean;
   /**
-   * Returns true if `insert` also writes stable's weight. That is the case if a rule with one destination has no weight
-   * field.
+   * Returns true if `insertCanaryBackend` also writes stable's weight. That is the case if a rule with one destination
+   * has no weight field.
    */
   readonly insertSetsStableWeight?: (rule: RouteRule) => boolean;
   /**
    * Builds the operations that point a canary backend at stable's Service, for a rule that has lost its stable backend.
    */
-  readonly rename: (backend: Backend, serviceNames: ServiceNames) => readonly PatchOperation[];
+  readonly pointBackendAtStable: (backend: Backend, serviceNames: ServiceNames) => readonly PatchOperation[];
   /**
    * Builds the operations that add definitions which the canary backends need elsewhere in the object, such as an
    * upstream.
@@ -213,7 +213,7 @@ export interface RouteAdapter {
    * Translates JSON Patch operations on the parsed rules into operations on the object, for weights that are stored as
    * text in an annotation. With `shouldTestOldText`, the patch fails if that text has changed.
    */
-  readonly encode?: (
+  readonly translatePatch?: (
     route: WeightedRoute,
     operations: readonly PatchOperation[],
     shouldTestOldText: boolean,

@@ -59,7 +59,7 @@ export const buildOriginalWeightOperations = (
   { written }: OriginalWeight,
 ): readonly PatchOperation[] => {
   if (written !== null) return [JsonPatch.add(backend.weightPointer, written)];
-  return backend.writtenWeight === null ? [] : [JsonPatch.remove(backend.weightPointer)];
+  return backend.explicitWeight === null ? [] : [JsonPatch.remove(backend.weightPointer)];
 };
 
 /**

@@ -116,12 +116,7 @@ const reportCanaryBackendExists = (
   }
 };
 
-const checkRouteBeforeRollout = (
-  route: WeightedRoute,
-  target: Target,
-  adapter: RouteAdapter,
-  report: ReportFinding,
-): void => {
+const checkUserRoute = (route: WeightedRoute, target: Target, adapter: RouteAdapter, report: ReportFinding): void => {
   const stableRules = route.rules.filter(hasStableBackend);
   const canaryRules = route.rules.filter(hasCanaryBackend);
   if (canaryRules.length > 0) {
@@ -169,7 +164,7 @@ export const checkWeightedRoute = (
   report: ReportFinding,
 ): void => {
   const route = readWeightedRoute(cache, ref, adapter, target);
-  if (!route.ok) report(route.problem.rule, { where: formatObjectRef(ref), message: route.problem.text });
+  if (!route.ok) report(route.problem.findingRule, { where: formatObjectRef(ref), message: route.problem.text });
   if (!route.ok || adapter === null) return;
   if (target.service === null || target.canaryService === null) {
     report('route-needs-service', aboutRoute(route.value, ' needs a Service that selects the stable pods'));
@@ -188,5 +183,5 @@ export const checkWeightedRoute = (
     if (!isExplained || !isRouteNotFoundError(createFinding(rule, details))) report(rule, details);
   };
   if (isRolloutStarted) checkRouteDuringRollout(route.value, target, original, reportUnlessExplained);
-  else checkRouteBeforeRollout(route.value, target, adapter, reportUnlessExplained);
+  else checkUserRoute(route.value, target, adapter, reportUnlessExplained);
 };

@@ -2,7 +2,7 @@ import { getValueAtPointer, JsonPatch, type PatchOperation } from '../../../../b
 import type { ServiceHost } from '../../../../base/kube/service-host.ts';
 import { isRecord, type UnknownRecord } from '../../../../base/util/shape.ts';
 import { type Json, ok, problem, type Result } from '../../../../base/util/units.ts';
-import type { Backend, BackendRole, RouteAdapter, RouteRule, ServiceNames } from './adapter.ts';
+import type { Backend, BackendRole, RouteRule, ServiceNames } from './adapter.ts';
 import { parseBackendWeight } from './rules.ts';
 
 /** The role, name and keys of one backend, as determined by a route adapter. */
@@ -25,12 +25,12 @@ export interface BackendDescription {
    * The fields that identify the backend, as JSON Pointers relative to its entry, such as `/name` and `/port`. A patch
    * that addresses the backend by index first tests those of the fields that are set.
    */
-  readonly identityTests: readonly string[];
+  readonly identityPointers: readonly string[];
 }
 
 export interface BackendListFormat {
   /** The name of the backend's field that holds its weight. */
-  readonly weight: string;
+  readonly weightField: string;
   /** Returns the effective weight of a backend that has no weight field, given the explicit weights in its list. */
   readonly getDefaultWeight: (written: readonly (number | null)[]) => number;
   /**
@@ -53,7 +53,7 @@ export const classifyBackend = (service: ServiceHost | null, serviceNames: Servi
 export const buildBackendIdentityTests = (
   entry: UnknownRecord,
   entryPointer: string,
-  identity: BackendDescription['identityTests'],
+  identity: BackendDescription['identityPointers'],
 ): readonly PatchOperation[] =>
   identity.flatMap((pointer) => {
     const value = getValueAtPointer(entry, pointer) ?? '';
@@ -61,10 +61,10 @@ export const buildBackendIdentityTests = (
   });
 
 /** A list format in which a backend without a weight has weight 1. */
-export const DEFAULT_WEIGHT_ONE: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 1 };
+export const DEFAULT_WEIGHT_ONE: BackendListFormat = { weightField: 'weight', getDefaultWeight: () => 1 };
 /** A list format in which a backend without a weight gets all traffic if it is the only one, and otherwise none. */
 export const DEFAULT_WEIGHT_ZERO_UNLESS_ALONE: BackendListFormat = {
-  weight: 'weight',
+  weightField: 'weight',
   getDefaultWeight: (written) => (written.length === 1 ? 1 : 0),
 };
 
@@ -76,10 +76,10 @@ export const parseBackendList = (
   list: unknown,
   listPointer: string,
   describeBackend: (entry: UnknownRecord) => BackendDescription | null,
-  { weight, getDefaultWeight, decimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
+  { weightField, getDefaultWeight, decimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
 ): readonly Backend[] | null => {
   if (!Array.isArray(list) || !list.every(isRecord)) return null;
-  const weights = list.map((entry) => entry[weight] ?? null);
+  const weights = list.map((entry) => entry[weightField] ?? null);
   if (!weights.every((value) => value === null || parseBackendWeight(value, decimals) !== null)) return null;
   const writtenWeights = weights.map((value) => parseBackendWeight(value, decimals));
   const occurrencesByKey = new Map<string, number>();
@@ -87,7 +87,7 @@ export const parseBackendList = (
   for (const [index, fields] of list.entries()) {
     const description = describeBackend(fields);
     if (description === null) return null;
-    const { role, name, pairKey, key, identityTests } = description;
+    const { role, name, pairKey, key, identityPointers } = description;
     const occurrence = occurrencesByKey.get(key) ?? 0;
     occurrencesByKey.set(key, occurrence + 1);
     const entryPointer = `${listPointer}/${index}`;
@@ -96,11 +96,11 @@ export const parseBackendList = (
       name,
       pairKey,
       pointer: entryPointer,
-      weightPointer: `${entryPointer}/${weight}`,
+      weightPointer: `${entryPointer}/${weightField}`,
       weight: writtenWeights[index] ?? getDefaultWeight(writtenWeights),
-      writtenWeight: writtenWeights[index] ?? null,
+      explicitWeight: writtenWeights[index] ?? null,
       key: `${key}#${occurrence}`,
-      identityTests: buildBackendIdentityTests(fields, entryPointer, identityTests),
+      identityTests: buildBackendIdentityTests(fields, entryPointer, identityPointers),
       fields,
     });
   }
@@ -120,44 +120,4 @@ export const parseRouteRules = <Item>(
   return errorMessage === undefined
     ? ok(results.filter((result): result is RouteRule => result !== null))
     : problem(errorMessage);
-};
-
-/** Makes a deep copy with some fields replaced. Objects from the API server hold only JSON, so nothing is lost. */
-export const cloneWith = (fields: object, changes: Readonly<Record<string, Json>> = {}): Json =>
-  JSON.parse(JSON.stringify({ ...fields, ...changes }));
-
-/** Builds a JSON Patch operation that inserts a value directly after a list entry. */
-export const insertAfterBackend = ({ pointer }: Pick<Backend, 'pointer'>, value: Json): PatchOperation => {
-  const lastSlash = pointer.lastIndexOf('/');
-  return JsonPatch.add(`${pointer.slice(0, lastSlash)}/${Number(pointer.slice(lastSlash + 1)) + 1}`, value);
-};
-
-/** Removes a backend from a plain list, which needs only one JSON Patch operation. */
-export const buildBackendRemoval: RouteAdapter['remove'] = (_rule, { pointer }) => [JsonPatch.remove(pointer)];
-
-/**
- * Creates a route adapter's write functions for a plain list of backends that name their Service in one field.
- * `formatListPath` returns the list's path for display.
- */
-export const createListWriters = (
-  serviceField: string,
-  formatListPath: (rule: RouteRule) => string,
-): Pick<RouteAdapter, 'insert' | 'remove' | 'rename' | 'listWrittenFields'> => {
-  const formatEntrySelector = (name: string | null): string =>
-    serviceField === 'name' ? `[${name}]` : `[${serviceField}=${name}]`;
-  return {
-    insert: (_rule, stable, { canary }, { canaryService }) => [
-      insertAfterBackend(stable, cloneWith(stable.fields, { [serviceField]: canaryService, weight: canary })),
-    ],
-    remove: buildBackendRemoval,
-    rename: ({ pointer }, { service }) =>
-      service === null ? [] : [JsonPatch.add(`${pointer}/${serviceField}`, service)],
-    listWrittenFields: (rule, { service, canaryService }, isScaled) => {
-      const list = formatListPath(rule);
-      return [
-        `${list}${formatEntrySelector(canaryService)}`,
-        isScaled ? `${list}[].weight` : `${list}${formatEntrySelector(service)}.weight`,
-      ];
-    },
-  };
 };

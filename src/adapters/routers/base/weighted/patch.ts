@@ -13,7 +13,6 @@ import {
   type ServiceNames,
   type WeightedRoute,
 } from './adapter.ts';
-import { cloneWith } from './entries.ts';
 import {
   classifyOtherBackendWeight,
   computeStableAndCanaryWeights,
@@ -28,10 +27,11 @@ import {
   roundWeight,
   sumBackendWeights,
 } from './rules.ts';
+import { cloneWith } from './write-backends.ts';
 
 /** The JSON Patch operations for one route rule, and the backends whose list positions the patch must test. */
 export interface RuleChange {
-  readonly testedBackends: readonly Backend[];
+  readonly preconditionBackends: readonly Backend[];
   readonly operations: readonly PatchOperation[];
   /** True if the rule has a canary backend after the change. */
   readonly hasCanary: boolean;
@@ -50,14 +50,16 @@ export const setWeightUnconditionally: SetWeight = ({ weightPointer }, weight) =
  * weights.
  */
 export const setWeightIfChanged: SetWeight = (backend, weight) =>
-  backend.weight === weight && (backend.writtenWeight ?? weight) === weight
+  backend.weight === weight && (backend.explicitWeight ?? weight) === weight
     ? []
     : setWeightUnconditionally(backend, weight);
 
 const toJsonPatchOperations = (changes: readonly RuleChange[]): readonly PatchOperation[] => {
   const nonEmptyChanges = changes.filter(({ operations }) => operations.length > 0);
   return [
-    ...nonEmptyChanges.flatMap(({ testedBackends }) => testedBackends.flatMap(({ identityTests }) => identityTests)),
+    ...nonEmptyChanges.flatMap(({ preconditionBackends }) =>
+      preconditionBackends.flatMap(({ identityTests }) => identityTests),
+    ),
     ...nonEmptyChanges.flatMap(({ operations }) => operations),
   ];
 };
@@ -73,7 +75,7 @@ const buildRoutePatch = (
   return [
     JsonPatch.request(route.ref, [
       ...guards,
-      ...(adapter.encode?.(route, operations, shouldTestOldText) ?? operations),
+      ...(adapter.translatePatch?.(route, operations, shouldTestOldText) ?? operations),
     ]),
   ];
 };
@@ -181,7 +183,7 @@ export const planRuleWeightChange = (
     return problem(`${rule.text} now has other weighted backends, and all weights must add up to ${limits.sum.total}`);
   // The rule has no canary backend and does not need one.
   if (!keepsCanaryBackend && !hasCanaryBackend(rule))
-    return ok({ testedBackends: [], operations: [], hasCanary: false });
+    return ok({ preconditionBackends: [], operations: [], hasCanary: false });
 
   const testedBackends: Backend[] = [];
   const weightOperations: PatchOperation[] = [];
@@ -200,17 +202,17 @@ export const planRuleWeightChange = (
     } else if (keepsCanaryBackend) {
       // An omitted weight may have a different default once the canary backend is added, so stable's weight is written
       // even if it seems correct.
-      const setStableWeight = stable.writtenWeight === null ? setWeightUnconditionally : setWeightIfChanged;
+      const setStableWeight = stable.explicitWeight === null ? setWeightUnconditionally : setWeightIfChanged;
       if (adapter.insertSetsStableWeight?.(rule) !== true)
         weightOperations.push(...setStableWeight(stable, desiredWeights.stable));
-      listOperations.unshift(...adapter.insert(rule, stable, desiredWeights, serviceNames, route.object));
+      listOperations.unshift(...adapter.insertCanaryBackend(rule, stable, desiredWeights, serviceNames, route.object));
     }
   }
   // Each canary backend is removed at the index where it is now. It may not be next to stable's any more, because the
   // list may have been reordered.
   if (!keepsCanaryBackend) listOperations.push(...buildRemoveCanaryBackendOperations(route, rule, adapter));
   return ok({
-    testedBackends: [...testedBackends, ...listOtherBackendsToScale(rule, record)],
+    preconditionBackends: [...testedBackends, ...listOtherBackendsToScale(rule, record)],
     // The operations' indexes refer to the backend list as it was read. To keep them valid, insertions and removals
     // come after the weight changes, and start from the end of the list.
     operations: [...weightOperations, ...scaleOperations.value, ...listOperations],
@@ -278,15 +280,15 @@ export const planRuleRollback = (
     const weightOperations =
       replacementBackend === undefined ? [] : set(replacementBackend, adapter.limits.sum?.total ?? 1);
     return {
-      testedBackends: unpairedCanaries,
+      preconditionBackends: unpairedCanaries,
       operations: [
         ...weightOperations,
-        ...unpairedCanaries.flatMap((backend) => adapter.rename(backend, serviceNames)),
+        ...unpairedCanaries.flatMap((backend) => adapter.pointBackendAtStable(backend, serviceNames)),
       ],
       hasCanary,
     };
   }
-  if (!hasCanary) return { testedBackends: [], operations: [], hasCanary };
+  if (!hasCanary) return { preconditionBackends: [], operations: [], hasCanary };
   const isEmpty = sumBackendWeights(canaries) + sumBackendWeights(listBackendsByRole(rule, 'stable')) === 0;
   // If stable and the canary both have weight 0, stable gets weight 1. Where weights must add up to a fixed total, it
   // gets the remainder instead, which is 0 if other backends hold the whole total.
@@ -305,7 +307,7 @@ export const planRuleRollback = (
   const listTests =
     requiredTotal === undefined || operations.length === 0 ? [] : buildBackendListTest(rule, operations);
   return {
-    testedBackends: [...listBackendsByRole(rule, 'stable'), ...canaries],
+    preconditionBackends: [...listBackendsByRole(rule, 'stable'), ...canaries],
     operations: [...operations, ...listTests],
     hasCanary,
   };

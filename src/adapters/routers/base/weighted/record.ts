@@ -38,8 +38,8 @@ const computeWeightScaleFactor = (rule: RouteRule, parts: number, steps: number)
   return parts / weights.reduce(greatestCommonDivisor, parts);
 };
 
-const toOriginalWeight = ({ writtenWeight, weight }: Backend): OriginalWeight => ({
-  written: writtenWeight,
+const toOriginalWeight = ({ explicitWeight, weight }: Backend): OriginalWeight => ({
+  written: explicitWeight,
   counts: weight,
 });
 
@@ -47,7 +47,7 @@ export const recordOriginalRuleWeights = (rule: RouteRule, limits: WeightLimits)
   const record = {
     index: rule.index,
     text: rule.text,
-    signature: rule.signature,
+    signature: rule.matchKey,
     factor: computeWeightScaleFactor(rule, getWeightResolution(limits), getDecimalWeightMultiplier(limits)),
     stable: listBackendsByRole(rule, 'stable').map((backend) => ({
       ...toOriginalWeight(backend),
@@ -191,10 +191,10 @@ export const matchSavedWeightsToRouteRules = (
       if (rule !== undefined) rulesByRecord.set(record, rule);
     }
   };
-  assignMatchingRules((record, rule) => record.signature === rule.signature && hasCanaryBackend(rule));
-  assignMatchingRules((record, rule) => record.signature === rule.signature && hasStableBackend(rule));
+  assignMatchingRules((record, rule) => record.signature === rule.matchKey && hasCanaryBackend(rule));
+  assignMatchingRules((record, rule) => record.signature === rule.matchKey && hasStableBackend(rule));
   assignMatchingRules((_record, rule) => hasCanaryBackend(rule));
-  assignMatchingRules((record, rule) => record.signature === rule.signature);
+  assignMatchingRules((record, rule) => record.signature === rule.matchKey);
   const unmatchedRules = route.rules.filter((rule) => ![...rulesByRecord.values()].includes(rule));
   return {
     recordedRules: records.map((record) => ({ record, rule: rulesByRecord.get(record) ?? null })),

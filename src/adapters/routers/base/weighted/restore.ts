@@ -24,10 +24,10 @@ const restoreBackendWeight = (
   { written, counts }: { readonly written: number | null; readonly counts: number },
   shouldOmitAgain: boolean,
 ): readonly PatchOperation[] => {
-  const isSame = written === null ? !shouldOmitAgain : (backend.writtenWeight ?? written) === written;
+  const isSame = written === null ? !shouldOmitAgain : (backend.explicitWeight ?? written) === written;
   if (backend.weight === counts && isSame) return [];
   if (written !== null) return [JsonPatch.add(backend.weightPointer, written)];
-  return backend.writtenWeight === null ? [] : [JsonPatch.remove(backend.weightPointer)];
+  return backend.explicitWeight === null ? [] : [JsonPatch.remove(backend.weightPointer)];
 };
 
 /**
@@ -44,24 +44,24 @@ export const planRuleRestore = (
   const stables = listBackendsByRole(rule, 'stable');
   if (stables.length === 0)
     return {
-      testedBackends: canaries,
-      operations: canaries.flatMap((backend) => adapter.rename(backend, serviceNames)),
+      preconditionBackends: canaries,
+      operations: canaries.flatMap((backend) => adapter.pointBackendAtStable(backend, serviceNames)),
       hasCanary: false,
     };
-  const testedBackends = [...stables, ...canaries, ...listOtherBackendsToScale(rule, record)];
+  const preconditionBackends = [...stables, ...canaries, ...listOtherBackendsToScale(rule, record)];
   if (record !== null && record.form !== null && toCanonicalJson(rule.form) !== toCanonicalJson(record.form)) {
     const formOperations = adapter.restoreForm?.(rule, record, route.object) ?? null;
-    if (formOperations !== null) return { testedBackends, operations: formOperations, hasCanary: false };
+    if (formOperations !== null) return { preconditionBackends, operations: formOperations, hasCanary: false };
   }
   // The original weights are restored only if weights are relative. Where they must add up to a fixed total, stable's
   // original weight could break that total after outside edits.
   const isRelative = getWeightLimits(adapter, route.object).sum === undefined;
   const canRestoreWeights = record !== null && isRelative && !areAllOriginalWeightsZero(rule, record);
   const weightOperations = canRestoreWeights
-    ? restoreOriginalRuleWeights(rule, record, adapter)
+    ? restoreWeights(rule, record, adapter)
     : buildStableRollbackOperations(route, rule, { adapter, serviceNames });
   return {
-    testedBackends,
+    preconditionBackends,
     operations: [...weightOperations, ...buildRemoveCanaryBackendOperations(route, rule, adapter)],
     hasCanary: false,
   };
@@ -109,7 +109,7 @@ const wouldOmittedWeightsLoseTraffic = (
 /** Sets stable's weight to the current sum of the stable and canary weights. */
 const mergeCanaryWeightIntoStable = (rule: RouteRule, index: number): readonly PatchOperation[] => {
   const pair = pairStableAndCanaryBackends(rule).pairs[index];
-  if (pair === undefined || pair.stable.writtenWeight === null) return [];
+  if (pair === undefined || pair.stable.explicitWeight === null) return [];
   return setWeightIfChanged(pair.stable, pair.stable.weight + (pair.canary?.weight ?? 0));
 };
 
@@ -117,11 +117,7 @@ const mergeCanaryWeightIntoStable = (rule: RouteRule, index: number): readonly P
  * Restores a rule's original weights. While the rule still has a canary backend, a weight field that was originally
  * absent is removed, even if its current value equals the default.
  */
-const restoreOriginalRuleWeights = (
-  rule: RouteRule,
-  record: RuleRecord,
-  adapter: RouteAdapter,
-): readonly PatchOperation[] => {
+const restoreWeights = (rule: RouteRule, record: RuleRecord, adapter: RouteAdapter): readonly PatchOperation[] => {
   const stables = listBackendsByRole(rule, 'stable');
   if (wouldOmittedWeightsLoseTraffic(rule, record, adapter))
     return stables.flatMap((_, index) => mergeCanaryWeightIntoStable(rule, index));

@@ -285,7 +285,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
     planRollback: (cache, target, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route }) => {
         const changes = route.rules.map((rule) => planRuleRollback(route, rule, { adapter, serviceNames: target }));
-        return buildRollbackRoutePatch(route, adapter, guard.rollbackPatch, changes, true);
+        return buildRollbackRoutePatch(route, adapter, guard.rollbackToken, changes, true);
       }),
     planDeferredRollback: (cache, target, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route: currentRoute }) => {
@@ -295,7 +295,7 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
         const changes = route.rules.map((rule) =>
           planRuleRollback(route, rule, { adapter, serviceNames: target, set: setWeightUnconditionally }),
         );
-        return buildRollbackRoutePatch(route, adapter, guard.rollbackPatch, changes, false);
+        return buildRollbackRoutePatch(route, adapter, guard.rollbackToken, changes, false);
       }),
     restore: (cache, target, original, guard) =>
       listParsableRoutes(findAdapter, cache, target).flatMap(({ adapter, route }) => {

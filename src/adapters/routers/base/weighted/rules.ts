@@ -13,7 +13,7 @@ import type {
 } from './adapter.ts';
 
 export interface RouteReadError {
-  readonly rule: 'route-missing' | 'route-unreadable';
+  readonly findingRule: 'route-missing' | 'route-unreadable';
   readonly text: string;
 }
 
@@ -26,11 +26,11 @@ export const readWeightedRoute = (
 ): Result<WeightedRoute, RouteReadError> => {
   const object = cache.get(ref);
   if (object === null || adapter === null)
-    return problem({ rule: 'route-missing', text: `${formatObjectRef(ref)} does not exist` });
+    return problem({ findingRule: 'route-missing', text: `${formatObjectRef(ref)} does not exist` });
   const rules = adapter.parseRules(object, serviceNames);
   return rules.ok
     ? ok({ ref, object, rules: rules.value })
-    : problem({ rule: 'route-unreadable', text: `${formatObjectRef(ref)}: ${rules.problem}` });
+    : problem({ findingRule: 'route-unreadable', text: `${formatObjectRef(ref)}: ${rules.problem}` });
 };
 
 const isUserAnnotation = ([key]: readonly [string, string]): boolean =>

@@ -11,7 +11,7 @@ import { combineMembers } from './view.ts';
 
 export interface MemberEvent {
   /** The index of the member that the event is for. Unset if it is for all, as a cancellation is. */
-  readonly member?: number;
+  readonly memberIndex?: number;
   readonly event: RolloutEvent;
 }
 
@@ -44,7 +44,7 @@ const handleGroupCommand = (
 
 const handleMemberEvent = (
   members: readonly Rollout[],
-  { member: recipient, event }: MemberEvent,
+  { memberIndex: recipient, event }: MemberEvent,
   recorded: Rollout | undefined,
 ): readonly Rollout[] => {
   if (event.kind === 'commanded') return handleGroupCommand(members, event);

@@ -98,7 +98,7 @@ const endTogether = (proposals: readonly Proposal[], now: Ms): readonly Rollout[
 /** True if the member must not write its stable yet, because the lead has not promoted or reverted the release. */
 export const isWaitingForLead = (member: Rollout, [lead]: readonly Rollout[]): boolean => {
   if (member === lead || lead?.stage.name !== member.stage.name || lead.stage.write.kind === 'done') return false;
-  return hasStageFlag(member.stage, 'followsLead');
+  return hasStageFlag(member.stage, 'waitsForLeadWrite');
 };
 
 /** Makes at most one transition for each member. Returns the same list if nothing changes. */

@@ -48,16 +48,16 @@ export const cleanupStages: readonly StageDefinition[] = [
     onFailure: 'go-on',
   }),
   defineStage('remove-canary', 'promote-failed', {
-    applies: (rollout) => getWorkloadKind(rollout.plan.target).canary === 'created',
+    applies: (rollout) => getWorkloadKind(rollout.plan.target).canarySource === 'created',
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-canary' } }),
     waitingFor: describeCanaryDeletionWait,
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'go-on',
   }),
   defineStage('give-back', 'promote-failed', {
-    applies: ({ plan }) => getWorkloadKind(plan.target).canary === 'borrowed',
+    applies: ({ plan }) => getWorkloadKind(plan.target).canarySource === 'borrowed',
     intent: (rollout) => ({ kind: 'workload', stage: buildCanaryRestoreStage(rollout) }),
-    watchedStage: buildCanaryRestoreStage,
+    getPolledOperation: buildCanaryRestoreStage,
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeWorkloadWait(rollout, 'the status of the canary Deployment'),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,

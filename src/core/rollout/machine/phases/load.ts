@@ -35,7 +35,7 @@ export const hasLoadStage = ({ load, capabilities, steps }: Plan): boolean =>
   load !== undefined && capabilities.splitUnit === 'requests' && !isStepWithoutUsers(steps[0]);
 
 export const getLoadStageDurationMs = (plan: Plan): Ms =>
-  hasLoadStage(plan) ? (plan.load?.rounds ?? 0) * LOAD_ROUND_MS : 0;
+  hasLoadStage(plan) ? (plan.load?.minRounds ?? 0) * LOAD_ROUND_MS : 0;
 
 /**
  * True if the requests that `load` generates must stop when the canary gets its first users. Requests sent to
@@ -82,7 +82,7 @@ export const describeFirstLoadAnalysisWait = ({
   checks: { load = INITIAL_LOAD_STATE },
 }: Rollout): string | null => {
   if (plan.load === undefined || (plan.analysis.mode === 'dry-run' && load.problem !== null)) return null;
-  if (load.rounds < plan.load.rounds) return appendErrorDetail('the analysis under `load`', load.problem);
+  if (load.analysedRounds < plan.load.minRounds) return appendErrorDetail('the analysis under `load`', load.problem);
   if (plan.analysis.mode === 'dry-run') return null;
   const index = load.requests.findIndex(({ errors: { subject } }) => subject.failures === subject.requests);
   const request = plan.load.requests[index];
@@ -110,7 +110,7 @@ export const describeLoadTestWait = (rollout: Rollout, dueAt: Ms, now: Ms): stri
   if (firstAnalysisWait !== null || plan.analysis.mode === 'dry-run') return firstAnalysisWait;
   if (load.problem !== null || (load.answeredAt ?? 0) < (stage.verifiedAt ?? stage.since))
     return appendErrorDetail('responses to `load`', load.problem);
-  const isSuspect = load.rounds < load.suspectUntilRound && now - dueAt < MAX_SUSPICION_WAIT_MS;
+  const isSuspect = load.analysedRounds < load.holdUntilRound && now - dueAt < MAX_SUSPICION_WAIT_MS;
   return isSuspect ? 'more responses to `load`, because the canary looks worse than stable' : null;
 };
 
@@ -137,7 +137,7 @@ export const checkLoadTestFailure = (rollout: Rollout, now: Ms): Reason | null =
 };
 
 const getFirstLoadTestDurationMs = ({ load, analysis }: Plan): Ms =>
-  (load?.rounds ?? 0) * LOAD_ROUND_MS + analysis.ignoreFirstMs;
+  (load?.minRounds ?? 0) * LOAD_ROUND_MS + analysis.ignoreFirstMs;
 
 /** The stage that analyses the canary under generated requests, before any user can reach it. */
 export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', {
@@ -153,6 +153,6 @@ export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', 
  * 0% (0/300)`. Returns '' before the first round.
  */
 export const describeLoadErrorRates = ({ checks: { load } }: Rollout): string =>
-  load === undefined || load.rounds === 0
+  load === undefined || load.analysedRounds === 0
     ? ''
     : `load errors so far: ${formatFailureRates(sumLoadCounts(load, 'errors'))}`;

@@ -70,7 +70,7 @@ export const preparingStages: readonly StageDefinition[] = [
   defineStage('pin', 'refused-by-cluster', {
     applies: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'pin' } }),
-    watchedStage: () => ({ kind: 'pin' }),
+    getPolledOperation: () => ({ kind: 'pin' }),
     waitingFor: describeWriteOrWorkloadWait,
   }),
   // The pod for the `preview` input is created in this stage, so that it starts in parallel with the canary's pods.
@@ -80,7 +80,7 @@ export const preparingStages: readonly StageDefinition[] = [
   }),
   defineStage('canary', 'canary-not-ready', {
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getInitialCanaryReplicas(rollout) } }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
+    getPolledOperation: (rollout) => ({ kind: 'canary', replicas: getInitialCanaryReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getInitialCanaryReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
@@ -89,7 +89,7 @@ export const preparingStages: readonly StageDefinition[] = [
   { ...smokeStage, applies: (rollout) => isSplitByRouter(rollout) && smokeStage.applies(rollout) },
   defineStage('preview-ready', 'canary-not-ready', {
     applies: hasPreviewPod,
-    watchedStage: () => ({ kind: 'preview' }),
+    getPolledOperation: () => ({ kind: 'preview' }),
     waitingFor: (rollout) => describeWorkloadWait(rollout, 'the status of the preview pod'),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
@@ -107,13 +107,13 @@ export const preparingStages: readonly StageDefinition[] = [
   defineStage('settle', 'route-changed', {
     applies: (rollout) => isSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
     waitingFor: (rollout, now) => {
-      const settledAt = rollout.stage.since + rollout.plan.timings.revertWaitMs;
+      const settledAt = rollout.stage.since + rollout.plan.timings.gitOpsRevertWaitMs;
       const observation = findFreshObservation(rollout);
       return now >= settledAt && observation !== null && observation.at >= settledAt
         ? null
         : 'the route change to settle';
     },
-    deadlineMs: ({ timings }) => timings.revertWaitMs + timings.verifyTimeoutMs,
+    deadlineMs: ({ timings }) => timings.gitOpsRevertWaitMs + timings.verifyTimeoutMs,
   }),
   // The route rule for `preview` is added after the `settle` stage. The preview pod has been ready throughout that
   // wait, so the router's proxies know its endpoint.

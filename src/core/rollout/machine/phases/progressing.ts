@@ -123,7 +123,7 @@ export const progressingStages: readonly StageDefinition[] = [
         (rollout.step > 0 && needsMorePodsThanPreviousStep(rollout, rollout.step)) ||
         (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout)),
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getCurrentStepReplicas(rollout) } }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getCurrentStepReplicas(rollout) }),
+    getPolledOperation: (rollout) => ({ kind: 'canary', replicas: getCurrentStepReplicas(rollout) }),
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getCurrentStepReplicas(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
@@ -134,7 +134,7 @@ export const progressingStages: readonly StageDefinition[] = [
       buildDesiredTraffic(rollout, getCurrentPlannedStep(rollout).weight, getCurrentPlannedStep(rollout).mirror),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     // With `route: replicas` the pods start here, so a missing image must fail this stage before its deadline.
-    watchedStage: (rollout) =>
+    getPolledOperation: (rollout) =>
       isSplitByRouter(rollout) ? null : { kind: 'canary', replicas: getCurrentPlannedStep(rollout).canaryReplicas },
     waitingFor: describeTrafficShiftWait,
     // With `route: replicas`, a new pod must become ready before the weight takes effect.

@@ -118,7 +118,7 @@ export const promotingStages: readonly StageDefinition[] = [
         (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getFullCanarySize(rollout) ||
         (rollout.observation?.canary?.replicas ?? 0) < getFullCanarySize(rollout)),
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanarySize(rollout) } }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanarySize(rollout) }),
+    getPolledOperation: (rollout) => ({ kind: 'canary', replicas: getFullCanarySize(rollout) }),
     waitingFor: (rollout) => describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanarySize(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
@@ -145,13 +145,13 @@ export const promotingStages: readonly StageDefinition[] = [
   // After `until: promotion`, the user's deploy step updates stable. The next two stages read stable and wait for that
   // update. The normal sequence of stages skips them.
   defineStage('read-stable', 'stable-not-updated', {
-    watchedStage: () => ({ kind: 'update-stable' }),
+    getPolledOperation: () => ({ kind: 'update-stable' }),
     waitingFor: () => 'the status of stable',
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
   }),
   defineStage('await-stable', 'stable-not-updated', {
-    watchedStage: () => ({ kind: 'update-stable' }),
+    getPolledOperation: () => ({ kind: 'update-stable' }),
     waitingFor: describeStableRolloutWait,
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',
@@ -159,7 +159,7 @@ export const promotingStages: readonly StageDefinition[] = [
   ...failoverStages,
   defineStage('stable-ready', 'promote-failed', {
     applies: needsStableUpdate,
-    watchedStage: () => ({ kind: 'update-stable' }),
+    getPolledOperation: () => ({ kind: 'update-stable' }),
     waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: getRollingUpdateTimeoutMs,
     onFailure: 'halt',
@@ -169,7 +169,7 @@ export const promotingStages: readonly StageDefinition[] = [
   defineStage('revert-stable', 'promote-failed', {
     intent: (rollout) =>
       isStableDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },
-    watchedStage: buildRevertStableStage,
+    getPolledOperation: buildRevertStableStage,
     waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: (plan) =>
       getRollingUpdateTimeoutMs(plan) + (plan.target.wholeRelease?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
@@ -230,7 +230,7 @@ export const fallbackToCanaryStages: readonly StageDefinition[] = [
   }),
   defineStage('keep-capacity', 'canary-not-ready', {
     intent: (rollout) => ({ kind: 'workload', stage: { kind: 'canary', replicas: getFullCanarySize(rollout) } }),
-    watchedStage: (rollout) => ({ kind: 'canary', replicas: getFullCanarySize(rollout) }),
+    getPolledOperation: (rollout) => ({ kind: 'canary', replicas: getFullCanarySize(rollout) }),
     waitingFor: (rollout) => describeWriteWait(rollout) ?? describeCanaryPodsWait(rollout, getFullCanarySize(rollout)),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',

@@ -100,7 +100,7 @@ export const rollbackStages: readonly StageDefinition[] = [
   defineStage('withdraw', 'canary-not-ready', {
     applies: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'withdraw' } }),
-    watchedStage: () => ({ kind: 'withdraw' }),
+    getPolledOperation: () => ({ kind: 'withdraw' }),
     waitingFor: describeWriteOrWorkloadWait,
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'halt',

@@ -19,13 +19,13 @@ export interface StageDefinition {
   /** Returns the stage's write, or null for a stage that only waits. */
   readonly intent: (rollout: Rollout) => WriteIntent | null;
   /** Returns the workload operation whose progress is polled during the stage, or null. */
-  readonly watchedStage: (rollout: Rollout) => WorkloadStage | null;
+  readonly getPolledOperation: (rollout: Rollout) => WorkloadStage | null;
   /** Returns a phrase that completes "waiting for …", or null once the stage is finished. */
   readonly waitingFor: (rollout: Rollout, now: Ms) => string | null;
   readonly deadlineMs: (plan: Plan) => Ms;
   /** The reaction to a failure of the stage. With `go-on`, the failure becomes a warning and the rollout continues. */
   readonly onFailure: 'roll-back' | 'halt' | 'go-on';
-  readonly code: ReasonCode;
+  readonly failureCode: ReasonCode;
 }
 
 const DEFAULT_STAGE_TIMEOUT_MS: Ms = 60_000;
@@ -33,15 +33,15 @@ const DEFAULT_STAGE_TIMEOUT_MS: Ms = 60_000;
 /** Defines a stage, with defaults for every field that `overrides` leaves out. */
 export const defineStage = (
   name: StageName,
-  code: ReasonCode,
-  overrides: Partial<Omit<StageDefinition, 'name' | 'code'>>,
+  failureCode: ReasonCode,
+  overrides: Partial<Omit<StageDefinition, 'name' | 'failureCode'>>,
 ): StageDefinition => ({
   name,
-  code,
+  failureCode,
   applies: () => true,
   desiredTraffic: () => null,
   intent: () => null,
-  watchedStage: () => null,
+  getPolledOperation: () => null,
   waitingFor: (rollout) => describeWriteWait(rollout),
   deadlineMs: () => DEFAULT_STAGE_TIMEOUT_MS,
   onFailure: 'roll-back',
@@ -59,9 +59,9 @@ const needsStickyCookie = ({ plan, promotion }: Rollout, canaryWeight: BasisPoin
   canaryWeight < ALL_TRAFFIC &&
   (promotion.committedAt === null || promotion.isUndoing || plan.promoteAt === 'last-step');
 
-const buildStickiness = (rollout: Rollout): Pick<Traffic, 'sticky' | 'stickyRound'> => {
-  const stickyRound = getStickyRound(rollout);
-  return stickyRound === 0 ? { sticky: true } : { sticky: true, stickyRound };
+const buildStickiness = (rollout: Rollout): Pick<Traffic, 'sticky' | 'stickyCookieResets'> => {
+  const stickyCookieResets = getStickyRound(rollout);
+  return stickyCookieResets === 0 ? { sticky: true } : { sticky: true, stickyCookieResets };
 };
 
 /**

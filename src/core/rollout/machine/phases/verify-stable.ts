@@ -19,7 +19,7 @@ const describeStableMismatch = (rollout: Rollout): string | null => {
   const name = describeStableWorkload(plan.target);
   const stable = willCanaryBecomeStable(rollout) ? observation?.canary : observation?.stable;
   if (stable == null) return `${name} was deleted after the promotion`;
-  if (stable.isReleased === true) return null;
+  if (stable.hasNewVersion === true) return null;
   const text = `${name} was changed after the promotion, and does not run the analysed version`;
   // A Knative revision never changes, so its images say nothing about the Service's new template.
   if (willCanaryBecomeStable(rollout)) return text;

@@ -82,10 +82,10 @@ export const describeCanaryPodsWait = (rollout: Rollout, desiredReplicas: number
   const { canary } = observation;
   // The user's own canary Deployment may still have ready pods of its previous version, so counting ready pods is not
   // enough. Only the progress of its rolling update shows whether they have been replaced.
-  if (getWorkloadKind(rollout.plan.target).canary === 'borrowed' && observation.progress?.kind === 'pending')
+  if (getWorkloadKind(rollout.plan.target).canarySource === 'borrowed' && observation.progress?.kind === 'pending')
     return observation.progress.waitingFor;
   if (canary === null) return 'the canary Deployment';
-  const readyPods = canary.endpoints === null ? canary.ready : Math.min(canary.ready, canary.endpoints);
+  const readyPods = canary.readyEndpoints === null ? canary.ready : Math.min(canary.ready, canary.readyEndpoints);
   if (readyPods >= desiredReplicas && canary.replicas >= desiredReplicas) return null;
   const problem = canary.problem === null ? '' : `: ${canary.problem}`;
   return `canary pods (${readyPods}/${desiredReplicas} ready)${problem}`;

@@ -27,7 +27,7 @@ const listRequiredChecks = (rollout: Rollout): readonly PlannedWorkflow[] => {
   if (phase !== 'progressing' || isZeroWeightStep(rollout)) return [];
   // With `route: replicas`, there is no canary to test before the first step, so all checks run in that step.
   const isFirst = step === 0 && !isSplitByRouter(rollout);
-  return plannedChecks.filter(({ at }) => isFirst || (at === 'weights' && !control.skipsSteps));
+  return plannedChecks.filter(({ trigger }) => isFirst || (trigger === 'weights' && !control.skipsSteps));
 };
 
 const findRequestedCheck = (

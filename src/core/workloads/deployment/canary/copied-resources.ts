@@ -1,12 +1,7 @@
 // Creates and removes the canary's copies of policies, monitors, Services and autoscalers, as listed in the plan.
 import type { FencingGuard } from '../../../../base/kube/fencing-tokens.ts';
 import { buildManagedCreate, isOwnedByThisRun } from '../../../../base/kube/managed.ts';
-import {
-  HORIZONTAL_POD_AUTOSCALER,
-  type ObjectCache,
-  SERVICE,
-  type WriteRequest,
-} from '../../../../base/kube/objects.ts';
+import { HPA_KIND, type ObjectCache, SERVICE, type WriteRequest } from '../../../../base/kube/objects.ts';
 import { formatObjectRef, type ReadRef } from '../../../../base/kube/refs.ts';
 import { asStringMap } from '../../../../base/kube/selecting.ts';
 import { keepScrapeAnnotations, withoutTrackingMetadata } from '../../../../base/kube/tracking.ts';
@@ -33,7 +28,7 @@ export const MAX_COPIED_BYTES = 128 * 1024;
  * so a failure to read one blocks nothing else.
  */
 export const listCopiedAutoscalerReads = (target: Target): readonly ReadRef[] =>
-  target.copiedResources.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
+  target.copiedResources.map(({ ref }) => ref).filter(({ kind }) => kind === HPA_KIND.kind);
 
 /**
  * Builds the request that creates a copied policy, monitor, Service or autoscaler for the canary. The manifest comes
@@ -96,11 +91,7 @@ export const planCreationOfCanaryResourceCopies = (
  * metadata names this run as its owner. Any other copy causes an error, but only after the owned ones have been
  * deleted.
  */
-export const planDeletionOfCanaryResourceCopies = (
-  cache: ObjectCache,
-  target: Target,
-  guard: FencingGuard,
-): PlannedRequests => {
+export const planCopyDeletion = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   const removals = target.copiedResources.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));
   const requests = removals.filter((removal) => removal.ok).flatMap(({ value }) => value);
   const failure = removals.find((removal) => !removal.ok);

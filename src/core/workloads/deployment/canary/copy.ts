@@ -26,7 +26,7 @@ const buildRunOwnershipMetadata = (
   kind: string,
   guard: FencingGuard,
 ): { readonly labels: Labels; readonly annotations: Labels } => {
-  const tokens = { [guard.holder.key]: guard.holder.value, [guard.rollbackPatch.key]: guard.rollbackPatch.value };
+  const tokens = { [guard.holder.key]: guard.holder.value, [guard.rollbackToken.key]: guard.rollbackToken.value };
   return getFencingTokenField(kind) === 'labels'
     ? { labels: tokens, annotations: {} }
     : { labels: {}, annotations: tokens };
@@ -162,7 +162,7 @@ const getReleasedServiceSpec = ({ metadata, spec }: KubeObject, { wholeRelease }
 };
 
 /** Builds the request that creates the canary Service, a cluster-internal copy of stable's Service. */
-export const buildCreateCanaryServiceRequest = (
+export const buildCanaryService = (
   service: KubeObject,
   { name, selector }: { readonly name: string; readonly selector: Labels },
   target: Target,

@@ -193,10 +193,8 @@ export const findRulesMissingCanaryPeer = (
   return missingRules;
 };
 
-const retargetNetworkPolicyPeersToCanary = (
-  peers: readonly UnknownRecord[],
-  selector: UnknownRecord,
-): readonly UnknownRecord[] => peers.map((peer) => ({ ...peer, podSelector: selector }));
+const retargetPeers = (peers: readonly UnknownRecord[], selector: UnknownRecord): readonly UnknownRecord[] =>
+  peers.map((peer) => ({ ...peer, podSelector: selector }));
 
 /**
  * Builds the spec of the canary's copy of a NetworkPolicy. Every peer is kept, and the canary is added wherever stable
@@ -217,7 +215,7 @@ export const buildCanaryPolicySpec = (
       const field = PEER_FIELDS[direction];
       return {
         ...rule,
-        [field]: [...listRulePeers(rule, direction), ...retargetNetworkPolicyPeersToCanary(peers, selector)],
+        [field]: [...listRulePeers(rule, direction), ...retargetPeers(peers, selector)],
       };
     }),
   ]);
@@ -242,10 +240,7 @@ export const buildCanaryPeerNetworkPolicySpec = (
       direction,
       rules.map((rule) => ({
         ...rule,
-        [PEER_FIELDS[direction]]: retargetNetworkPolicyPeersToCanary(
-          listStableOnlyPeers(rule, direction, pods, namespace),
-          selector,
-        ),
+        [PEER_FIELDS[direction]]: retargetPeers(listStableOnlyPeers(rule, direction, pods, namespace), selector),
       })),
     ]),
   ),

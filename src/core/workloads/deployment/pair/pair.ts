@@ -49,7 +49,7 @@ const reportCanaryMissing = (discovery: Discovery, name: string, report: ReportF
  * their stable.
  */
 const listLockLabelsOfOtherRollouts = (discovery: Discovery, canary: Deployment): readonly string[] => {
-  const { holder, rollbackPatch } = createFencingGuard(
+  const { holder, rollbackToken } = createFencingGuard(
     discovery.request.namespace,
     discovery.request.deployment,
     '',
@@ -57,7 +57,7 @@ const listLockLabelsOfOtherRollouts = (discovery: Discovery, canary: Deployment)
   );
   return Object.keys(canary.object.metadata.labels ?? {}).filter(
     (key) =>
-      /^(holder|way-back)-/.test(key.slice(ANNOTATION_PREFIX.length)) && ![holder.key, rollbackPatch.key].includes(key),
+      /^(holder|way-back)-/.test(key.slice(ANNOTATION_PREFIX.length)) && ![holder.key, rollbackToken.key].includes(key),
   );
 };
 
@@ -90,7 +90,7 @@ const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment, rep
     reportUnhealthy('is being deleted', 'Recreate it first, or remove `canary-deployment`.');
   } else if (canary.paused) {
     reportUnhealthy('is paused', `Run \`kubectl rollout resume deployment/${canary.name}\` first.`);
-  } else if (!status.isObserved || status.updated < replicas || status.replicas !== status.updated) {
+  } else if (!status.isGenerationObserved || status.updated < replicas || status.replicas !== status.updated) {
     const countsText = `${status.updated} of ${replicas} pods updated, ${status.replicas} total`;
     reportUnhealthy(`is in the middle of a rollout: ${countsText}`, 'Wait for it to finish, or undo it.');
   } else if (!isDeploymentRolledOut(canary)) {
@@ -278,7 +278,7 @@ const checkServicesSelectingCanary = (
 };
 
 /** Reports a pod that the canary Service would select although the canary Deployment does not own it. */
-const checkExistingCanarySelectorOverlap = (
+const checkSelectorOverlap = (
   discovery: Discovery,
   canary: Deployment,
   relabel: Labels,
@@ -360,7 +360,7 @@ export const adoptExistingCanaryDeployment = (
   checkCanaryTemplateMatchesStable(discovery, stable, canary, version, report);
   checkCanaryHasDistinctLabels(discovery, stable, canary, report);
   checkServicesSelectingCanary(discovery, stable, canary, service, report);
-  checkExistingCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary), report);
+  checkSelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary), report);
   const adopted = buildExistingCanaryDeploymentRecord(discovery, stable, canary, version, service);
   return Object.keys(adopted.labelOverrides).length === 0 ? null : adopted;
 };

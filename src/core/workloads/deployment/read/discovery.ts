@@ -5,7 +5,7 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../../base/kube/manage
 import {
   DEPLOYMENT,
   findControllerOwnerRef,
-  HORIZONTAL_POD_AUTOSCALER,
+  HPA_KIND,
   type KubeObject,
   type ObjectCache,
   POD,
@@ -39,7 +39,7 @@ export interface Discovery {
 
 const buildNamespaceListRef = (type: ResourceKind, request: WorkloadRequest): ListRef =>
   createListRef(type, request.namespace);
-const DISCOVERED_KINDS = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HORIZONTAL_POD_AUTOSCALER, SCALED_OBJECT] as const;
+const DISCOVERED_KINDS = [SERVICE, DEPLOYMENT, REPLICA_SET, POD, HPA_KIND, SCALED_OBJECT] as const;
 
 export const listNamespaceReadsForPreflight = (request: WorkloadRequest): readonly ReadRef[] => [
   createObjectRef(DEPLOYMENT, request.namespace, request.deployment),
@@ -58,7 +58,7 @@ export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: Workl
     services: listCached(SERVICE),
     replicaSets: listCached(REPLICA_SET),
     pods: listCached(POD),
-    autoscalers: listCached(HORIZONTAL_POD_AUTOSCALER),
+    autoscalers: listCached(HPA_KIND),
     scaledObjects: listCached(SCALED_OBJECT),
   };
 };
@@ -68,11 +68,11 @@ export const readNamespaceObjectsFromCache = (cache: ObjectCache, request: Workl
  * rollout does not count.
  */
 export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
-  const { rollbackPatch } = createFencingGuard(request.namespace, request.deployment, '', request.rolloutId);
+  const { rollbackToken } = createFencingGuard(request.namespace, request.deployment, '', request.rolloutId);
   const { labels, annotations } = object.metadata;
   return (
     labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-    (labels[rollbackPatch.key] ?? annotations?.[rollbackPatch.key]) === rollbackPatch.value
+    (labels[rollbackToken.key] ?? annotations?.[rollbackToken.key]) === rollbackToken.value
   );
 };
 

@@ -35,9 +35,9 @@ export interface LabelConstraints {
   /** Selectors that must not match the canary's pods. */
   readonly avoid: readonly { readonly owner: SelectorOwner; readonly selector: LabelSelector }[];
   /** Selectors that must still match the canary's pods. */
-  readonly keep: readonly LabelSelector[];
+  readonly mustMatch: readonly LabelSelector[];
   /** Label keys that are tried first when a value has to change. */
-  readonly prefer: readonly string[];
+  readonly preferredKeys: readonly string[];
 }
 
 export type RelabelResult =
@@ -52,11 +52,11 @@ export type RelabelResult =
 const MAX_EXACT_SEARCH_DEPTH = 4;
 
 const listChangeableLabelKeys = (constraints: LabelConstraints): readonly string[] => {
-  const requiredKeys = new Set(constraints.keep.flatMap(listSelectorKeys));
+  const requiredKeys = new Set(constraints.mustMatch.flatMap(listSelectorKeys));
   // `app.kubernetes.io/instance` is changed last, because people and dashboards use it to find a pod's release.
   const rankKey = (key: string): number => {
     if (key === INSTANCE_LABEL) return 2;
-    return constraints.prefer.includes(key) ? 0 : 1;
+    return constraints.preferredKeys.includes(key) ? 0 : 1;
   };
   return Object.keys(constraints.labels)
     .filter((key) => !requiredKeys.has(key))
@@ -121,7 +121,7 @@ const searchLabelChangesGreedily = (
 
 /**
  * Finds a small set of labels whose values must change so that the canary's pods match no selector in `avoid` and every
- * selector in `keep`. The result is deterministic, and is minimal if four changes are enough. A changed value is
+ * selector in `mustMatch`. The result is deterministic, and is minimal if four changes are enough. A changed value is
  * `<value>-canary`, shortened to 63 characters.
  */
 export const findMinimalLabelChanges = (constraints: LabelConstraints): RelabelResult => {

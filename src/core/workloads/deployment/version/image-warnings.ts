@@ -36,7 +36,7 @@ const buildStableImageLookupCommand = (
   { name, containers }: Deployment,
   container: string,
 ): string => {
-  const list = containers.find((candidate) => candidate.name === container)?.list ?? 'containers';
+  const list = containers.find((candidate) => candidate.name === container)?.podSpecField ?? 'containers';
   return `"$(kubectl -n ${namespace} get deployment/${name} -o jsonpath='{.spec.template.spec.${list}[?(@.name=="${container}")].image}')"`;
 };
 

@@ -9,13 +9,13 @@ import type { ImageChange } from '../../../../base/model/spec.ts';
 import { findClosestName } from '../../../../base/util/name-suggestions.ts';
 
 const formatContainerNames = (containers: readonly ContainerEntry[]): string =>
-  containers.map(({ name, list }) => (list === 'containers' ? name : `${name} (init)`)).join(', ');
+  containers.map(({ name, podSpecField }) => (podSpecField === 'containers' ? name : `${name} (init)`)).join(', ');
 
 /** A workload that has containers. `title` is its kind as messages show it, and defaults to Deployment. */
 type ContainerOwner = Pick<Deployment, 'name' | 'containers'> & { readonly title?: string };
 
 const chooseContainer = (deployment: ContainerOwner, change: ImageChange, report: ReportFinding): string | null => {
-  const appContainers = deployment.containers.filter(({ list }) => list === 'containers');
+  const appContainers = deployment.containers.filter(({ podSpecField }) => podSpecField === 'containers');
   const containerList = formatContainerNames(deployment.containers);
   if (change.container !== null) {
     const container = deployment.containers.find(({ name }) => name === change.container);
@@ -119,7 +119,7 @@ const findReleasedContainer = (
 ): ContainerEntry | undefined => {
   const changedContainers = sameRepository.filter(isChanged);
   if (changedContainers.length === 0) return undefined;
-  const appContainers = sameRepository.filter(({ list }) => list === 'containers');
+  const appContainers = sameRepository.filter(({ podSpecField }) => podSpecField === 'containers');
   const changedAppContainers = appContainers.filter(isChanged);
   const candidates = [...changedAppContainers, ...changedContainers, ...appContainers];
   return candidates.find(({ image }) => !hasMovingTag(image)) ?? candidates[0];
@@ -142,7 +142,7 @@ export const checkContainersMissingReleasedImage = (
   const isToolImage = ({ image }: ContainerEntry, released: ContainerEntry): boolean =>
     /:[A-Za-z_-]+$/.test(image) && !hasMovingTag(image) && findStableImage(released) !== image;
   const describeContainerImage = (container: ContainerEntry): string => {
-    const name = `${container.list === 'containers' ? '' : 'init '}container "${container.name}"`;
+    const name = `${container.podSpecField === 'containers' ? '' : 'init '}container "${container.name}"`;
     return isChanged(container)
       ? `${name} gets ${container.image} from the manifest`
       : `${name} keeps ${container.image}`;

@@ -31,7 +31,7 @@ export interface ReleasedVersion {
   /** The whole pod template to release. Null if only images are released. */
   readonly template: Json | null;
   /** The hash of the manifest that the template came from. Unset if there is no manifest. */
-  readonly manifest?: string;
+  readonly manifestHash?: string;
 }
 
 const formatStableDeploymentName = ({ request }: Discovery): string =>
@@ -137,7 +137,7 @@ const listReleasedImages = (stable: Deployment, releasedStable: Deployment): rea
   // identify the release.
   return changedImages.length > 0
     ? changedImages
-    : toContainerImages(releasedStable.containers.filter(({ list }) => list === 'containers'));
+    : toContainerImages(releasedStable.containers.filter(({ podSpecField }) => podSpecField === 'containers'));
 };
 
 const resolvePreviousVersion = (
@@ -171,7 +171,7 @@ const resolveManifestVersion = (
     releasedStable,
     images: listReleasedImages(stable, releasedStable),
     template: toJson(template),
-    manifest: hashManifestTemplate(requestedVersion.manifest),
+    manifestHash: hashManifestTemplate(requestedVersion.manifest),
   };
 };
 

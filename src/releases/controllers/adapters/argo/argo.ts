@@ -195,7 +195,7 @@ export const createArgoRolloutsController = (variant: ArgoVariant): ExternalCont
     },
     { group: 'apps', resource: 'replicasets', verbs: ['list'], why: "match the Rollout's status to a revision" },
   ],
-  returnsToStable: true,
+  abortsOnRevert: true,
   startsWhilePromoting: true,
   owns: () => true,
   getTemplateOwner: getArgoPodTemplateRef,

@@ -127,7 +127,7 @@ export const flaggerController: ExternalController = {
   ],
   // Restoring stable's pod template does not abort a Flagger release. Flagger would continue the release with pods of
   // the old version, and record the abandoned version's hash as promoted.
-  returnsToStable: false,
+  abortsOnRevert: false,
   // A new release must wait until Flagger has finished promoting the previous one. The canary pods have traffic during
   // a promotion, so a new image would serve users without any analysis.
   startsWhilePromoting: false,

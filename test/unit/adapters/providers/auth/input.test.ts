@@ -26,7 +26,7 @@ test('accepts the input names of google-github-actions/auth', () => {
   expect(
     parseLoginOrThrow(`gcp\nworkload_identity_provider: '${GOOGLE_IDENTITY_PROVIDER}'\nservice_account: a@b.test`),
   ).toMatchObject({
-    provider: GOOGLE_IDENTITY_PROVIDER,
+    identityProvider: GOOGLE_IDENTITY_PROVIDER,
     serviceAccount: 'a@b.test',
   });
 });

@@ -12,7 +12,7 @@ const commonQueryFields = {
   pods: createListRef(POD, 'shop', 'app=checkout'),
 } as const;
 const buildMeasuredQuery = (query: string) =>
-  ({ ...commonQueryFields, metric: 'p99', kind: 'measured', isCounter: true, query }) as const;
+  ({ ...commonQueryFields, metric: 'p99', kind: 'measured', readsRawCounters: true, query }) as const;
 
 /** Creates a query runner that returns one series of `x_count`, and records its queries. */
 const createFakeQueryRunner = (shouldFail = false) => {

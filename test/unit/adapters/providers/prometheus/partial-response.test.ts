@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { parsePrometheusResponse } from '../../../../../src/adapters/providers/prometheus/response.ts';
+import { parseQueryReply } from '../../../../../src/adapters/providers/prometheus/response.ts';
 
 const DATA = { resultType: 'vector', result: [{ metric: {}, value: [10, '1'] }] };
 
 const parseSuccessResponse = (extraFields: object) =>
-  parsePrometheusResponse(200, JSON.stringify({ status: 'success', data: DATA, ...extraFields }), null);
+  parseQueryReply(200, JSON.stringify({ status: 'success', data: DATA, ...extraFields }), null);
 
 const getResponseError = (extraFields: object): string | null => {
   const answer = parseSuccessResponse(extraFields);

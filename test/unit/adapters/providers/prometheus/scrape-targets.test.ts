@@ -10,7 +10,7 @@ const fillPlaceholders = (text: string): string => text.replaceAll('{{pods}}', '
 const BOUND_QUERY = {
   ...POD_MEASURED_QUERY,
   query: fillPlaceholders(QUERY),
-  scrapeTargets: buildScrapeTargetSelectors(QUERY).map(fillPlaceholders),
+  scrapeTimeSelectors: buildScrapeTargetSelectors(QUERY).map(fillPlaceholders),
 } as BoundQuery;
 
 describe('a query whose selector has no series', () => {
@@ -36,7 +36,7 @@ describe('a query whose selector has no series', () => {
     for (let index = 1; index <= scrapes; index += 1)
       appendSample(samples, { __name__: 'up', pod: 'c-1' }, SCRAPE_START_TIME - 5_000 + index * 1_000, 1);
 
-    const query = { ...BOUND_QUERY, needsTarget: true } as BoundQuery;
+    const query = { ...BOUND_QUERY, needsScrapedTarget: true } as BoundQuery;
 
     expect(
       await createInMemoryPrometheus(samples).source.sample([query], 0, SCRAPE_START_TIME, scrapeSignal),

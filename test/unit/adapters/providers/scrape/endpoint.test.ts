@@ -10,7 +10,7 @@ describe('resolvePodMetricsEndpoint', () => {
     expect(resolvePodMetricsEndpoint(buildScrapedPod('s-1'), PORT_SPEC)).toEqual({
       ok: true,
       value: {
-        id: 'uid-s-1',
+        podUid: 'uid-s-1',
         namespace: 'shop',
         pod: 's-1',
         container: 'app',

@@ -3,7 +3,7 @@ import { combineMetricsProviders } from '../../../../../src/adapters/providers/c
 import {
   createMetricsProvider,
   listMetricsProviderNotices,
-  listMetricsProviderPermissions,
+  listProviderPermissions,
   METRICS_PROVIDERS,
 } from '../../../../../src/adapters/providers/index.ts';
 import { createAppPodScraper } from '../../../../../src/adapters/providers/scrape/index.ts';
@@ -344,12 +344,12 @@ describe('metrics providers configured by inputs', () => {
 
   test('creates no metrics provider and needs no permissions if none is configured', () => {
     expect(createMetricsProvider(buildSourcesSpec({}), createTwoPodFixture())).toBeNull();
-    expect(listMetricsProviderPermissions(buildSourcesSpec({}))).toEqual([]);
+    expect(listProviderPermissions(buildSourcesSpec({}))).toEqual([]);
     expect(listMetricsProviderNotices(buildSourcesSpec({ prometheus: PROMETHEUS_SPEC }), 'shop')).toEqual([]);
   });
 
   test("lists each configured provider's RBAC permissions in its namespace", () => {
-    const permissions = listMetricsProviderPermissions(
+    const permissions = listProviderPermissions(
       buildSourcesSpec({ prometheus: PROMETHEUS_SPEC, scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC }),
     );
 

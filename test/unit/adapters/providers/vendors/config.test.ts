@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { listMetricsProviderPermissions } from '../../../../../src/adapters/providers/index.ts';
+import { listProviderPermissions } from '../../../../../src/adapters/providers/index.ts';
 import { listInputSecrets } from '../../../../../src/config/secrets/secrets.ts';
 import { buildVendorSpec, parseVendorInputs } from '../../../../conformance/count-store-subject.ts';
 import { buildProviderInputs, PROVIDER_API_KEY } from '../../../../sandbox/stores/usages.ts';
@@ -101,9 +101,7 @@ describe('inputs of a metrics vendor', () => {
       buildVendorInputs('loki', { 'store-url': 'service://logs/loki:3100', 'store-headers': '' }),
     ];
     const resources = inputSets.map((inputs) =>
-      listMetricsProviderPermissions(buildVendorSpec({ ...inputs, scrape: 'off' }).providers).map(
-        ({ resource }) => resource,
-      ),
+      listProviderPermissions(buildVendorSpec({ ...inputs, scrape: 'off' }).providers).map(({ resource }) => resource),
     );
 
     expect(resources).toEqual([[], ['targetgroupbindings'], ['services/proxy']]);
@@ -127,6 +125,6 @@ describe('inputs of a metrics vendor', () => {
       ),
     );
 
-    expect(metrics[0]?.provider?.requests).toBe(4);
+    expect(metrics[0]?.provider?.apiRequestsPerPoll).toBe(4);
   });
 });

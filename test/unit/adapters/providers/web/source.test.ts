@@ -23,7 +23,7 @@ const buildWebCounterQuery = (url = '/stats'): BoundQuery => ({
   kind: 'counted',
   requests: '$.all',
   failures: '$.failed',
-  endpoint: { kind: 'web', url },
+  directSource: { kind: 'web', url },
 });
 
 /** Starts an endpoint that sends these responses in rotation. A number is sent as the HTTP status. */
@@ -177,7 +177,7 @@ describe('Kubernetes external metrics', () => {
     ...COMMON_QUERY_FIELDS,
     kind: 'measured',
     query: 'a|b',
-    endpoint: { kind: 'external', labels: 'app=c' },
+    directSource: { kind: 'external', labels: 'app=c' },
   };
   const startWithMetricAge = (ms: number) =>
     startRotatingEndpoint({ items: [{ value: '9m', timestamp: new Date(POLL_TO - ms) }] });

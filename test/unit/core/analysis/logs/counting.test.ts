@@ -58,7 +58,7 @@ describe('counting of error events', () => {
 describe('the verdict on log errors', () => {
   /** Analyses one canary pod and four stable pods, which log no errors. */
   const analyse = (canaryErrors: readonly number[], trafficShare: number | null = null, canaryLines = 10): string => {
-    const context = { step: 0, steps: 1, trafficShare, rollbackOdds: 30, isHeldLongEnough: false };
+    const context = { step: 0, stepCount: 1, trafficShare, rollbackOdds: 30, isHeldLongEnough: false };
     const stable = { readyPods: 4, pods: Array(4).fill({ errors: 0, otherLines: 10, coverage: 1 }) };
     let state = INITIAL_LOGS_STATE;
     for (const errors of canaryErrors) {

@@ -39,14 +39,14 @@ describe('grouping of log errors', () => {
     ['{"level":"error","msg":"timeout","user":"ann"}', '{"level":"error","msg":"timeout","user":"bob"}', false],
     ['{"level":"error","msg":"timeout"}', '{"level":"error","msg":"no column"}', true],
     ['level=error msg="failed" err="timeout"', 'level=error msg="failed" err="no column"', true],
-  ])('compares the canary’s log line %s with stable’s %s, and sets isNew to %s', (line, stable, isNew) => {
-    expect(groupCanaryLogErrors([line], [stable])).toEqual([{ line, count: 1, isNew }]);
+  ])('compares the canary’s log line %s with stable’s %s, and sets isNew to %s', (firstMessage, stable, isNew) => {
+    expect(groupCanaryLogErrors([firstMessage], [stable])).toEqual([{ firstMessage, count: 1, isNew }]);
   });
 
   test('lists new errors first, and counts them over all pods', () => {
     expect(groupCanaryLogErrors(['ERROR old\nERROR new 1', 'ERROR new 2'], ['ERROR old'])).toEqual([
-      { line: 'ERROR new 1', count: 2, isNew: true },
-      { line: 'ERROR old', count: 1, isNew: false },
+      { firstMessage: 'ERROR new 1', count: 2, isNew: true },
+      { firstMessage: 'ERROR old', count: 1, isNew: false },
     ]);
   });
 
@@ -56,7 +56,7 @@ describe('grouping of log errors', () => {
 
   test('quotes log errors only if `pod-logs` allows it, in a code fence that they cannot close', () => {
     const diagnostics: PodDiagnostics = {
-      weight: 0,
+      lastStepWeight: 0,
       usage: { stable: null, canary: null },
       errors: groupCanaryLogErrors(['ERROR ``` hunter2'], ['']),
     };

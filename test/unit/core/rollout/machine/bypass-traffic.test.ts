@@ -9,8 +9,8 @@ import {
   findBypassTraffic,
   formatAllTrafficPhrase,
   formatPlanAllTrafficPhrase,
-  getBypassTrafficQueryRangeStart,
-  listMetricsForBypassTrafficQuery,
+  getBypassQueryStart,
+  listBypassMetrics,
   recordBypassTraffic,
 } from '../../../../../src/core/rollout/machine/bypass-traffic.ts';
 import { createStageState } from '../../../../../src/core/rollout/machine/stage.ts';
@@ -62,7 +62,7 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
     const after = recordBypassTraffic(buildRolloutUpdatingStable(), samples, DRAINED_AT + 21_000);
 
     expect(after.analysis.bypassedRequests).toEqual({ requests: 80, ms: 20_000 });
-    expect(findBypassTraffic(after)).toEqual({ perSecond: 4, at: 10_000 });
+    expect(findBypassTraffic(after)).toEqual({ perSecond: 4, measuredAtWeight: 10_000 });
   });
 
   test('skips the interval of a counter reset when counting bypass traffic', () => {
@@ -103,28 +103,22 @@ describe('bypass traffic to stable while the canary has all traffic', () => {
     expect(
       recordBypassTraffic(buildRolloutUpdatingStable(), [], DRAINED_AT + 9_000).analysis.bypassedRequests,
     ).toBeNull();
-    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable())).toEqual(['errors']);
+    expect(listBypassMetrics(buildRolloutUpdatingStable())).toEqual(['errors']);
     const shared = {
       ...buildRolloutUpdatingStable().traffic,
       desired: toTrafficSplit(5_000),
       verified: toTrafficSplit(5_000),
     };
-    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
+    expect(listBypassMetrics(buildRolloutUpdatingStable({ traffic: shared }))).toEqual([]);
     expect(
-      listMetricsForBypassTrafficQuery(
-        buildRolloutUpdatingStable({ plan: buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }) }),
-      ),
+      listBypassMetrics(buildRolloutUpdatingStable({ plan: buildThreeStepPlan({ metrics: [P99_THRESHOLD_METRIC] }) })),
     ).toEqual([]);
-    expect(listMetricsForBypassTrafficQuery(buildRolloutUpdatingStable({ promotion: { isUndoing: true } }))).toEqual(
-      [],
-    );
+    expect(listBypassMetrics(buildRolloutUpdatingStable({ promotion: { isUndoing: true } }))).toEqual([]);
   });
 
   test('queries bypass traffic from the end of the drain, and at most five minutes back', () => {
-    expect(getBypassTrafficQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 10_000)).toBe(DRAINED_AT);
-    expect(getBypassTrafficQueryRangeStart(buildRolloutUpdatingStable(), DRAINED_AT + 400_000)).toBe(
-      DRAINED_AT + 100_000,
-    );
+    expect(getBypassQueryStart(buildRolloutUpdatingStable(), DRAINED_AT + 10_000)).toBe(DRAINED_AT);
+    expect(getBypassQueryStart(buildRolloutUpdatingStable(), DRAINED_AT + 400_000)).toBe(DRAINED_AT + 100_000);
   });
 });
 
@@ -164,7 +158,7 @@ describe('bypass traffic during a step', () => {
   test('reports stable’s requests beyond its share of the weight as bypass traffic', () => {
     expect(findBypassTraffic(buildRolloutAfterStep(4_000, 1_200, 1_800))).toEqual({
       perSecond: expect.closeTo(20, 5),
-      at: 5_000,
+      measuredAtWeight: 5_000,
     });
   });
 

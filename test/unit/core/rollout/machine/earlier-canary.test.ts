@@ -5,7 +5,7 @@ import { recordMetricSamples } from '../../../../../src/core/rollout/machine/met
 import { buildRolloutAtFirstWeight, getFirstMetricState, ROLLOUT_START, withCurrentStep } from '../metric-polls.ts';
 import { COUNTED_ERROR_METRIC } from '../plan.ts';
 
-const DATADOG_PROVIDER = { name: 'datadog', bucketMs: 60_000, delayMs: 20_000, requests: 1 };
+const DATADOG_PROVIDER = { name: 'datadog', bucketMs: 60_000, delayMs: 20_000, apiRequestsPerPoll: 1 };
 /** The start of the time bucket before the one in which the rollout begins. */
 const FIRST_BUCKET_START = ROLLOUT_START - 100_000;
 

@@ -61,7 +61,7 @@ describe('comparison of both versions over the same time range', () => {
     const both = recordCounterTotals(canaryOnly, 15, { canary: [3, 90], stable: [6, 1_410] });
 
     expect(getFirstMetricEvidence(canaryOnly)).toBe(getFirstMetricEvidence(first));
-    expect(getFirstMetricState(canaryOnly).recent?.uncovered).toMatchObject([{ requests: 30, failures: [1] }]);
+    expect(getFirstMetricState(canaryOnly).recentScrapes?.uncovered).toMatchObject([{ requests: 30, failures: [1] }]);
     expect(getFirstMetricEvidence(both).subject).toEqual({ requests: 90, failures: 3 });
     expect(getFirstMetricEvidence(both).reference).toEqual({ requests: 1_410, failures: 6 });
     expect(getFirstMetricState(both).streams[0]?.pending).toEqual({ stable: null, canary: null });
@@ -124,10 +124,12 @@ describe('evidence across the stages of a rollout', () => {
 
     expect(getFirstMetricState(silent).noDataReason).toBe('no data from the canary');
     expect(getFirstMetricEvidence(silent)).toBe(getFirstMetricEvidence(before));
-    expect(getFirstMetricEvidence(after).starts.map(({ step, subject }) => [step, subject.requests])).toEqual([
-      [0, 130],
-      [1, 100],
-    ]);
+    expect(getFirstMetricEvidence(after).starts.map(({ step, testedCounts }) => [step, testedCounts.requests])).toEqual(
+      [
+        [0, 130],
+        [1, 100],
+      ],
+    );
   });
 });
 
@@ -254,8 +256,8 @@ describe('incomplete latency histograms', () => {
     metrics: [LATENCY_HISTOGRAM_METRIC],
     analysis: {
       ...DEFAULT_PLANNED_ANALYSIS,
-      metrics: {
-        latency: { dispersion: 1, tolerance: 1.1, latencyBounds: [0.1, 0.5], evidenceShare: 1, history: null },
+      calibrations: {
+        latency: { dispersion: 1, tolerance: 1.1, latencyBounds: [0.1, 0.5], evidenceWeight: 1, history: null },
       },
     },
   };

@@ -22,14 +22,15 @@ const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> 
   });
 
 const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
-  const { target, run, capabilities, stableTemplateHash, fromImages, uids, originalRoutes } = buildThreeStepPlan();
+  const { target, run, capabilities, stableTemplateHash, fromImages, lockedObjectUids, originalRoutes } =
+    buildThreeStepPlan();
   return {
     target,
     run,
     capabilities,
     stableTemplateHash,
     fromImages,
-    uids,
+    lockedObjectUids,
     originalRoutes,
     settleMs: 2_000,
     revertWaitMs: 0,
@@ -90,7 +91,7 @@ describe('a plan that splits traffic by requests', () => {
       noDataTimeoutMs: 4,
       verifyTimeoutMs: 60_000,
       settleMs: 2_000,
-      revertWaitMs: 2_000,
+      gitOpsRevertWaitMs: 2_000,
       pollIntervalMs: 5_000,
       counterIntervalMs: 15_000,
       queryIntervalMs: 15_000,
@@ -104,7 +105,7 @@ describe('a plan that splits traffic by requests', () => {
       buildPlanOrThrow(buildSpecWithWeights([500]), buildPlanInputs({ revertWaitMs: 15_000 })).timings,
     ).toMatchObject({
       settleMs: 2_000,
-      revertWaitMs: 15_000,
+      gitOpsRevertWaitMs: 15_000,
     });
   });
 

@@ -45,7 +45,7 @@ describe('evidence in the saved state', () => {
     expect(getFirstMetricState(roundTripRollout(before))).toEqual({
       ...getFirstMetricState(before),
       streams: [{ ...getFirstMetricState(before).streams[0], pending: stream?.pending }],
-      recent: undefined,
+      recentScrapes: undefined,
       cursors: {},
       restartFingerprints: {},
       suspectedResets: [],

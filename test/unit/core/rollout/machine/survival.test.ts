@@ -97,20 +97,20 @@ describe('a router that cannot resolve a backend Service', () => {
     stableEndpoints: number,
     canaryEndpoints: number,
   ): { doubting: Rollout; after: Rollout } => {
-    const canaryWithoutEndpoints = canary === null ? null : { ...canary, endpoints: null };
+    const canaryWithoutEndpoints = canary === null ? null : { ...canary, readyEndpoints: null };
     const afterLightPoll = applyObservedEvent(baking, { verification, canary: canaryWithoutEndpoints });
     const doubting = applyRolloutEvent(afterLightPoll, {
       kind: 'woke',
       effect: afterLightPoll.effects.pending.find(({ kind }) => kind === 'wake')?.id ?? -1,
       now: afterLightPoll.effects.polledAt + 200,
     });
-    const canaryWithEndpoints = canary === null ? null : { ...canary, endpoints: canaryEndpoints };
+    const canaryWithEndpoints = canary === null ? null : { ...canary, readyEndpoints: canaryEndpoints };
     return {
       doubting,
       after: applyObservedEvent(doubting, {
         verification,
         canary: canaryWithEndpoints,
-        stable: { ...getObservedStable(baking), endpoints: stableEndpoints },
+        stable: { ...getObservedStable(baking), readyEndpoints: stableEndpoints },
       }),
     };
   };
@@ -199,7 +199,7 @@ describe('confirmation of the rollback patch', () => {
         cancelAt: 12_000,
       },
     );
-  const atWeightZero = { traffic: { canary: 0, headerRouting: null, mirror: 0 }, hasDesiredTraffic: true };
+  const atWeightZero = { observedTraffic: { canary: 0, headerRouting: null, mirror: 0 }, hasDesiredTraffic: true };
   const getStageTwoSecondsLater = (rollout: Rollout): string => {
     const now = rollout.stage.since + 2_000;
     return applyRolloutEvent(rollout, { kind: 'started', now }).stage.name;
@@ -259,7 +259,7 @@ describe('an unreachable canary that has traffic', () => {
   test('rolls back if the canary’s Service has no endpoints', () => {
     const growing = findFirstSimulatedState((rollout) => rollout.stage.name === 'capacity' && hasOpenPoll(rollout));
     const canary = growing.observation?.canary ?? null;
-    const after = applyObservedEvent(growing, { canary: canary && { ...canary, endpoints: 0 } });
+    const after = applyObservedEvent(growing, { canary: canary && { ...canary, readyEndpoints: 0 } });
 
     expect([after.phase, after.reason?.code]).toEqual(['rolling-back', 'canary-not-ready']);
   });

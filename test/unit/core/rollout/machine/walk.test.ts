@@ -33,8 +33,15 @@ const buildRandomShortPlan = (random: () => number): Plan => {
     ...(plan.capabilities.splitUnit === 'pods' ? { copiedResources: [] } : {}),
   };
   const until = [null, null, { kind: 'weight', weight: 2_000 }, { kind: 'promotion' }] as const;
-  const check = { path: '/', port: '80', scheme: 'http', status: null, body: null, timeoutMs: 1_000 } as const;
-  const workflow = { file: 'smoke.yml', timeoutMs: 30_000, at: 'weights', ref: 'main' } as const;
+  const check = {
+    path: '/',
+    port: '80',
+    scheme: 'http',
+    expectedStatus: null,
+    expectedBodyText: null,
+    timeoutMs: 1_000,
+  } as const;
+  const workflow = { file: 'smoke.yml', timeoutMs: 30_000, trigger: 'weights', ref: 'main' } as const;
   return {
     ...plan,
     ...(random() < 0.2 ? { smoke: [check] } : {}),

@@ -24,7 +24,7 @@ export const STABLE_SERVICE_REF = createObjectRef(SERVICE, 'shop', 'checkout');
 export const reconcilerFencingGuard = createFencingGuard('shop', 'checkout', 'token-1', 'r1');
 export const OWN_FENCING_ANNOTATIONS = {
   [reconcilerFencingGuard.holder.key]: reconcilerFencingGuard.holder.value,
-  [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value,
+  [reconcilerFencingGuard.rollbackToken.key]: reconcilerFencingGuard.rollbackToken.value,
 };
 
 export const buildSplitRoutePlan = (change: Partial<Plan> = {}): Plan => {
@@ -80,18 +80,18 @@ export const mockSplitRouter: TrafficRouter = {
             ]),
           ],
     ),
-  planRollback: (cache, _target, { rollbackPatch }) =>
+  planRollback: (cache, _target, { rollbackToken }) =>
     readRouteWeight(cache.get(SPLIT_ROUTE_REF)) === 0
       ? []
       : [
           JsonPatch.request(SPLIT_ROUTE_REF, [
-            JsonPatch.test(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
+            JsonPatch.test(buildFencingTokenPath('Split', rollbackToken), rollbackToken.value),
             JsonPatch.add('/spec/weight', 0),
           ]),
         ],
-  planDeferredRollback: (_cache, _target, { rollbackPatch }) => [
+  planDeferredRollback: (_cache, _target, { rollbackToken }) => [
     JsonPatch.request(SPLIT_ROUTE_REF, [
-      JsonPatch.test(buildFencingTokenPath('Split', rollbackPatch), rollbackPatch.value),
+      JsonPatch.test(buildFencingTokenPath('Split', rollbackToken), rollbackToken.value),
       JsonPatch.add('/spec/weight', 0),
     ]),
   ],

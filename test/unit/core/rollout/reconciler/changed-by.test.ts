@@ -166,7 +166,7 @@ describe('an observation of the route', () => {
   };
 
   test('reports the client that changed the route if its weights differ from those written', () => {
-    expect(observeRouteAtWeight(0)).toMatchObject({ hasDesiredTraffic: false, changedBy: 'Argo CD' });
+    expect(observeRouteAtWeight(0)).toMatchObject({ hasDesiredTraffic: false, routeChangedBy: 'Argo CD' });
   });
 
   test('does not report an unreadable route as rolled back or restored', () => {
@@ -204,6 +204,6 @@ describe('an observation of the route', () => {
   });
 
   test('reports no client while the weights are as written, even if others wrote to the route', () => {
-    expect(observeRouteAtWeight(500)).toMatchObject({ hasDesiredTraffic: true, changedBy: null });
+    expect(observeRouteAtWeight(500)).toMatchObject({ hasDesiredTraffic: true, routeChangedBy: null });
   });
 });

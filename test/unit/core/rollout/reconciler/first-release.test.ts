@@ -94,7 +94,7 @@ const createHarness = (renew: () => StateWriteResult = () => ({ kind: 'saved' })
     cancelled: cancel.signal,
     log: () => undefined,
     onLocked: () => undefined,
-    progress: () => undefined,
+    onMilestone: () => undefined,
   };
   return { cluster, clock, cancel, released, input };
 };

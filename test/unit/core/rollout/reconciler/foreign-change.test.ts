@@ -64,7 +64,7 @@ const detectForeignChange = (
   rollout = progressingRollout,
   trafficRouter = twoRouteRouter,
 ): string | null => {
-  const planned = trafficRouter.planTraffic(
+  const plannedWrites = trafficRouter.planTraffic(
     cache,
     rollout.plan.target,
     toTrafficSplit(2_000),
@@ -78,7 +78,7 @@ const detectForeignChange = (
     {
       cache: cache,
       writtenSplits,
-      planned,
+      plannedWrites,
     },
   );
 };

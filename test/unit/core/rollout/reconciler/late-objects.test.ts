@@ -120,7 +120,7 @@ describe('a route object that a lost run creates late', () => {
 
   test('does not touch a late-created object of another rollout', async () => {
     const cluster = createClusterWithRoute(
-      buildSiblingSplitRoute(0, { ...PREVIOUS_RUN_ANNOTATIONS, [reconcilerFencingGuard.rollbackPatch.key]: 'r0' }),
+      buildSiblingSplitRoute(0, { ...PREVIOUS_RUN_ANNOTATIONS, [reconcilerFencingGuard.rollbackToken.key]: 'r0' }),
     );
 
     expect(await runWriteIntent(cluster, SHIFT_INTENT)).toMatchObject({ kind: 'refused', code: 'object-exists' });
@@ -199,13 +199,13 @@ test('claims a late-created canary Deployment and Service before planning worklo
 });
 
 describe('a run that takes over after the previous run sent a create request', () => {
-  const buildReadyStatus = (template: string): VersionStatus => ({
-    uid: template,
+  const buildReadyStatus = (templateHash: string): VersionStatus => ({
+    uid: templateHash,
     replicas: 3,
     ready: 3,
-    endpoints: 3,
+    readyEndpoints: 3,
     rolledOut: true,
-    template,
+    templateHash,
     images: [],
     imageIds: [],
     problem: null,

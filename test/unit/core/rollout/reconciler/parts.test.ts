@@ -5,7 +5,7 @@ import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import type { LatencySpec } from '../../../../../src/base/model/metric-spec.ts';
 import { createMailbox } from '../../../../../src/base/util/mailbox.ts';
 import {
-  buildPatchPointingCanaryServiceAtStable,
+  buildLastResortPatch,
   buildReleaseOwnershipPatch,
   buildTakeOwnershipPatch,
   isRollbackDisabled,
@@ -57,12 +57,12 @@ const readRouteWithAnnotations = async (annotations: Readonly<Record<string, str
 };
 
 describe('claiming objects with fencing tokens', () => {
-  const fencingTokens = [reconcilerFencingGuard.holder, reconcilerFencingGuard.rollbackPatch];
+  const fencingTokens = [reconcilerFencingGuard.holder, reconcilerFencingGuard.rollbackToken];
 
   test('adds only the missing fencing token, guarded by uid and resourceVersion', async () => {
     const request = buildTakeOwnershipPatch(
       await readRouteWithAnnotations({
-        [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value,
+        [reconcilerFencingGuard.rollbackToken.key]: reconcilerFencingGuard.rollbackToken.value,
       }),
       SPLIT_ROUTE_REF,
       fencingTokens,
@@ -77,7 +77,7 @@ describe('claiming objects with fencing tokens', () => {
 
   test.each<[string, Readonly<Record<string, string>>]>([
     ['the previous run’s token', { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }],
-    ['no token', { [reconcilerFencingGuard.rollbackPatch.key]: reconcilerFencingGuard.rollbackPatch.value }],
+    ['no token', { [reconcilerFencingGuard.rollbackToken.key]: reconcilerFencingGuard.rollbackToken.value }],
   ])('a late claim that was planned against %s does not overwrite a later run’s token', async (_what, before) => {
     const cluster = createFakeCluster({ objects: [buildSplitRoute(0, before)] });
     const read = await readObjects(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
@@ -123,7 +123,7 @@ describe('claiming objects with fencing tokens', () => {
   test('removes only its own fencing tokens', async () => {
     const cache = await readRouteWithAnnotations({
       ...OWN_FENCING_ANNOTATIONS,
-      [reconcilerFencingGuard.rollbackPatch.key]: 'r2',
+      [reconcilerFencingGuard.rollbackToken.key]: 'r2',
     });
 
     expect(buildReleaseOwnershipPatch(cache, SPLIT_ROUTE_REF, reconcilerFencingGuard)?.body).toHaveLength(2);
@@ -143,7 +143,7 @@ describe('claiming objects with fencing tokens', () => {
     ['is closed without the token', buildSplitRoute(5, {}), true],
     [
       'is closed with another rollout’s token',
-      buildSplitRoute(5, { [reconcilerFencingGuard.rollbackPatch.key]: 'r2' }),
+      buildSplitRoute(5, { [reconcilerFencingGuard.rollbackToken.key]: 'r2' }),
       true,
     ],
     ['is not closed if the route has not been read', null, false],
@@ -153,7 +153,7 @@ describe('claiming objects with fencing tokens', () => {
 
   test('builds no last-resort patch without both Services', async () => {
     expect(
-      buildPatchPointingCanaryServiceAtStable(
+      buildLastResortPatch(
         await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS),
         buildSplitRoutePlan().target,
         reconcilerFencingGuard,
@@ -231,8 +231,8 @@ describe('bindMetricQueries', () => {
   });
 
   test("uses a metric's separate canary selectors if it has them", () => {
-    const canary = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
-    const counted = { ...COUNTED_ERROR_METRIC, requests: 'r{service="{{service}}"}', failures: 'f', canary };
+    const canarySelectors = { requests: 'r{canary="{{service}}"}', failures: 'f{canary="{{service}}"}' };
+    const counted = { ...COUNTED_ERROR_METRIC, requests: 'r{service="{{service}}"}', failures: 'f', canarySelectors };
     const histograms = { histogram: 'h', canaryHistogram: 'h{canary="{{service}}"}' };
     const latency: LatencySpec = { ...COUNTED_ERROR_METRIC, ...histograms, kind: 'latency', bound: null, unit: 's' };
 

@@ -27,13 +27,13 @@ import {
   STABLE_SERVICE_REF,
 } from './adapters.ts';
 
-const buildReadyStatus = (template: string): VersionStatus => ({
-  uid: template,
+const buildReadyStatus = (templateHash: string): VersionStatus => ({
+  uid: templateHash,
   replicas: 3,
   ready: 3,
-  endpoints: 3,
+  readyEndpoints: 3,
   rolledOut: true,
-  template,
+  templateHash,
   images: [],
   imageIds: [],
   problem: null,
@@ -44,7 +44,7 @@ const buildReadyStatus = (template: string): VersionStatus => ({
 const alwaysReadyWorkload: Workload = {
   ...mockWorkload,
   observe: () => ({
-    stable: { ...buildReadyStatus('template-1'), isReleased: true },
+    stable: { ...buildReadyStatus('template-1'), hasNewVersion: true },
     canary: buildReadyStatus('template-2'),
   }),
 };

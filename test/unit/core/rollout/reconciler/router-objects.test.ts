@@ -294,12 +294,12 @@ describe('pre-flight checks of a sibling route', () => {
     expect(details.writtenObjects).toContainEqual({
       object: 'Split shop/checkout-canary',
       action: 'create',
-      fields: ['spec.weight'],
+      writtenPaths: ['spec.weight'],
     });
     expect(details.writtenObjects).toContainEqual({
       object: 'Split shop/checkout-canary',
       action: 'delete',
-      fields: [],
+      writtenPaths: [],
     });
   });
 });

@@ -50,12 +50,12 @@ export const mockSiblingRouter: TrafficRouter = {
     const creation = buildManagedCreate(SIBLING_ROUTE_REF, { fields: { spec: { weight: 0 } } }, target, guard);
     return ok(desiredTraffic.canary === 0 ? [creation] : [creation, weightPatch]);
   },
-  planRollback: (cache, _target, { rollbackPatch }) =>
+  planRollback: (cache, _target, { rollbackToken }) =>
     readSiblingWeight(cache) === 0
       ? []
       : [
           JsonPatch.request(SIBLING_ROUTE_REF, [
-            JsonPatch.test(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, rollbackPatch), rollbackPatch.value),
+            JsonPatch.test(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, rollbackToken), rollbackToken.value),
             JsonPatch.add('/spec/weight', 0),
           ]),
         ],

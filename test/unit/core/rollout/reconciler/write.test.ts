@@ -287,7 +287,7 @@ describe('fencing tokens', () => {
   });
 
   test('does not remove another rollout’s rollback token', async () => {
-    const otherRolloutAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.rollbackPatch.key]: 'r2' };
+    const otherRolloutAnnotations = { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.rollbackToken.key]: 'r2' };
     const cluster = createClusterAtWeight(0, otherRolloutAnnotations);
 
     await runWriteIntent(cluster, { kind: 'commit' });

@@ -52,9 +52,9 @@ describe('observing a version', () => {
       uid: STABLE.metadata.uid,
       replicas: 3,
       ready: 3,
-      endpoints: 2,
+      readyEndpoints: 2,
       rolledOut: true,
-      template: expect.stringMatching(/^[0-9a-f]{64}$/),
+      templateHash: expect.stringMatching(/^[0-9a-f]{64}$/),
       images: [{ container: 'app', image: 'app:1' }],
       imageIds: ['app@sha256:1'],
       problem: null,
@@ -77,7 +77,7 @@ describe('observing a version', () => {
       metadata: { labels: template.metadata.labels },
     };
     const same = { ...STABLE, spec: { ...spec, replicas: 9, template: reordered } };
-    const getTemplateHash = (object: KubeObject) => observeVersions([object]).stable?.template;
+    const getTemplateHash = (object: KubeObject) => observeVersions([object]).stable?.templateHash;
 
     expect(getTemplateHash(same)).toBe(getTemplateHash(STABLE));
     expect(getTemplateHash(buildHealthyDeployment({ templateAnnotations: { changed: '1' } }))).not.toBe(
@@ -88,7 +88,7 @@ describe('observing a version', () => {
 
 describe('counting ready endpoints', () => {
   const countCanaryEndpoints = (slices: readonly KubeObject[]) =>
-    observeVersions([CANARY, STABLE, ...slices]).canary?.endpoints;
+    observeVersions([CANARY, STABLE, ...slices]).canary?.readyEndpoints;
 
   test('counts endpoints that are not terminating, and whose `ready` is true or unset', () => {
     const endpoints = [
@@ -126,7 +126,7 @@ describe('counting ready endpoints', () => {
 
     for (const includePods of [true, false]) {
       const { stable, canary } = observeVersions(objects, shared, includePods);
-      expect([stable?.endpoints, canary?.endpoints]).toEqual([1, 1]);
+      expect([stable?.readyEndpoints, canary?.readyEndpoints]).toEqual([1, 1]);
     }
   });
 
@@ -140,16 +140,16 @@ describe('counting ready endpoints', () => {
     ];
     const { stable, canary } = deploymentWorkload.observe(buildCacheForTarget(TARGET, objects), TARGET);
 
-    expect([stable?.endpoints, canary?.endpoints]).toEqual([1, 0]);
+    expect([stable?.readyEndpoints, canary?.readyEndpoints]).toEqual([1, 0]);
   });
 
   test('reports endpoints as unknown without a Service, or if EndpointSlices were not read', () => {
     const worker: Target = { ...TARGET, service: null, canaryService: null };
     const { objects } = buildCacheForTarget(TARGET, [STABLE, SERVICE]);
 
-    expect(observeVersions([STABLE], worker).stable?.endpoints).toBeNull();
+    expect(observeVersions([STABLE], worker).stable?.readyEndpoints).toBeNull();
     expect(
-      deploymentWorkload.observe(new ObjectCache({ objects, lists: new Map() }), TARGET).stable?.endpoints,
+      deploymentWorkload.observe(new ObjectCache({ objects, lists: new Map() }), TARGET).stable?.readyEndpoints,
     ).toBeNull();
   });
 });

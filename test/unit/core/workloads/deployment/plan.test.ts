@@ -18,7 +18,7 @@ const HOLDER_PATH = `/metadata/labels/${workloadGuard.holder.key.replace('/', '~
 const FENCED_METADATA = {
   labels: {
     [workloadGuard.holder.key]: workloadGuard.holder.value,
-    [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
+    [workloadGuard.rollbackToken.key]: workloadGuard.rollbackToken.value,
   },
 };
 const STABLE = buildHealthyDeployment({
@@ -222,7 +222,7 @@ describe('removing the canary', () => {
   });
 
   test('deletes the canary without the rollback token, after the point of no return', () => {
-    const { [workloadGuard.rollbackPatch.key]: _, ...labels } = CANARY.metadata.labels ?? {};
+    const { [workloadGuard.rollbackToken.key]: _, ...labels } = CANARY.metadata.labels ?? {};
 
     expect(planStage([...STABLE_OBJECTS, withMetadata(CANARY, { labels })], { kind: 'remove-canary' })).toMatchObject({
       ok: true,

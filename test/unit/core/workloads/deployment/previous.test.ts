@@ -25,7 +25,7 @@ const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const FENCED_METADATA = {
   labels: {
     [workloadGuard.holder.key]: workloadGuard.holder.value,
-    [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
+    [workloadGuard.rollbackToken.key]: workloadGuard.rollbackToken.value,
   },
 };
 
@@ -296,6 +296,6 @@ describe('releasing the previous version', () => {
     const observeStable = (stable: KubeObject) =>
       deploymentWorkload.observe(buildCacheForTarget(target, [stable, SERVICE]), target).stable;
 
-    expect(observeStable(applyUpdate(STABLE))?.template).not.toBe(observeStable(STABLE)?.template);
+    expect(observeStable(applyUpdate(STABLE))?.templateHash).not.toBe(observeStable(STABLE)?.templateHash);
   });
 });

@@ -358,7 +358,7 @@ describe('existing objects that conflict with the canary', () => {
     const target = resolveTargetOrThrow(HEALTHY_OBJECTS, { rolloutId });
     const labels = {
       'app.kubernetes.io/managed-by': 'canary-rollout',
-      [workloadGuard.rollbackPatch.key]: rolloutId,
+      [workloadGuard.rollbackToken.key]: rolloutId,
     };
     return buildHealthyDeployment({ name: target.canaryDeployment, metadata: { labels } });
   };

@@ -6,7 +6,7 @@ import {
   DEPLOYMENT,
   ENDPOINT_SLICE,
   getApiGroup,
-  HORIZONTAL_POD_AUTOSCALER,
+  HPA_KIND,
   type KubeObject,
   type Metadata,
   ObjectCache,
@@ -197,7 +197,7 @@ const READABLE_KINDS = [
   POD,
   SERVICE,
   ENDPOINT_SLICE,
-  HORIZONTAL_POD_AUTOSCALER,
+  HPA_KIND,
   SCALED_OBJECT,
   ...Object.values(COPIED_RESOURCE_KINDS),
 ] as const;

@@ -24,7 +24,7 @@ import {
 import { buildRuleMatcher, stringWithWordsInOrder } from '../deployment/world.ts';
 
 const guard = createFencingGuard('shop', 'checkout', 'token-1', 'r-1');
-const FENCED_METADATA = { annotations: { [guard.holder.key]: 'token-1', [guard.rollbackPatch.key]: 'r-1' } };
+const FENCED_METADATA = { annotations: { [guard.holder.key]: 'token-1', [guard.rollbackToken.key]: 'r-1' } };
 
 const request: WorkloadRequest = {
   rolloutId: 'r-1',
@@ -62,8 +62,8 @@ describe('resolving a Knative Service', () => {
       revisions: {
         workload: 'knative',
         stable: STABLE_REVISION,
-        previous: OLD_KNATIVE_TEMPLATE,
-        released: NEW_KNATIVE_TEMPLATE,
+        previousVersion: OLD_KNATIVE_TEMPLATE,
+        newVersion: NEW_KNATIVE_TEMPLATE,
       },
     });
   });
@@ -76,7 +76,7 @@ describe('resolving a Knative Service', () => {
 
     expect(
       resolveKnativeService(buildKnativeService([LATEST_REVISION_TARGET], { template: annotatedTemplate })).target
-        ?.revisions?.released,
+        ?.revisions?.newVersion,
     ).toMatchObject({
       metadata: { annotations: { 'client.knative.dev/user-image': 'app:2' } },
     });
@@ -269,7 +269,7 @@ describe('Knative revisions', () => {
           buildKnativeRevision(STABLE_REVISION),
         ),
         knativeTarget,
-      ).stable?.template;
+      ).stable?.templateHash;
 
     expect(observeStableTemplate(NEW_KNATIVE_TEMPLATE)).toBe(observeStableTemplate(OLD_KNATIVE_TEMPLATE));
     expect(observeStableTemplate({ ...NEW_KNATIVE_TEMPLATE, metadata: {} })).not.toBe(

@@ -18,7 +18,11 @@ const generateInitFiles = (flags: InitInputValues) => {
   const result = replaceSecretsWithReferences({ deployment: 'web', ...flags });
   if (!result.ok) throw new Error(result.problem);
   const { values, references } = result.value;
-  const workflow = buildInitWorkflowFile(values, { action: 'acme/canary-rollout@v1', branch: 'main', references }).text;
+  const workflow = buildInitWorkflowFile(values, {
+    actionRef: 'acme/canary-rollout@v1',
+    branch: 'main',
+    secretReferences: references,
+  }).text;
   const config = buildInitConfigFile(values).text;
   const step: WorkflowStep = parse(workflow).jobs.release.steps[1];
   return { text: `${workflow}${config}${JSON.stringify(references)}`, config: parse(config), step, values, references };

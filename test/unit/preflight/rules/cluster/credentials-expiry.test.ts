@@ -58,7 +58,13 @@ test.each([
   [true, 'error'],
   [false, 'warning'],
 ])('reports metrics provider credentials that expire mid-rollout (expiry known: %s) as %s', (isKnown, severity) => {
-  const expiry = { where: 'prometheus-login', expiresAt: NOW + MINUTE, isKnown, origin: 'login', advice: '' } as const;
+  const expiry = {
+    inputOrHost: 'prometheus-login',
+    expiresAt: NOW + MINUTE,
+    isKnown,
+    origin: 'login',
+    advice: '',
+  } as const;
   const provider = { listCredentialExpiries: () => [expiry] };
 
   expect(

@@ -143,7 +143,7 @@ const SPEC_BUILDERS: Readonly<Record<string, RouteSpecBuilder>> = {
 };
 
 const routeKinds = selectServedRouteKinds(
-  routers.filter(({ workload }) => workload === undefined),
+  routers.filter(({ workloadAdapter }) => workloadAdapter === undefined),
   null,
 );
 const formatGroupKind = (type: { readonly apiVersion: string; readonly kind: string }): string =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../../../src/base/kube/objects.ts';
+import { HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../../../../src/base/kube/objects.ts';
 import type { RuleContext } from '../../../../../src/base/ports/rule.ts';
 import { autoscalingCheck } from '../../../../../src/preflight/rules/workload/autoscaling.ts';
 import { verticalAutoscalerCheck } from '../../../../../src/preflight/rules/workload/vertical-autoscaler.ts';
@@ -19,7 +19,7 @@ import { runClusterCheck } from '../run-cluster-check.ts';
 const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' };
 
 const buildHpa = (metrics: readonly object[] = []) =>
-  buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
+  buildShopObject(HPA_KIND, 'scaler', {
     spec: { scaleTargetRef, minReplicas: 1, maxReplicas: 10, metrics },
   });
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../../../src/base/kube/copied-kinds.ts';
 import { parseDeployment } from '../../../../../../src/base/kube/deployment.ts';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../../src/base/kube/objects.ts';
+import { HPA_KIND, type KubeObject } from '../../../../../../src/base/kube/objects.ts';
 import { matchesLabelSelector, parseKubeLabelSelector } from '../../../../../../src/base/kube/selecting.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../../../../src/base/model/spec.ts';
 import { deploymentWorkload } from '../../../../../../src/core/workloads/index.ts';
@@ -108,7 +108,7 @@ const generatePolicies = (stableLabels: LabelMap) =>
 const buildOptionalHpa = (hasHpa: boolean): readonly KubeObject[] =>
   hasHpa
     ? [
-        buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'checkout', {
+        buildShopObject(HPA_KIND, 'checkout', {
           metadata: OWNERSHIP_METADATA,
           spec: {
             scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
@@ -175,7 +175,7 @@ const getPodSelector = (resource: KubeObject) => {
 };
 
 const hasPodSelector = ({ kind }: KubeObject): boolean =>
-  !['ServiceMonitor', 'VMServiceScrape', 'DestinationRule', HORIZONTAL_POD_AUTOSCALER.kind].includes(kind);
+  !['ServiceMonitor', 'VMServiceScrape', 'DestinationRule', HPA_KIND.kind].includes(kind);
 
 /**
  * True for a NetworkPolicy that adds the canary as a peer where the original allows stable. It selects the original's
@@ -200,7 +200,7 @@ describe('resources copied for the canary', () => {
           expect(metadata.labels?.['app.kubernetes.io/managed-by']).toBe('canary-rollout');
           expect(keys).not.toMatch(/argocd|fluxcd|helm\.sh|last-applied|0123456789/);
           expect(keys).toContain(workloadGuard.holder.key);
-          expect(keys).toContain(workloadGuard.rollbackPatch.key);
+          expect(keys).toContain(workloadGuard.rollbackToken.key);
         }
       }),
       buildPropertyTestOptions(20261125),
@@ -231,7 +231,7 @@ describe('resources copied for the canary', () => {
           expect(matchesLabelSelector(podSelector, getPodTemplateLabels(canary))).toBe(true);
           expect(otherPodLabels.filter((podLabels) => matchesLabelSelector(podSelector, podLabels))).toEqual([]);
         }
-        for (const { spec } of copies.filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind))
+        for (const { spec } of copies.filter(({ kind }) => kind === HPA_KIND.kind))
           expect(spec).toMatchObject({ scaleTargetRef: { name: canary.metadata.name } });
       }),
       buildPropertyTestOptions(20261127),

@@ -71,7 +71,7 @@ describe('creating and removing copied resources', () => {
             why: 'audit',
             'example.com/run': 'https://example.invalid/1',
             [workloadGuard.holder.key]: workloadGuard.holder.value,
-            [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
+            [workloadGuard.rollbackToken.key]: workloadGuard.rollbackToken.value,
           },
         },
         spec: { podSelector: {} },

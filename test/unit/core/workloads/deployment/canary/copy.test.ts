@@ -169,7 +169,7 @@ describe('the canary Deployment', () => {
       app: 'checkout',
       'app.kubernetes.io/managed-by': 'canary-rollout',
       [workloadGuard.holder.key]: 'token-1',
-      [workloadGuard.rollbackPatch.key]: 'r1',
+      [workloadGuard.rollbackToken.key]: 'r1',
     });
     expect(metadata.annotations).toEqual({
       'example.com/owner': 'team-a',
@@ -271,7 +271,7 @@ describe('the canary Service', () => {
       'example.com/keep': '1',
       'example.com/run': 'https://example.invalid/1',
       [workloadGuard.holder.key]: 'token-1',
-      [workloadGuard.rollbackPatch.key]: 'r1',
+      [workloadGuard.rollbackToken.key]: 'r1',
     });
   });
 

@@ -23,7 +23,7 @@ const buildTrackLabels = (track: string) => ({ app: 'checkout', track });
 const FENCED_METADATA = {
   labels: {
     [workloadGuard.holder.key]: workloadGuard.holder.value,
-    [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
+    [workloadGuard.rollbackToken.key]: workloadGuard.rollbackToken.value,
   },
 };
 const STABLE = buildHealthyDeployment({ labels: buildTrackLabels('primary'), metadata: FENCED_METADATA });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject } from '../../../../../../src/base/kube/objects.ts';
+import { HPA_KIND, type KubeObject } from '../../../../../../src/base/kube/objects.ts';
 import {
   buildClusterIpService,
   buildControllerOwnerRefs,
@@ -192,7 +192,7 @@ describe('an unusable canary Deployment', () => {
   });
 
   test('rejects a canary Deployment that an HPA scales', () => {
-    const hpa = buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'b', {
+    const hpa = buildShopObject(HPA_KIND, 'b', {
       spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout-b' }, maxReplicas: 3 },
     });
 

@@ -106,7 +106,12 @@ describe('findMinimalLabelChanges', () => {
   test.each(cases)(
     'relabelling the canary $name',
     ({ labels: pods, prefer = [], keep = [], avoid: selectors, relabel }) => {
-      const result = findMinimalLabelChanges({ labels: pods, prefer, keep, avoid: nameSelectors(...selectors) });
+      const result = findMinimalLabelChanges({
+        labels: pods,
+        preferredKeys: prefer,
+        mustMatch: keep,
+        avoid: nameSelectors(...selectors),
+      });
 
       expect(result.kind === 'found' ? result.labelOverrides : null).toEqual(relabel);
     },
@@ -115,8 +120,8 @@ describe('findMinimalLabelChanges', () => {
   test('names the selector that no label change can escape', () => {
     const result = findMinimalLabelChanges({
       labels: { app: 'a', b: '1' },
-      prefer: [],
-      keep: [buildSelector({ b: '1' })],
+      preferredKeys: [],
+      mustMatch: [buildSelector({ b: '1' })],
       avoid: nameSelectors(buildSelector({ app: 'a' }), buildSelector({ b: '1' })),
     });
 

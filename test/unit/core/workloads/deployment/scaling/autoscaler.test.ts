@@ -1,7 +1,7 @@
 import jsonpatch from 'fast-json-patch';
 import { describe, expect, test } from 'vitest';
 import {
-  HORIZONTAL_POD_AUTOSCALER,
+  HPA_KIND,
   type KubeObject,
   SCALED_OBJECT,
   type WriteRequest,
@@ -23,12 +23,12 @@ const STABLE = buildHealthyDeployment();
 const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const FENCING_TOKENS = {
   [workloadGuard.holder.key]: workloadGuard.holder.value,
-  [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
+  [workloadGuard.rollbackToken.key]: workloadGuard.rollbackToken.value,
 };
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused';
 
 const buildHpa = (spec: Record<string, unknown> = {}, annotations: Record<string, string> = FENCING_TOKENS) =>
-  buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'scaler', {
+  buildShopObject(HPA_KIND, 'scaler', {
     metadata: { annotations },
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
@@ -208,7 +208,7 @@ describe('progress of the autoscaler stages', () => {
 
 describe("the canary's own autoscaler", () => {
   const buildCanaryHpa = (spec: Record<string, unknown>, annotations: Record<string, string> = FENCING_TOKENS) =>
-    buildShopObject(HORIZONTAL_POD_AUTOSCALER, 'checkout-canary', {
+    buildShopObject(HPA_KIND, 'checkout-canary', {
       metadata: { annotations },
       spec: { minReplicas: 1, maxReplicas: 10, ...spec },
     });

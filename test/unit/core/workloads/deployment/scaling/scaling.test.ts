@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { HORIZONTAL_POD_AUTOSCALER, type KubeObject, SCALED_OBJECT } from '../../../../../../src/base/kube/objects.ts';
+import { HPA_KIND, type KubeObject, SCALED_OBJECT } from '../../../../../../src/base/kube/objects.ts';
 import { formatObjectRef } from '../../../../../../src/base/kube/refs.ts';
 import type { UnroutedTarget } from '../../../../../../src/base/model/target.ts';
 import {
@@ -20,7 +20,7 @@ const SEPARABLE_OBJECTS = [
 ];
 
 const buildHpa = (spec: Record<string, unknown> = {}, metadata: Record<string, unknown> = {}, name = 'scaler') =>
-  buildShopObject(HORIZONTAL_POD_AUTOSCALER, name, {
+  buildShopObject(HPA_KIND, name, {
     metadata,
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout' },
@@ -238,7 +238,7 @@ describe("the canary's copy of the HPA", () => {
       buildScaleTargetSpec('checkout-canary'),
       {
         labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' },
-        annotations: { [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value },
+        annotations: { [workloadGuard.rollbackToken.key]: workloadGuard.rollbackToken.value },
       },
       'checkout-canary',
     );

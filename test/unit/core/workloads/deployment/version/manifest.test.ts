@@ -140,7 +140,7 @@ describe("releasing a manifest's pod template", () => {
     const fencedMetadata = {
       labels: {
         [workloadGuard.holder.key]: workloadGuard.holder.value,
-        [workloadGuard.rollbackPatch.key]: workloadGuard.rollbackPatch.value,
+        [workloadGuard.rollbackToken.key]: workloadGuard.rollbackToken.value,
       },
     };
     const stable = buildHealthyDeployment({ metadata: fencedMetadata });
