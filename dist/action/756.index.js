@@ -99,7 +99,7 @@ class SourceField {
      */
     formatLocation() {
         const { source, path } = this;
-        return source.file === null ? formatSourceKindAndName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
+        return source.file === null ? formatSourceName(source) : `${source.file}:${source.findLine(path) ?? 1}`;
     }
 }
 const getRootField = (source) => new SourceField(source, [], source.content);
@@ -114,7 +114,7 @@ const parseDurationOrSeconds = (text) => {
     return duration.ok ? duration.value : null;
 };
 /** Formats an object's kind, namespace and name, such as `Canary shop/checkout`. */
-const formatSourceKindAndName = ({ type, namespace, name }) => `${type.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
+const formatSourceName = ({ groupKind, namespace, name }) => `${groupKind.split('.')[0]} ${namespace === null ? '' : `${namespace}/`}${name}`;
 
 // EXTERNAL MODULE: ./lib/base/kube/manifests/lists.js
 var lists = __webpack_require__(11479);
@@ -190,7 +190,7 @@ const createSourceObject = (content, file = null, findLine = () => null) => {
     const { name, generateName, namespace } = (0,shape/* asRecord */.qY)(metadata);
     const type = formatKindWithGroup({ apiVersion: (0,shape/* asString */.oJ)(apiVersion) ?? '', kind: (0,shape/* asString */.oJ)(kind) ?? '' });
     return {
-        type: kind === undefined && (jobs ?? runs) !== undefined ? WORKFLOW_SOURCE_TYPE : type,
+        groupKind: kind === undefined && (jobs ?? runs) !== undefined ? WORKFLOW_SOURCE_TYPE : type,
         name: (0,shape/* asString */.oJ)(name) ?? (0,shape/* asString */.oJ)(generateName) ?? '',
         namespace: (0,shape/* asString */.oJ)(namespace) || null,
         file,
@@ -254,7 +254,7 @@ const mergeSourceReadResults = (results) => ({
 });
 /** Parses each YAML document separately, so that an error in an unrelated document does not hide the others. */
 const readSourcesFromFile = ({ path, text }) => mergeSourceReadResults((0,split/* splitManifestDocuments */.s)(text).map((document) => parseMigrationSourcesFromYamlDocument(path, document)));
-const isSourceOfKind = (source, ...kinds) => kinds.some((kind) => source.type === formatKindWithGroup(kind));
+const isSourceOfKind = (source, ...kinds) => kinds.some((kind) => source.groupKind === formatKindWithGroup(kind));
 const countSharedPathSegments = ({ file: firstFile }, { file: secondFile }) => {
     const firstSegments = (firstFile ?? '').split('/');
     const secondSegments = (secondFile ?? '').split('/');
@@ -290,7 +290,12 @@ const formatKubectlPrefix = ({ namespace }) => `kubectl -n ${quoteForPosixShell(
  * Formats a kubectl command for one object. The object's kind is written with its API group, because a cluster may have
  * several kinds named `Rollout` or `Canary`.
  */
-const formatKubectlCommand = (verb, object, ...rest) => [formatKubectlPrefix(object), verb, quoteForPosixShell(`${object.type.toLowerCase()}/${object.name}`), ...rest].join(' ');
+const formatKubectlCommand = (verb, object, ...rest) => [
+    formatKubectlPrefix(object),
+    verb,
+    quoteForPosixShell(`${object.groupKind.toLowerCase()}/${object.name}`),
+    ...rest,
+].join(' ');
 /** Builds a command substitution that reads these fields from the object when the script runs. */
 const formatKubectlGetSubstitution = (object, ...paths) => `$(${formatKubectlCommand('get', object, '-o', `jsonpath='${paths.map((path) => `{.${path}}`).join(' ')}'`)})`;
 const formatKubectlPatch = (object, body) => formatKubectlCommand('patch', object, `--type=${Array.isArray(body) ? 'json' : 'merge'}`, '-p', quoteForPosixShell(JSON.stringify(body)));
@@ -315,9 +320,9 @@ const buildScaleAndWaitCommands = (deployment) => [
     formatKubectlCommand('rollout status', deployment, '--timeout=15m'),
 ];
 /** Finds the workload's HPAs and KEDA ScaledObjects. An HPA that KEDA created for a ScaledObject is excluded. */
-const findWorkloadAutoscalers = (workload, sources) => sources.filter((source) => isSourceOfKind(source, objects/* HORIZONTAL_POD_AUTOSCALER */.xG, objects/* SCALED_OBJECT */.zQ) &&
+const findWorkloadAutoscalers = (workload, sources) => sources.filter((source) => isSourceOfKind(source, objects/* HPA_KIND */.TK, objects/* SCALED_OBJECT */.zQ) &&
     getSpecField(source).text('scaleTargetRef', 'name') === workload.name &&
-    workload.type.startsWith(`${getSpecField(source).text('scaleTargetRef', 'kind') || 'Deployment'}.`) &&
+    workload.groupKind.startsWith(`${getSpecField(source).text('scaleTargetRef', 'kind') || 'Deployment'}.`) &&
     getRootField(source).text('metadata', 'ownerReferences', 0, 'kind') !== objects/* SCALED_OBJECT */.zQ.kind);
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 /**
@@ -350,7 +355,7 @@ const buildSuspendSyncNotes = (sources) => {
     for (const source of sources.toReversed()) {
         const owner = (0,kube_owner/* findManagingTool */._0)(source.content, []);
         if (owner !== null)
-            titlesByOwner.set((0,kube_owner/* describeManagingTool */.y1)(owner), formatSourceKindAndName(source));
+            titlesByOwner.set((0,kube_owner/* describeManagingTool */.y1)(owner), formatSourceName(source));
     }
     return [...titlesByOwner].map(([owner, title]) => `\`${title}\` is managed by ${owner}. Suspend syncing until your manifests match the cluster after the cutover.`);
 };
@@ -403,7 +408,7 @@ const groupConversionRowsByNote = (rows, status) => {
  * Renders the migration report's rows of one status as a table, or as indented lines for the log. Returns null if there
  * are none.
  */
-const renderConversionRowsWithStatus = (rows, status, isForLog) => {
+const renderRowsWithStatus = (rows, status, isForLog) => {
     const groups = groupConversionRowsByNote(rows, status);
     if (groups.length === 0)
         return null;
@@ -417,13 +422,13 @@ const renderConversionRowsWithStatus = (rows, status, isForLog) => {
 const renderConversionTables = ({ rows }, isForLog) => {
     const blocks = [];
     for (const [status, title] of SECTION_TITLES) {
-        const table = renderConversionRowsWithStatus(rows, status, isForLog);
+        const table = renderRowsWithStatus(rows, status, isForLog);
         if (table !== null)
             blocks.push(`#### ${title}`, table);
     }
     if (isForLog)
         return blocks;
-    const convertedTable = renderConversionRowsWithStatus(rows, 'carried', isForLog);
+    const convertedTable = renderRowsWithStatus(rows, 'carried', isForLog);
     if (convertedTable !== null)
         blocks.push(`<details><summary>Converted</summary>\n\n${convertedTable}\n\n</details>`);
     return blocks;
@@ -438,15 +443,18 @@ const renderCutoverSection = (migration) => {
         return [title, `${deletionWarning} Run \`migrate\` with \`from: cluster\` to get a cutover script.`];
     if (!cutover.ok)
         return [title, `⚠️ No cutover script was generated. ${toMarkdownProse(cutover.problem)} ${deletionWarning}`];
-    const { before, after } = cutover.value;
+    const { manualTasksBefore, manualTasksAfter } = cutover.value;
     return [
         title,
         'Before:',
-        formatBulletList(['Pause releases, and make sure there is capacity for a second set of pods.', ...before]),
+        formatBulletList([
+            'Pause releases, and make sure there is capacity for a second set of pods.',
+            ...manualTasksBefore,
+        ]),
         'Save this script and run it with `sh`. It stops at the first failing command, and traffic is served at every point. After a failure, fix the cause and continue manually from that line.',
         (0,report_escape/* toMarkdownCodeBlock */.zH)(renderCutoverScript(cutover.value), 'sh'),
         'Afterwards:',
-        formatBulletList([...after, 'Run the workflow, review the plan, then remove `command: plan`.']),
+        formatBulletList([...manualTasksAfter, 'Run the workflow, review the plan, then remove `command: plan`.']),
     ];
 };
 const renderConvertedRelease = (migration, isForLog) => {
@@ -512,8 +520,8 @@ var plain_text = __webpack_require__(11984);
 var result = __webpack_require__(7393);
 // EXTERNAL MODULE: external "node:path"
 var external_node_path_ = __webpack_require__(76760);
-// EXTERNAL MODULE: ./lib/adapters/routers/index.js + 100 modules
-var routers = __webpack_require__(28180);
+// EXTERNAL MODULE: ./lib/adapters/routers/index.js + 101 modules
+var routers = __webpack_require__(38948);
 // EXTERNAL MODULE: ./lib/base/findings/position.js
 var position = __webpack_require__(36897);
 // EXTERNAL MODULE: ./lib/base/model/rejection.js
@@ -795,7 +803,7 @@ const rewriteServiceMatcher = (matcher, metric, names) => {
  * Rewrites a label matcher with placeholders, so that it works for either version. Returns null if the matcher does not
  * select a version.
  */
-const rewriteLabelMatcherWithPlaceholders = (matcher, metric, names) => {
+const rewriteMatcher = (matcher, metric, names) => {
     const { label, operator, value } = matcher;
     if (operator.startsWith('!'))
         return null;
@@ -805,7 +813,7 @@ const rewriteLabelMatcherWithPlaceholders = (matcher, metric, names) => {
         return hasHash || namesWorkload || labelValueStartsWithName(value, names.deployment)
             ? `${label}=~"{{pods}}"`
             : null;
-    if (hasHash || names.labels[label] === value)
+    if (hasHash || names.canaryOnlyLabels[label] === value)
         return buildPodLabelMatcher(metric);
     const podValue = replaceNameInLabelValue(value, names.deployment, '({{pods}})', POD_SUFFIX_PATTERN);
     if (podValue !== null)
@@ -813,14 +821,14 @@ const rewriteLabelMatcherWithPlaceholders = (matcher, metric, names) => {
     if (WORKLOAD_LABEL_PATTERN.test(label))
         return namesWorkload ? `${label}="{{deployment}}"` : null;
     if (APP_LABEL_PATTERN.test(label))
-        return namesWorkload || names.apps.includes(value) ? buildPodLabelMatcher(metric) : null;
+        return namesWorkload || names.appLabelValues.includes(value) ? buildPodLabelMatcher(metric) : null;
     return SERVICE_LABEL_PATTERN.test(label) ? rewriteServiceMatcher(matcher, metric, names) : null;
 };
 /** True if the label matcher excluded stable's series when Flagger or Argo Rollouts ran the query. */
 const selectsOnlyCanary = ({ label, operator, value }, names) => {
     if (operator.startsWith('!'))
         return /primary|stable/.test(value);
-    if (value.includes(CANARY_HASH_PLACEHOLDER) || names.labels[label] === value)
+    if (value.includes(CANARY_HASH_PLACEHOLDER) || names.canaryOnlyLabels[label] === value)
         return true;
     if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null)
         return true;
@@ -862,7 +870,7 @@ const rewriteQueryWithVersionPlaceholders = (sourceQuery, names) => {
         return {
             ...matcher,
             node,
-            replacement: rewriteLabelMatcherWithPlaceholders(matcher, getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text), names),
+            replacement: rewriteMatcher(matcher, getSyntaxNodeText(node.parent?.parent?.getChild('Identifier'), text), names),
         };
     });
     if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))
@@ -1316,8 +1324,8 @@ const aggregateToSingleSeries = (query, { limits, series }) => {
 };
 const restoreOriginalQueryRange = (query, range) => range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 const convertToQueryMetric = (sourceQuery, metric) => {
-    const { name, field, limits, timingConfig, range, series } = metric;
-    const query = restoreOriginalQueryRange(sourceQuery, range);
+    const { name, field, limits, timingConfig, queryWindow, series } = metric;
+    const query = restoreOriginalQueryRange(sourceQuery, queryWindow);
     const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
     const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
         name,
@@ -1337,7 +1345,7 @@ const stripParentheses = (node) => node?.name === 'ParenExpr' ? stripParentheses
  * query. A ratio of two totals is not converted either, because it changes with the canary weight.
  */
 const convertCanaryToStableRatio = (metric, { names }) => {
-    const { name, field, query, limits, timingConfig, range } = metric;
+    const { name, field, query, limits, timingConfig, queryWindow } = metric;
     const { min, max } = limits;
     const root = stripParentheses(parseRootExpression(query));
     if (names.switchesSelector === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null)
@@ -1360,7 +1368,7 @@ const convertCanaryToStableRatio = (metric, { names }) => {
         {
             name,
             language: 'promql',
-            query: restoreOriginalQueryRange(mergedQuery.query, range),
+            query: restoreOriginalQueryRange(mergedQuery.query, queryWindow),
             ...keys,
             ...timingConfig,
             ...buildDryRunConfig(metric),
@@ -1667,7 +1675,7 @@ const ROUTE_REFERENCE_FIELDS = {
  */
 const listFlaggerControllerSettingValues = (source, flag, key) => {
     const spec = getSpecField(source);
-    if (source.type.startsWith('HelmRelease.') && source.name === 'flagger')
+    if (source.groupKind.startsWith('HelmRelease.') && source.name === 'flagger')
         return [spec.text('values', key)];
     if (!isSourceOfKind(source, objects/* DEPLOYMENT */.uH))
         return [];
@@ -1698,7 +1706,7 @@ const detectFlaggerMeshProvider = (spec, sources) => {
     if (configuredProvider !== '')
         return configuredProvider.split(':')[0] ?? '';
     const ownedObjects = sources.filter((source) => isSourceOwnedBy(source, spec.source));
-    const kinds = ownedObjects.map(({ type }) => type.split('.')[0]?.toLowerCase());
+    const kinds = ownedObjects.map(({ groupKind }) => groupKind.split('.')[0]?.toLowerCase());
     const inferredProvider = Object.keys(ROUTE_KINDS_BY_PROVIDER).find((provider) => kinds.includes((0,shape/* getOwnValue */.M6)(ROUTE_KINDS_BY_PROVIDER, provider)));
     if (inferredProvider !== undefined)
         return inferredProvider;
@@ -1900,7 +1908,7 @@ const convertMatchConditions = (match, provider) => {
         return Row.manual(condition, `Not converted. ${advice}`);
     });
 };
-const convertFlaggerIterationsToSteps = (analysis, iterations, provider) => {
+const convertIterations = (analysis, iterations, provider) => {
     const intervalMs = iterations * readFlaggerIntervalMs(analysis);
     const matchRows = convertMatchConditions(analysis.get('match'), provider);
     const hasHeaderRouting = matchRows.some(({ status }) => status === 'changed');
@@ -1953,7 +1961,7 @@ const convertBlueGreenSteps = (analysis, webhookTypes) => {
 };
 const convertRouterBasedSteps = (analysis, webhookTypes, provider) => {
     const iterations = analysis.number('iterations') ?? 0;
-    const { steps, rows } = iterations > 0 ? convertFlaggerIterationsToSteps(analysis, iterations, provider) : convertStepWeights(analysis);
+    const { steps, rows } = iterations > 0 ? convertIterations(analysis, iterations, provider) : convertStepWeights(analysis);
     const gatedSteps = steps.map((step, index) => ({
         ...step,
         approval: webhookTypes.includes('confirm-traffic-increase') ||
@@ -2118,7 +2126,7 @@ const buildThresholdMetric = (metric, field, context) => {
         limits: readMetricThresholds(metric),
         timingConfig: buildMetricTimingConfig(context),
         isDryRun: false,
-        range: (0,durations/* formatDurationInput */.Y_)(metric.duration('interval') ?? ONE_MINUTE_MS),
+        queryWindow: (0,durations/* formatDurationInput */.Y_)(metric.duration('interval') ?? ONE_MINUTE_MS),
     });
 };
 const convertFlaggerPrometheusProvider = (provider) => [
@@ -2473,8 +2481,8 @@ const convertCanarySpec = (spec, context) => {
     const names = {
         deployment,
         services: [getApexServiceName(spec), canaryService],
-        apps: listSelectorLabelValues(spec.source, deployment, context),
-        labels: {},
+        appLabelValues: listSelectorLabelValues(spec.source, deployment, context),
+        canaryOnlyLabels: {},
         canaryService,
         sharesOneService: provider === 'kubernetes',
         switchesSelector: provider === 'kubernetes',
@@ -2507,7 +2515,7 @@ const convertFlaggerCanary = (source, context) => ({
 
 
 
-const CUTOVER_KINDS = [objects/* DEPLOYMENT */.uH, objects/* SERVICE */.YV, objects/* HORIZONTAL_POD_AUTOSCALER */.xG, objects/* SCALED_OBJECT */.zQ, DESTINATION_RULE];
+const CUTOVER_KINDS = [objects/* DEPLOYMENT */.uH, objects/* SERVICE */.YV, objects/* HPA_KIND */.TK, objects/* SCALED_OBJECT */.zQ, DESTINATION_RULE];
 const FLAGGER_REFERENCED_KINDS = [METRIC_TEMPLATE_KIND, ALERT_PROVIDER_KIND];
 /** Lists each kind in a version that the cluster serves, and skips kinds that are not installed. */
 const createKindLister = (cluster, servedVersions, signal) => (kinds, namespace, labels = '') => Promise.all(kinds.map(async (kind) => {
@@ -3358,7 +3366,7 @@ const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext
         return conversion;
     return (0,units.ok)([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS), ...conditionRows]);
 };
-const convertAnalysisTemplateMetric = (argoMetric, conversionContext) => {
+const convertArgoMetric = (argoMetric, conversionContext) => {
     const { metric } = argoMetric;
     const name = metric.text('name');
     const provider = metric.children('provider').find((field) => field.isSet());
@@ -3384,7 +3392,7 @@ const convertArgoAnalyses = (analyses, experiments, conversionContext) => {
     const rows = [];
     for (const analysis of analyses) {
         const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
-        const metricRows = collected.metrics.flatMap((argoMetric) => convertAnalysisTemplateMetric(argoMetric, conversionContext));
+        const metricRows = collected.metrics.flatMap((argoMetric) => convertArgoMetric(argoMetric, conversionContext));
         rows.push(...collected.rows, ...metricRows);
         const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
         if (hasLimits)
@@ -3611,7 +3619,7 @@ const convertRollbackWindow = (window) => {
     if (!window.number('revisions'))
         return [Row.converted(window, 'Disabled.')];
     const text = 'Converted to a rollback workflow with `skip-analysis: true`, which restores the previous version. A reverted commit goes through all steps.';
-    return [{ ...Row.changed(window, text), isFastRollback: true }];
+    return [{ ...Row.changed(window, text), needsRollbackWorkflow: true }];
 };
 const getArgoStrategyField = (spec) => spec.get('strategy', spec.isSet('strategy', 'blueGreen') ? 'blueGreen' : 'canary');
 const getRolloutDeploymentName = (spec) => spec.text('workloadRef', 'name') || spec.source.name;
@@ -3623,11 +3631,11 @@ const collectCanaryIdentifiers = (strategy, context) => {
         // The pods are named after the Rollout, even if its `workloadRef` refers to a Deployment with another name.
         deployment: name,
         services: [name, ...services.filter(Boolean)],
-        apps: listSelectorLabelValues(strategy.source, getRolloutDeploymentName(getSpecField(strategy.source)), context),
+        appLabelValues: listSelectorLabelValues(strategy.source, getRolloutDeploymentName(getSpecField(strategy.source)), context),
         canaryService: strategy.text('canaryService') || strategy.text('previewService'),
         stableService: strategy.text('stableService'),
         sharesLabelsWithStable: true,
-        labels: readLabels('canaryMetadata', 'previewMetadata'),
+        canaryOnlyLabels: readLabels('canaryMetadata', 'previewMetadata'),
         sharesOneService: !strategy.isSet('trafficRouting'),
         switchesSelector: strategy.key === 'blueGreen',
     };
@@ -3718,7 +3726,7 @@ const buildBackendPatchOperations = (backend, { from, to, canary, canarySubset }
  * in an OpenShift Route's `alternateBackends`, because the Route has another backend outside that list.
  */
 const isOnlyBackendOfRule = ({ source, path }) => path.at(-2) !== 'alternateBackends' && getRootField(source).items(...path.slice(0, -1)).length === 1;
-const listRouteObjectsToMigrate = ({ sources, catalogue }) => sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
+const listRouteObjectsToMigrate = ({ sources, catalogue }) => sources.filter(({ groupKind }) => catalogue.routeKinds.some(({ kind, group }) => groupKind === `${kind}.${group}`));
 /**
  * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.
  * Backends are patched last to first, so that the indexes stay valid. A patch never contains a whole rule, because the
@@ -3747,7 +3755,7 @@ const explainRemainingServiceReference = (routePatches, service) => {
     });
     if (referringPatch === undefined)
         return null;
-    return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceKindAndName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+    return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceName(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };
 
 ;// CONCATENATED MODULE: ./lib/config/migrate/cutover/argo-state.js
@@ -3813,7 +3821,7 @@ const findArgoCutoverBlocker = ({ rollout, deployment, sources, services, exclus
     const overbroadService = services.find((service) => hasRolloutsHashSelector(service) &&
         (!exclusiveServices.includes(service) || getSpecField(service).children('selector').length === 1));
     if (overbroadService !== undefined)
-        return `Only Argo's hash limits \`${formatSourceKindAndName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
+        return `Only Argo's hash limits \`${formatSourceName(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
     if (hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0)
         return "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`.";
     return null;
@@ -3830,7 +3838,7 @@ const collectArgoCutoverState = (rollout, context) => {
     const stable = rule === null ? '' : (getSpecField(rule).text('host').split('.')[0] ?? '');
     const canary = getRolloutStrategy(rollout).text('canaryService');
     // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
-    const routes = listRouteObjectsToMigrate(context).filter((route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')));
+    const routes = listRouteObjectsToMigrate(context).filter((route) => !(isSourceOwnedBy(route, rollout) && route.groupKind.startsWith('Ingress.')));
     const routePatches = buildCutoverRoutePatches(routes, {
         from: stable,
         to: stable,
@@ -3847,7 +3855,7 @@ const collectArgoCutoverState = (rollout, context) => {
     return {
         rollout,
         deployment: {
-            type: formatKindWithGroup(objects/* DEPLOYMENT */.uH),
+            groupKind: formatKindWithGroup(objects/* DEPLOYMENT */.uH),
             name: getRolloutDeploymentName(getSpecField(rollout)),
             namespace: rollout.namespace,
         },
@@ -4018,25 +4026,25 @@ const planArgoCutover = (rollout, context) => {
         return (0,units/* problem */.CC)(blocker);
     const { services, exclusiveServices, routePatches, deployment, unusedServices } = state;
     const routes = selectNonEmptyRoutePatches(routePatches).map(({ route }) => route);
-    const before = [...buildSuspendSyncNotes([rollout, ...services, ...routes])];
+    const manualTasksBefore = [...buildSuspendSyncNotes([rollout, ...services, ...routes])];
     for (const service of services) {
         if (exclusiveServices.includes(service))
             continue;
-        before.push(`\`${formatSourceKindAndName(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`);
+        manualTasksBefore.push(`\`${formatSourceName(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`);
     }
-    const after = [];
+    const manualTasksAfter = [];
     const canary = getRolloutStrategy(rollout).text('canaryService');
     if (canary !== '' && unusedServices.length === 0) {
         const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
-        after.push(explainRemainingServiceReference(routePatches, canary) ?? keptServiceNote);
+        manualTasksAfter.push(explainRemainingServiceReference(routePatches, canary) ?? keptServiceNote);
     }
-    after.push(`In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`);
+    manualTasksAfter.push(`In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`);
     for (const service of unusedServices)
-        after.push(`Remove \`${formatSourceKindAndName(service)}\` from your manifests.`);
+        manualTasksAfter.push(`Remove \`${formatSourceName(service)}\` from your manifests.`);
     for (const source of [...routes, ...findWorkloadAutoscalers(rollout, state.sources)]) {
-        after.push(`Update \`${formatSourceKindAndName(source)}\` in your manifests to match the cluster.`);
+        manualTasksAfter.push(`Update \`${formatSourceName(source)}\` in your manifests to match the cluster.`);
     }
-    return (0,units.ok)({ before, steps: buildArgoCutoverSteps(state), after });
+    return (0,units.ok)({ manualTasksBefore, steps: buildArgoCutoverSteps(state), manualTasksAfter });
 };
 
 ;// CONCATENATED MODULE: ./lib/config/migrate/cutover/flagger.js
@@ -4056,20 +4064,20 @@ const FLAGGER_FINALIZER = 'finalizer.flagger.app';
 const PROVIDERS_WITHOUT_CUTOVER = ['appmesh', 'gloo', 'kuma', 'knative'];
 const NO_ROUTE_REASON = 'No route managed by Flagger was found. If Flagger runs without a router, set `provider: kubernetes` on the Canary, then rerun `migrate`.';
 const serializeNormalizedPodSpec = (deployment) => (0,shape/* toCanonicalJson */.s5)(getSpecField(deployment).get('template', 'spec').value).replaceAll('-primary"', '"');
-const findFlaggerCutoverBlocker = (canary, target, primary) => {
+const findCutoverBlocker = (canary, target, primary) => {
     const status = getRootField(canary).get('status');
     if (!['Initialized', 'Succeeded', 'Failed'].includes(status.text('phase')) || status.number('canaryWeight'))
         return `A rollout is in progress (\`${status.text('phase')}\`). Rerun \`migrate\` when it has finished.`;
     if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary))
         return null;
-    return `\`${formatSourceKindAndName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
+    return `\`${formatSourceName(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
 const listFlaggerTrackedConfigs = (canary) => getRootField(canary)
     .children('status', 'trackedConfigs')
     .map((field) => field.key);
 const toConfigMapOrSecretRef = ({ namespace }, key, suffix = '') => ({
-    type: key.startsWith('secret/') ? 'secret' : 'configmap',
+    groupKind: key.startsWith('secret/') ? 'secret' : 'configmap',
     name: `${key.slice(key.indexOf('/') + 1)}${suffix}`,
     namespace,
 });
@@ -4178,7 +4186,7 @@ const buildFlaggerCutoverSteps = (state) => {
         },
         {
             description: "Re-enable your autoscaler with the primary's replica range.",
-            commands: autoscalers.flatMap((autoscaler) => buildRestoreAutoscalerCommands(autoscaler, primaryAutoscalers.find(({ type }) => type === autoscaler.type))),
+            commands: autoscalers.flatMap((autoscaler) => buildRestoreAutoscalerCommands(autoscaler, primaryAutoscalers.find(({ groupKind }) => groupKind === autoscaler.groupKind))),
         },
     ];
 };
@@ -4195,7 +4203,7 @@ const planFlaggerCutover = (canary, context, provider) => {
     const primary = findReferencedSource(sources, canary, objects/* DEPLOYMENT */.uH, `${targetName}-primary`);
     if (target === null || primary === null)
         return (0,units/* problem */.CC)('The target Deployment or its primary does not exist, so Flagger has not initialised this Canary.');
-    const blocker = findFlaggerCutoverBlocker(canary, target, primary);
+    const blocker = findCutoverBlocker(canary, target, primary);
     if (blocker !== null)
         return (0,units/* problem */.CC)(blocker);
     const rerouting = {
@@ -4204,7 +4212,7 @@ const planFlaggerCutover = (canary, context, provider) => {
         canary: `${getApexServiceName(spec)}-canary`,
     };
     // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
-    const canaryRoutes = listRouteObjectsToMigrate(context).filter((route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type));
+    const canaryRoutes = listRouteObjectsToMigrate(context).filter((route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.groupKind));
     const routePatches = buildCutoverRoutePatches(listRouteObjectsToMigrate(context).filter((route) => !canaryRoutes.includes(route)), rerouting);
     // If no route was found, requests may reach Flagger's primary Deployment by an unknown path, so replacing it is
     // unsafe.
@@ -4220,15 +4228,15 @@ const planFlaggerCutover = (canary, context, provider) => {
         !unusedObjects.includes(source) &&
         (isSourceOfKind(source, objects/* SERVICE */.YV) || listRouteObjectsToMigrate(context).includes(source)));
     return (0,units.ok)({
-        before: [
+        manualTasksBefore: [
             ...buildSuspendSyncNotes([canary, target]),
             `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
         ],
         steps: buildFlaggerCutoverSteps({ canary, target, primary, sources, routePatches, unusedObjects }),
-        after: [
+        manualTasksAfter: [
             ...services.flatMap((name) => explainRemainingServiceReference(routePatches, name) ?? []),
             'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
-            ...keptObjects.map((source) => `Add \`${formatSourceKindAndName(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`),
+            ...keptObjects.map((source) => `Add \`${formatSourceName(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`),
         ],
     });
 };
@@ -4638,27 +4646,27 @@ const formatWorkflowJobSteps = (action, command, inputs) => `    runs-on: ubuntu
         with:
           command: ${command}
 ${formatConfigAsYaml(inputs).replace(/^(?=.)/gm, ' '.repeat(10))}`;
-const formatReleaseWorkflow = (inputs, { name, action }) => `name: release ${name}
+const formatReleaseWorkflow = (inputs, { releaseName, actionRef }) => `name: release ${releaseName}
 on:
   push:
     branches: [main]
 ${formatWorkflowPermissions(inputs)}
-concurrency: { group: release-${name}, cancel-in-progress: false }
+concurrency: { group: release-${releaseName}, cancel-in-progress: false }
 jobs:
   release:
     # needs: build # your job that pushes the image
-${formatWorkflowJobSteps(action, 'plan # remove after reviewing the plan', inputs)}`;
+${formatWorkflowJobSteps(actionRef, 'plan # remove after reviewing the plan', inputs)}`;
 /** The rollback workflow has no concurrency group, so that it never waits in a queue. */
-const formatRollbackWorkflow = ({ image: _, ...inputs }, { name, action }) => `name: roll back ${name}
+const formatRollbackWorkflow = ({ image: _, ...inputs }, { releaseName, actionRef }) => `name: roll back ${releaseName}
 on: workflow_dispatch
 ${formatWorkflowPermissions(inputs)}
 jobs:
   rollback:
-${formatWorkflowJobSteps(action, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
+${formatWorkflowJobSteps(actionRef, 'rollback', { 'skip-analysis': 'true', ...inputs })}`;
 /** Builds the config file, the release workflow and, if needed, the rollback workflow. */
 const buildMigrationFiles = (config, inputs, naming, hasRollback) => {
-    const { name, isOnlyRelease } = naming;
-    const path = isOnlyRelease ? GENERATED_CONFIG_PATH : `.github/canary/${name}.yml`;
+    const { releaseName, isOnlyRelease } = naming;
+    const path = isOnlyRelease ? GENERATED_CONFIG_PATH : `.github/canary/${releaseName}.yml`;
     const stepInputs = {
         ...(isOnlyRelease ? {} : { config: path }),
         ...inputs,
@@ -4666,10 +4674,13 @@ const buildMigrationFiles = (config, inputs, naming, hasRollback) => {
     };
     const files = [
         { path, text: formatConfigAsYaml(config) },
-        { path: `.github/workflows/release-${name}.yml`, text: formatReleaseWorkflow(stepInputs, naming) },
+        { path: `.github/workflows/release-${releaseName}.yml`, text: formatReleaseWorkflow(stepInputs, naming) },
     ];
     if (hasRollback) {
-        files.push({ path: `.github/workflows/rollback-${name}.yml`, text: formatRollbackWorkflow(stepInputs, naming) });
+        files.push({
+            path: `.github/workflows/rollback-${releaseName}.yml`,
+            text: formatRollbackWorkflow(stepInputs, naming),
+        });
     }
     return files;
 };
@@ -4695,14 +4706,14 @@ const convertSourceToReleases = (source, context) => {
         return [convertArgoRollout(source, context)];
     if (isSourceOfKind(source, KRUISE_ROLLOUT_KIND))
         return [convertKruiseRollout(source, context)];
-    return source.type === WORKFLOW_SOURCE_TYPE ? convertK8sDeployWorkflow(source, context) : [];
+    return source.groupKind === WORKFLOW_SOURCE_TYPE ? convertK8sDeployWorkflow(source, context) : [];
 };
 const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
 /** Adds a row to the migration report for each unrecognised field of the release's Kubernetes objects. */
 const withUnrecognisedFieldRows = (rows) => [
     ...rows,
     ...[...new Set(rows.map(({ field }) => field.source))]
-        .filter(({ type }) => type !== WORKFLOW_SOURCE_TYPE)
+        .filter(({ groupKind }) => groupKind !== WORKFLOW_SOURCE_TYPE)
         .flatMap((source) => getRootField(source).children())
         .filter((field) => !NON_SETTING_KEYS.includes(field.key))
         .flatMap((field) => buildUnrecognisedFieldRows(field, rows)),
@@ -4727,8 +4738,8 @@ const explainUnusedSource = (source) => {
         return 'is not used by any converted release';
     if (isSourceOfKind(source, ARGO_EXPERIMENT_KIND))
         return 'is not supported. Every step compares the canary with stable instead';
-    return /^(?:Canary|Rollout)\b/.test(source.type)
-        ? `is a \`${source.type}\`, which is not from a supported API group`
+    return /^(?:Canary|Rollout)\b/.test(source.groupKind)
+        ? `is a \`${source.groupKind}\`, which is not from a supported API group`
         : null;
 };
 const listUnusedSources = (sources, releases) => {
@@ -4740,7 +4751,7 @@ const listUnusedSources = (sources, releases) => {
             continue;
         unusedSources.push({
             place: getRootField(source).formatLocation(),
-            why: `\`${formatSourceKindAndName(source)}\` ${why}`,
+            why: `\`${formatSourceName(source)}\` ${why}`,
         });
     }
     return unusedSources;
@@ -4769,15 +4780,15 @@ const convertAllReleases = (migrationSources, request) => {
             return { ...rest, name, rows: rows.filter(({ status }) => status !== 'carried'), files: [], cutover: null };
         const occurrence = convertibleReleases.filter((other) => other.name === name).indexOf(release) + 1;
         const naming = {
-            name: occurrence === 1 ? name : `${name}_${occurrence}`,
+            releaseName: occurrence === 1 ? name : `${name}_${occurrence}`,
             isOnlyRelease: convertibleReleases.length === 1,
-            action: request.action,
+            actionRef: request.actionRef,
         };
         return {
             ...rest,
             name,
             rows: withUnrecognisedFieldRows(rows),
-            files: buildMigrationFiles(settings.config, settings.inputs, naming, rows.some((row) => row.isFastRollback)),
+            files: buildMigrationFiles(settings.config, settings.inputs, naming, rows.some((row) => row.needsRollbackWorkflow)),
             cutover: planCutoverFromController(release.field.source, context, migrationSources),
         };
     });
@@ -4905,9 +4916,9 @@ const connectAndReadMigrationSources = async (run, settings, namespace) => {
     if (sources.kind === 'ok')
         return (0,units.ok)(sources.value);
     if (sources.kind !== 'forbidden')
-        return (0,units/* problem */.CC)((0,rejection/* buildRejectedRunOutcome */.gi)('cluster-unreachable', sources.message));
+        return (0,units/* problem */.CC)((0,rejection/* toRejectedOutcome */.GT)('cluster-unreachable', sources.message));
     const text = `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`;
-    return (0,units/* problem */.CC)((0,rejection/* buildRejectedRunOutcome */.gi)('forbidden', text));
+    return (0,units/* problem */.CC)((0,rejection/* toRejectedOutcome */.GT)('forbidden', text));
 };
 /**
  * Returns this action's `OWNER/REPO@REF` as the running workflow references it, or a placeholder if that is unknown.
@@ -4940,7 +4951,7 @@ const runMigrateCommand = async (run) => {
     const options = {
         deployment,
         namespace: namespace === '*' ? null : namespace,
-        action: getActionReference(run),
+        actionRef: getActionReference(run),
         catalogue: configure/* ADAPTER_CATALOG */.mu,
     };
     const translation = convertAllReleases(sources.value, options);

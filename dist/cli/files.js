@@ -6,7 +6,7 @@
       - uses: ${e}
         with:
           command: ${t}
-${i(n).replace(/^(?=.)/gm,` `.repeat(10))}`,v=(e,{name:t,action:n})=>`name: release ${t}
+${i(n).replace(/^(?=.)/gm,` `.repeat(10))}`,v=(e,{releaseName:t,actionRef:n})=>`name: release ${t}
 on:
   push:
     branches: [main]
@@ -15,9 +15,9 @@ concurrency: { group: release-${t}, cancel-in-progress: false }
 jobs:
   release:
     # needs: build # your job that pushes the image
-${_(n,`plan # remove after reviewing the plan`,e)}`,y=({image:e,...t},{name:n,action:r})=>`name: roll back ${n}
+${_(n,`plan # remove after reviewing the plan`,e)}`,y=({image:e,...t},{releaseName:n,actionRef:r})=>`name: roll back ${n}
 on: workflow_dispatch
 ${g(t)}
 jobs:
   rollback:
-${_(r,`rollback`,{"skip-analysis":`true`,...t})}`,b=(e,t,n,a)=>{let{name:o,isOnlyRelease:s}=n,c=s?r:`.github/canary/${o}.yml`,l={...s?{}:{config:c},...t,kubeconfig:d(`secrets.KUBECONFIG`)},u=[{path:c,text:i(e)},{path:`.github/workflows/release-${o}.yml`,text:v(l,n)}];return a&&u.push({path:`.github/workflows/rollback-${o}.yml`,text:y(l,n)}),u};Object.defineProperty(exports,"a",{enumerable:!0,get:function(){return m}}),Object.defineProperty(exports,"c",{enumerable:!0,get:function(){return r}}),Object.defineProperty(exports,"i",{enumerable:!0,get:function(){return u}}),Object.defineProperty(exports,"l",{enumerable:!0,get:function(){return i}}),Object.defineProperty(exports,"n",{enumerable:!0,get:function(){return b}}),Object.defineProperty(exports,"o",{enumerable:!0,get:function(){return l}}),Object.defineProperty(exports,"r",{enumerable:!0,get:function(){return c}}),Object.defineProperty(exports,"s",{enumerable:!0,get:function(){return d}}),Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return h}}),Object.defineProperty(exports,"u",{enumerable:!0,get:function(){return o}});
+${_(r,`rollback`,{"skip-analysis":`true`,...t})}`,b=(e,t,n,a)=>{let{releaseName:o,isOnlyRelease:s}=n,c=s?r:`.github/canary/${o}.yml`,l={...s?{}:{config:c},...t,kubeconfig:d(`secrets.KUBECONFIG`)},u=[{path:c,text:i(e)},{path:`.github/workflows/release-${o}.yml`,text:v(l,n)}];return a&&u.push({path:`.github/workflows/rollback-${o}.yml`,text:y(l,n)}),u};Object.defineProperty(exports,"a",{enumerable:!0,get:function(){return m}}),Object.defineProperty(exports,"c",{enumerable:!0,get:function(){return r}}),Object.defineProperty(exports,"i",{enumerable:!0,get:function(){return u}}),Object.defineProperty(exports,"l",{enumerable:!0,get:function(){return i}}),Object.defineProperty(exports,"n",{enumerable:!0,get:function(){return b}}),Object.defineProperty(exports,"o",{enumerable:!0,get:function(){return l}}),Object.defineProperty(exports,"r",{enumerable:!0,get:function(){return c}}),Object.defineProperty(exports,"s",{enumerable:!0,get:function(){return d}}),Object.defineProperty(exports,"t",{enumerable:!0,get:function(){return h}}),Object.defineProperty(exports,"u",{enumerable:!0,get:function(){return o}});
