@@ -191,7 +191,7 @@ describe('pod logs and resource usage in the report', () => {
       const [aboveSteps] = summary.split('\n|');
       expect(aboveSteps).toContain(ERROR_LOG_LINE);
       const [, page] = /\]\(\S+\/platform\/canary\/blob\/v1\/(\S+)\)/.exec(aboveSteps ?? '') ?? [];
-      expect(existsSync(new URL(`../../${page}`, import.meta.url))).toBe(true);
+      expect(existsSync(new URL(`../../../${page}`, import.meta.url))).toBe(true);
     }),
   );
 
