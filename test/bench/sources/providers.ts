@@ -72,7 +72,7 @@ const startWebMetricsServer = async ({ traffic }: Sandbox): Promise<StartedBench
 };
 
 const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): BenchProvider => {
-  const recordingPath = join(import.meta.dirname, `../../unit/providers/vendors/recorded/${name}.json`);
+  const recordingPath = join(import.meta.dirname, `../../integration/providers/recorded/${name}.json`);
   return {
     name: `\`store: ${name}\``,
     tests: ['test/integration/providers/vendors', `vendor ${name} against`],
