@@ -77,8 +77,8 @@ export interface Cluster {
    */
   watch(ref: ListRef, signal: AbortSignal): AsyncIterable<WatchEvent>;
   /**
-   * Sends a write. It uses strict field validation and this action's field manager, unless the request sets `isLenient`
-   * or `manager`. Returns the resulting object. A delete may return a Status instead.
+   * Sends a write. It uses strict field validation and this action's field manager, unless the request sets
+   * `dropsUnknownFields` or `manager`. Returns the resulting object. A delete may return a Status instead.
    */
   send(
     request: WriteRequest,

@@ -37,7 +37,7 @@ const sumOverSteps = (
   getValue: (step: WeightedStepTraffic, index: number) => number,
 ): number => steps.reduce((sum, step, index) => sum + getValue(step, index), 0);
 
-const estimateRequests = ({ stable, weight }: WeightedStepTraffic): number => (stable * weight) / (1 - weight);
+const estimateCanaryRequests = ({ stable, weight }: WeightedStepTraffic): number => (stable * weight) / (1 - weight);
 
 /** Returns the requests that the canary served, and the number that its weights should have sent it. */
 export const countExpectedRequests = (
@@ -47,7 +47,7 @@ export const countExpectedRequests = (
   const steps = attachStepWeights(traffic.steps, plan);
   return {
     answered: sumOverSteps(steps, ({ canary }) => canary),
-    due: sumOverSteps(steps, estimateRequests),
+    due: sumOverSteps(steps, estimateCanaryRequests),
   };
 };
 
@@ -168,7 +168,7 @@ export const findUnansweredEvidence = (
     .filter(({ step }) => (rollout.record.steps[step]?.startedAt ?? 0) >= (recheck?.startedAt ?? 0))
     .map((step) => ({ ...step, weight: step.weight * routedShare }));
   const answered = sumOverSteps(steps, ({ canary }) => canary);
-  const due = sumOverSteps(steps, estimateRequests);
+  const due = sumOverSteps(steps, estimateCanaryRequests);
   const maxAnswered = answered + countUsersMistakenForProbes(rollout, metric);
   if (scorePoissonShortfall(maxAnswered, MIN_HEALTHY_RESPONSE_RATE * due) < MIN_LOG_ODDS_OF_SHORTFALL) return null;
 
@@ -182,7 +182,7 @@ export const findUnansweredEvidence = (
     return {
       durationMs: ms,
       responses: canary + stable,
-      requests: Math.max(canary, estimateRequests(step)) + stable,
+      requests: Math.max(canary, estimateCanaryRequests(step)) + stable,
     };
   });
   const latest = totals.at(-1);

@@ -29,7 +29,11 @@ import {
   planObjectDeletion,
 } from '../base/requests.ts';
 import { planCopyDeletion, planCreationOfCanaryResourceCopies } from './canary/copied-resources.ts';
-import { buildCanaryService, buildCanaryServiceSelector, buildCreateCanaryDeploymentRequest } from './canary/copy.ts';
+import {
+  buildCanaryServiceSelector,
+  buildCreateCanaryDeploymentRequest,
+  buildCreateServiceRequest,
+} from './canary/copy.ts';
 import {
   findVersionDeployment,
   getDeploymentRef,
@@ -91,7 +95,7 @@ const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: Fe
     return problem(`${formatObjectRef(stableRef)} no longer selects any pods.`);
   const selector = findCanaryServiceSelector(cache, target, stableService);
   if (selector === null) return buildObjectMissingError(getDeploymentRef(target, 'canary'));
-  return ok([buildCanaryService(stableService, { name: target.canaryService, selector }, target, guard)]);
+  return ok([buildCreateServiceRequest(stableService, { name: target.canaryService, selector }, target, guard)]);
 };
 
 const planCanaryScaleUp = (

@@ -12,7 +12,12 @@ import { undoObjectChange } from '../objects/undo.ts';
 import { createObjectRefResolver, formatObjectName, isSameKubeObject } from '../plan/compare.ts';
 import type { InstalledRevision, WholeRelease } from '../run/session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
-import { listEntriesOfObject, restoreReplacedObject, toRecordedContent, withoutClusterIps } from './replaced.ts';
+import {
+  listEntriesOfObject,
+  restoreReplacedObject,
+  toRecordedContent,
+  withoutAllocatedAddresses,
+} from './replaced.ts';
 
 export interface HookRollback {
   readonly wholeRelease: WholeRelease;
@@ -29,7 +34,7 @@ export interface RestoredHook {
   readonly isChanged: boolean;
 }
 
-const toContent = (object: KubeObject): KubeObject => withoutClusterIps(toRecordedContent(object));
+const toContent = (object: KubeObject): KubeObject => withoutAllocatedAddresses(toRecordedContent(object));
 
 /** Takes back only what the release changed, because a Job or a person may have written to the hook too. */
 const restoreHook = (

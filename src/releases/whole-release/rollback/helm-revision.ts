@@ -20,7 +20,12 @@ import type { WholeRelease } from '../run/session.ts';
 import { concatResultLists, type ResultOrFindings } from '../source/manifests.ts';
 import { isClaimOperatorResource } from '../tasks/delete.ts';
 import { predictStoredObject } from '../tasks/dry-run.ts';
-import { listEntriesOfObject, restoreReplacedObject, toRecordedContent, withoutClusterIps } from './replaced.ts';
+import {
+  listEntriesOfObject,
+  restoreReplacedObject,
+  toRecordedContent,
+  withoutAllocatedAddresses,
+} from './replaced.ts';
 
 export interface HelmRollback {
   readonly wholeRelease: WholeRelease;
@@ -35,7 +40,7 @@ export interface HelmRollback {
   readonly rollbackEntries: readonly ReplacedObject[];
 }
 
-const toComparable = (object: KubeObject): KubeObject => withoutClusterIps(toRecordedContent(object));
+const toComparable = (object: KubeObject): KubeObject => withoutAllocatedAddresses(toRecordedContent(object));
 const isSameContent = (a: KubeObject, b: KubeObject): boolean =>
   toCanonicalJson(toComparable(a)) === toCanonicalJson(toComparable(b));
 

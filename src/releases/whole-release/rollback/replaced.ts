@@ -32,7 +32,7 @@ export const toRecordedContent = (live: KubeObject): KubeObject => {
 };
 
 /** Removes the addresses and ports that the cluster gave a Service, because another Service may have them by now. */
-export const withoutClusterIps = (object: KubeObject): KubeObject => {
+export const withoutAllocatedAddresses = (object: KubeObject): KubeObject => {
   if (object.apiVersion !== 'v1' || object.kind !== 'Service') return object;
   const declared = asRecord(readLastAppliedConfig(object)?.['spec']);
   const spec = { ...asRecord(object['spec']) };
@@ -60,7 +60,7 @@ export const restoreReplacedObject = (
     const original = entries[0]?.before ?? null;
     const wasDeleted = entries.at(-1)?.after === null;
     if (original === null || !wasDeleted || isJobOrPod(original) || isDataHoldingKind(original)) return null;
-    return withoutClusterIps(original);
+    return withoutAllocatedAddresses(original);
   }
   let restored = live;
   for (const { before, after } of entries.toReversed())

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/base/kube/objects.ts';
 import { undoObjectChange } from '../../../../src/releases/whole-release/objects/undo.ts';
-import { withoutClusterIps } from '../../../../src/releases/whole-release/rollback/replaced.ts';
+import { withoutAllocatedAddresses } from '../../../../src/releases/whole-release/rollback/replaced.ts';
 
 type Settings = Record<string, string>;
 
@@ -79,5 +79,5 @@ test('a restored Service gets new addresses, except those that its manifest chos
   };
   const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'search', annotations }, spec };
 
-  expect(withoutClusterIps(service)['spec']).toEqual(manifest.spec);
+  expect(withoutAllocatedAddresses(service)['spec']).toEqual(manifest.spec);
 });

@@ -162,7 +162,7 @@ const getReleasedServiceSpec = ({ metadata, spec }: KubeObject, { wholeRelease }
 };
 
 /** Builds the request that creates the canary Service, a cluster-internal copy of stable's Service. */
-export const buildCanaryService = (
+export const buildCreateServiceRequest = (
   service: KubeObject,
   { name, selector }: { readonly name: string; readonly selector: Labels },
   target: Target,

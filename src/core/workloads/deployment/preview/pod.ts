@@ -19,9 +19,9 @@ import {
 } from '../../base/requests.ts';
 import {
   buildCanaryPodLabels,
-  buildCanaryService,
   buildCanaryServiceSelector,
   buildCreateCanaryDeploymentRequest,
+  buildCreateServiceRequest,
 } from '../canary/copy.ts';
 import { findVersionDeployment, getServiceRef } from '../canary/version-objects.ts';
 import { readVersionStatus } from '../observe.ts';
@@ -126,7 +126,7 @@ export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: F
   const previewTarget = asPreviewTarget(target, preview);
   const selector = buildCanaryServiceSelector(service, preview.labelOverrides);
   const requests = [
-    buildCanaryService(service, { name: preview.service, selector }, previewTarget, guard),
+    buildCreateServiceRequest(service, { name: preview.service, selector }, previewTarget, guard),
     buildCreateCanaryDeploymentRequest(stable, previewTarget, 1, guard),
   ];
   return ok(requests.filter(({ ref }) => cache.get(ref) === null));
