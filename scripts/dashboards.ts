@@ -51,7 +51,7 @@ const buildErrorRateQuery: PanelQueryBuilder = (variant, version) =>
 
 const buildP95LatencyQuery: PanelQueryBuilder = (variant, version) => {
   const { histogram } = getSelectorsForVersion(variant, version);
-  const seconds = variant.unit === 'ms' ? ' / 1000' : '';
+  const seconds = variant.latencyUnit === 'ms' ? ' / 1000' : '';
   return histogram === null
     ? null
     : `histogram_quantile(0.95, sum by (le) (${buildRateQuery(histogram, version)}))${seconds} >= 0`;

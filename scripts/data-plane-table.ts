@@ -7,15 +7,15 @@ import { formatInlineCode, renderDocsTable } from './tables.ts';
 const formatStableRequirement = ({ readyStableRequirement }: DataPlane): string => {
   if (readyStableRequirement === null) return 'no';
   if (readyStableRequirement === 'unknown') return '*unknown*';
-  const { status, workaround } = readyStableRequirement;
-  return workaround === undefined ? `yes: ${status}` : `yes: ${status}, unless ${workaround}`;
+  const { httpStatus, workaround } = readyStableRequirement;
+  return workaround === undefined ? `yes: ${httpStatus}` : `yes: ${httpStatus}, unless ${workaround}`;
 };
 
-const formatMetricsLimits = (limits: DataPlane['hiddenErrors'], { preset }: DataPlane): string => {
+const formatMetricsLimits = (limits: DataPlane['hiddenErrors'], { presetName }: DataPlane): string => {
   if (limits === 'unknown') return '*unknown*';
   if (limits.length === 0) return 'none known';
   return limits
-    .map(({ summary, detect }) => (detect !== undefined && preset !== null ? `**${summary}**` : summary))
+    .map(({ summary, detect }) => (detect !== undefined && presetName !== null ? `**${summary}**` : summary))
     .join('; ');
 };
 
@@ -26,7 +26,7 @@ export const renderDataPlaneTable = (): string =>
       .toSorted((a, b) => a.title.localeCompare(b.title, 'en'))
       .map((dataPlane) => [
         dataPlane.title,
-        dataPlane.preset === null ? 'none' : formatInlineCode(dataPlane.preset),
+        dataPlane.presetName === null ? 'none' : formatInlineCode(dataPlane.presetName),
         formatStableRequirement(dataPlane),
         formatMetricsLimits(dataPlane.hiddenErrors, dataPlane),
         formatMetricsLimits(dataPlane.uncountedRequests, dataPlane),

@@ -12,7 +12,7 @@ import { parseKubeObjects } from '../src/releases/whole-release/objects/document
 
 const [toolFolder] = process.argv.slice(2);
 const environment = { PATH: toolFolder, HOME: process.env['HOME'] };
-const tools = createLocalTools({ workspace: tmpdir(), tempFolder: null, environment, exportKubeconfig: () => '' });
+const tools = createLocalTools({ workspace: tmpdir(), tempFolder: null, env: environment, exportKubeconfig: () => '' });
 
 const results: unknown[] = [];
 for (const text of (await json(process.stdin)) as readonly string[])

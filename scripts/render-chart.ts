@@ -17,7 +17,12 @@ const { kubeconfig, lines, flags } = (await json(process.stdin)) as {
   flags: string[];
 };
 const environment = { PATH: helmFolder, HOME: workspace, EMPTY: '' };
-const tools = createLocalTools({ workspace, tempFolder: workspace, environment, exportKubeconfig: () => kubeconfig });
+const tools = createLocalTools({
+  workspace,
+  tempFolder: workspace,
+  env: environment,
+  exportKubeconfig: () => kubeconfig,
+});
 
 const renderHelmInput = async (line: string): Promise<string | null> => {
   const command = parseHelmCommand(line, environment);

@@ -21,7 +21,7 @@ const listRouterTestRows = (router: TrafficRouter): readonly RouterRow[] =>
   ALL_ROUTER_ROWS.filter((row) => row.router === router.name);
 
 const formatSmallestStep = ({ capabilities }: TrafficRouter): string =>
-  capabilities.splitUnit === 'pods' ? 'one pod' : formatBasisPoints(capabilities.granularity);
+  capabilities.splitUnit === 'pods' ? 'one pod' : formatBasisPoints(capabilities.weightGranularity);
 
 /** Groups test rows by a shared text. If there are several groups, each lists its kinds. */
 const formatGroupedRows = (rows: readonly RouterRow[], getGroupText: (row: RouterRow) => string): string => {
@@ -141,15 +141,15 @@ const renderRouterSummary = (router: TrafficRouter): string => {
   return `${formatTestedOnLine(router)}\n\n${list.join('\n')}`;
 };
 
-const formatGatewayLimits = ({ limits }: GatewayProfile): string =>
-  `weights up to ${limits.relative.maxWeight.toLocaleString('en-US')}, ${limits.maxBackends} backends`;
+const formatGatewayLimits = ({ weightLimits }: GatewayProfile): string =>
+  `weights up to ${weightLimits.relative.maxWeight.toLocaleString('en-US')}, ${weightLimits.maxBackends} backends`;
 
 const NOTE_FORMATTERS: readonly ((profile: GatewayProfile) => string)[] = [
   ({ acceptanceNote }) => `accepted ${acceptanceNote}`,
   formatGatewayLimits,
   ({ stickinessNote }) => `sticky sessions: ${stickinessNote}`,
-  ({ dataPlane: { preset }, metricsNote }) =>
-    preset === null ? metricsNote : `${formatInlineCode(`preset: ${preset}`)} (${metricsNote})`,
+  ({ dataPlane: { presetName }, metricsNote }) =>
+    presetName === null ? metricsNote : `${formatInlineCode(`preset: ${presetName}`)} (${metricsNote})`,
 ];
 
 /** Renders the table of Gateway API implementations. Its notes list only the differences from the generic profile. */
@@ -177,9 +177,9 @@ export const ROUTER_TABLES: Readonly<Record<string, () => string>> = {
 export const renderUnsupportedRoutersTable = (): string =>
   renderDocsTable(
     ['Unsupported', 'Why', 'Instead'],
-    UNSUPPORTED_ROUTERS.map(({ name, why, advice, docsAnchor }) => [
+    UNSUPPORTED_ROUTERS.map(({ name, reason, advice, docsAnchor }) => [
       docsAnchor === undefined ? name : `[${name}](#${docsAnchor})`,
-      why,
+      reason,
       advice,
     ]),
   );

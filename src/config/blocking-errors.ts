@@ -26,10 +26,8 @@ const STATUS_PAGE_INPUT_NAMES: readonly string[] = [
 ] satisfies InputName[];
 
 interface ConfigSources {
-  /** The names of the inputs that are set in the workflow. */
-  readonly inputs: readonly string[];
-  /** The path of the config file, or null if there is none. */
-  readonly file: string | null;
+  readonly inputNames: readonly string[];
+  readonly filePath: string | null;
 }
 
 /** The rollouts that a command may act on. */
@@ -49,7 +47,7 @@ export const selectErrorsThatBlockCommand = (
   const scope = getCommandScope(reader, command);
   return issues.filter(
     ({ position }) =>
-      (command === 'status' && affectsStatusPage(position, sources.inputs)) ||
+      (command === 'status' && affectsStatusPage(position, sources.inputNames)) ||
       affectsCommandTarget(position, sources, scope),
   );
 };
@@ -69,8 +67,8 @@ const getCommandScope = (reader: ConfigReader, command: ControlSpec['command']):
  * overrides that key.
  */
 const affectsCommandTarget = (at: Position, configSources: ConfigSources, scope: CommandScope): boolean => {
-  const isInputSet = (name: string): boolean => configSources.inputs.includes(name);
-  const isInFile = at.file === configSources.file || at.file === 'config';
+  const isInputSet = (name: string): boolean => configSources.inputNames.includes(name);
+  const isInFile = at.file === configSources.filePath || at.file === 'config';
   if (affectsEnvironmentSelection(at, isInFile)) return scope === 'one-rollout' && !isInputSet('deployment');
   if (!isInFile && findInputDefinition(at.file) !== null) return TARGET_INPUT_NAMES.includes(at.file);
   const intendedName = isInFile ? guessTopLevelKey(at.path) : findClosestName(at.file, INPUT_NAMES);
@@ -100,5 +98,5 @@ const affectsEnvironmentSelection = ({ file, path }: Position, isInFile: boolean
 };
 
 /** Returns true for an error in the status page's inputs. If `page` is set, such an error fails `command: status`. */
-const affectsStatusPage = ({ file }: Position, inputs: ConfigSources['inputs']): boolean =>
+const affectsStatusPage = ({ file }: Position, inputs: ConfigSources['inputNames']): boolean =>
   inputs.includes('page') && STATUS_PAGE_INPUT_NAMES.includes(file);

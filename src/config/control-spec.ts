@@ -31,7 +31,7 @@ export const buildControlSpec = (
   };
   if (target === null) return null;
 
-  const jobs = inputs.jobs?.filter(({ manifest }) => manifest !== null);
+  const jobChecks = inputs.jobChecks?.filter(({ manifest }) => manifest !== null);
   return {
     command,
     ...target,
@@ -40,7 +40,7 @@ export const buildControlSpec = (
     podLogs: inputs.podLogs,
     ...buildFlaggerOrArgoCommandSettings(reader, inputs),
     failOnRollback: inputs.failOnRollback,
-    ...(jobs && { jobs }),
+    ...(jobChecks && { jobChecks }),
     ...(inputs.load && { load: inputs.load }),
     ...(inputs.wholeRelease && { wholeRelease: inputs.wholeRelease }),
   };

@@ -28,7 +28,6 @@ export interface RawConfigText {
   readonly inputs: Readonly<Record<string, string>>;
   /** The keys in the step's `with:` that action.yml does not declare. */
   readonly unknownInputs: readonly string[];
-  /** The config file, or null if there is none. */
   readonly file: ConfigFile | null;
   /** A second config file with the other default name. It is ignored, with a warning. */
   readonly shadowedFile?: string;

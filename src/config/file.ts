@@ -40,7 +40,7 @@ export interface ConfigFile {
    * The already parsed YAML. Set when the file is validated once for each service and environment, to avoid parsing it
    * again.
    */
-  readonly parsed?: ParsedYaml;
+  readonly parsedYaml?: ParsedYaml;
 }
 
 export interface ConfigFileResult {
@@ -52,8 +52,7 @@ export interface ConfigFileResult {
   readonly issues: readonly ConfigFinding[];
   readonly environments?: readonly EnvironmentOverrides[];
   readonly services?: readonly ServiceOverrides[];
-  /** The entry of `services` that the `deployment` input selects. */
-  readonly service?: ServiceOverrides | undefined;
+  readonly selectedService?: ServiceOverrides | undefined;
 }
 
 const CREDENTIAL_KEY = /token|password|passwd|secret|credential|authorization|bearer|api-?key|private-?key|headers?$/i;
@@ -67,7 +66,7 @@ export const parseConfigFile = (
   inputs: InputTexts = {},
   isServiceOptional = false,
 ): ConfigFileResult => {
-  const { tree, issues } = file.parsed ?? parseYaml(file.path, file.text, '');
+  const { tree, issues } = file.parsedYaml ?? parseYaml(file.path, file.text, '');
   const start: SourcePosition = { file: file.path, line: 1, column: 1, path: '' };
   const emptyMap: MapTree = { kind: 'map', entries: [], place: start };
   if (tree === null) return { tree: issues.length > 0 ? null : emptyMap, issues };
@@ -123,10 +122,10 @@ const mergeConfigLayers = (
   const issueCount = issues.length;
   if (!isServiceOptional) checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs), report);
   const isDeploymentMissing = deployment === '' && issues.length > issueCount;
-  const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
-  const serviceLayer = service?.entries ?? [];
+  const selectedService = services.services.find(({ name }) => isSameDeploymentName(name, deployment));
+  const serviceLayer = selectedService?.entries ?? [];
   const serviceEnvironmentLayer =
-    service?.environments.find(({ name }) => isSameEnvironmentName(name, environmentName))?.entries ?? [];
+    selectedService?.environments.find(({ name }) => isSameEnvironmentName(name, environmentName))?.entries ?? [];
   entries = applyOverrides(entries, serviceLayer, text);
   entries = applyOverrides(entries, serviceEnvironmentLayer, text);
 
@@ -139,8 +138,8 @@ const mergeConfigLayers = (
     tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowedKeys.includes(key)) },
     issues,
     environments,
-    services: services.all,
-    service,
+    services: services.services,
+    selectedService,
   };
 };
 

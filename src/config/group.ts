@@ -72,7 +72,7 @@ const checkReleaseWideKeys = (readers: readonly ConfigReader[], report: ReportIs
 
 /** An input overrides the whole config file. That is easy to miss when the input is meant as a default. */
 const checkHiddenOverrides = (text: RawConfigText, report: ReportFinding): void => {
-  const service = text.file === null ? undefined : parseConfigFile(text.file, text.inputs).service;
+  const service = text.file === null ? undefined : parseConfigFile(text.file, text.inputs).selectedService;
   if (service === undefined) return;
   for (const { key } of service.entries)
     if (isKeyOverridden(key, listSetInputNames(text)))
@@ -86,7 +86,7 @@ const checkHiddenOverrides = (text: RawConfigText, report: ReportFinding): void 
 const checkGroupRelease = (specs: readonly Spec[], texts: readonly RawConfigText[], report: ReportIssue): void => {
   checkReleaseWideKeys(texts.map(createSilentReader), report);
   const lacksFiles = ({ command, wholeRelease }: Spec): boolean =>
-    command !== 'rollback' && wholeRelease?.helm == null && !wholeRelease?.apply.length;
+    command !== 'rollback' && wholeRelease?.helmArguments == null && !wholeRelease?.applyPaths.length;
   if (!specs.some(lacksFiles)) return;
   const message =
     'Several Deployments in one step need `helm` or `apply`. With `image` or `manifest`, use one job per Deployment, for example with a matrix';
@@ -118,16 +118,16 @@ export const parseGroupConfig = (
   const results = [first, ...otherTexts.map(parse)];
   const specs = results.flatMap((result) => (result.kind === 'release' ? [result.spec] : []));
   const controls = results.flatMap((result) => (result.kind === 'control' ? [result.control] : []));
-  const group = withoutRepeats([...specs, ...controls].flatMap(({ deployment }) => deployment ?? []));
+  const groupDeployments = withoutRepeats([...specs, ...controls].flatMap(({ deployment }) => deployment ?? []));
 
   const warnings = [...withoutRepeats(results.flatMap((result) => result.warnings))];
   const issues = [...withoutRepeats(results.flatMap((result) => (result.kind === 'invalid' ? result.issues : [])))];
-  if (first.kind === 'release' && group.length > 1) {
+  if (first.kind === 'release' && groupDeployments.length > 1) {
     checkGroupRelease(specs, texts, reportIssuesTo(issues));
     for (const memberText of texts) checkHiddenOverrides(memberText, reportTo(warnings));
   }
   if (first.kind === 'invalid' || issues.length > 0) return { ...first, kind: 'invalid', issues, warnings };
-  if (group.length < 2) return first;
-  if (first.kind === 'control') return { ...first, control: { ...first.control, group }, warnings };
-  return { ...first, spec: { ...first.spec, group }, warnings };
+  if (groupDeployments.length < 2) return first;
+  if (first.kind === 'control') return { ...first, control: { ...first.control, groupDeployments }, warnings };
+  return { ...first, spec: { ...first.spec, groupDeployments }, warnings };
 };

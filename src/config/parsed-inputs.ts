@@ -139,12 +139,12 @@ const readAnalysisInputs = (
  */
 const readMetricsAndProvider = (
   reader: ConfigReader,
-  { presets, providers = [] }: AdapterCatalog,
+  { presetNames, providers = [] }: AdapterCatalog,
 ): { readonly metrics: readonly ConfiguredMetric[] | null; readonly store: ProviderSpec | null } => {
   const provider = readVendorConfig(reader, providers);
   if (provider === null && reader.getInput('store') !== null) return { metrics: null, store: null };
   const tree = getValidInput(reader, 'metrics');
-  const metrics = tree === null ? [] : readMetricList(tree, presets, reader, provider);
+  const metrics = tree === null ? [] : readMetricList(tree, presetNames, reader, provider);
   if (provider === null) return { metrics, store: null };
   if (metrics?.every((metric) => metric.provider === undefined))
     reader.warn(

@@ -39,17 +39,17 @@ const parseConfigForCurrentJob = (text: RawConfigText, catalog: AdapterCatalog):
   return parseGroupConfig(text, entries, (memberText) => parseConfigForOneDeployment(memberText, catalog));
 };
 
-const parseConfigForOneDeployment = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
+const parseConfigForOneDeployment = (rawConfig: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const findings: CollectedFindings = { issues: [], warnings: [] };
-  const reader = createConfigReader(text, findings);
-  if (text.shadowedFile !== undefined)
+  const reader = createConfigReader(rawConfig, findings);
+  if (rawConfig.shadowedFile !== undefined)
     reader.warn(
       'config-file-shadowed',
-      `\`${text.shadowedFile}\` is ignored, because \`${text.file?.path}\` also exists. Remove one of them`,
+      `\`${rawConfig.shadowedFile}\` is ignored, because \`${rawConfig.file?.path}\` also exists. Remove one of them`,
     );
 
   const command = readCommandInput(reader);
-  const context: ParseContext = { text, catalog, reader, findings };
+  const context: ParseContext = { rawConfig, catalog, reader, findings };
   if (command === null || command === 'migrate' || isControlCommand(command))
     return parseNonReleaseCommandConfig(command, context);
   return parseReleaseConfig(command, context);
@@ -65,7 +65,7 @@ const readCommandInput = (reader: ConfigReader): InputChoice<'command'> | null =
 };
 
 interface ParseContext {
-  readonly text: RawConfigText;
+  readonly rawConfig: RawConfigText;
   readonly catalog: AdapterCatalog;
   readonly reader: ConfigReader;
   readonly findings: CollectedFindings;
@@ -110,7 +110,7 @@ const withSkipAnalysisStep = (inputs: ParsedInputs): ParsedInputs => ({
 /** Parses the configuration of a command that does not release. `requestedCommand` is null if `command` is invalid. */
 const parseNonReleaseCommandConfig = (
   requestedCommand: ControlSpec['command'] | 'migrate' | null,
-  { text, catalog, reader, findings: { issues, warnings } }: ParseContext,
+  { rawConfig, catalog, reader, findings: { issues, warnings } }: ParseContext,
 ): ConfigResult => {
   // `migrate` is parsed like `status`, because both only need a cluster and a namespace to read. An invalid `command`
   // is parsed like `status` too, so that format errors in the other inputs are still reported.
@@ -126,7 +126,7 @@ const parseNonReleaseCommandConfig = (
   const sortedIssues = sortByPosition(issues);
   if (requestedCommand === null) return { kind: 'invalid', issues: sortedIssues, settings, allow, warnings };
 
-  const sources = { inputs: listSetInputNames(text), file: text.file?.path ?? null };
+  const sources = { inputNames: listSetInputNames(rawConfig), filePath: rawConfig.file?.path ?? null };
   const blockingIssues = selectErrorsThatBlockCommand(sortedIssues, command, reader, sources);
   if (blockingIssues.length > 0) return { kind: 'invalid', issues: blockingIssues, settings, allow, warnings };
   if (control === null) return { kind: 'invalid', issues: sortedIssues, settings, allow, warnings };
@@ -200,15 +200,18 @@ export const deferControllerDependentErrors = (
   if (controllerResult.kind === 'control')
     return controllerResult.control.controller === 'none' ? rejection : controllerResult;
   if (controllerResult.kind !== 'release') return rejection;
-  const { forController, controller } = controllerResult.spec;
+  const { controllerSettings, controller } = controllerResult.spec;
   if (
-    forController === undefined ||
+    controllerSettings === undefined ||
     controller === 'none' ||
-    (forController.overriddenInputs.length > 0 && !forController.isKindNamed)
+    (controllerSettings.overriddenInputs.length > 0 && !controllerSettings.hasExplicitKind)
   )
     return rejection;
   return {
     ...controllerResult,
-    spec: { ...controllerResult.spec, forController: { ...forController, errorsWithoutController: rejection.issues } },
+    spec: {
+      ...controllerResult.spec,
+      controllerSettings: { ...controllerSettings, errorsWithoutController: rejection.issues },
+    },
   };
 };

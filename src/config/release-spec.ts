@@ -33,15 +33,15 @@ export const buildReleaseSpec = (reader: ConfigReader, inputs: ParsedInputs, com
   const images = resolveReleasedImages(reader, command, inputImages);
   const deployment = readTargetDeployment(reader, usesManifest, images ?? []);
   const namespace = readNamespaceInput(reader);
-  const imagePlace = locateInput(reader, 'image');
-  const manifestTarget = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
+  const imagePosition = locateInput(reader, 'image');
+  const manifestTarget = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePosition };
   const manifest = usesManifest ? readManifestInput(withDefaultRule('invalid-manifest', reader), manifestTarget) : null;
 
   const providerReader = withDefaultRule('invalid-provider', reader);
   const providers = { ...readMetricSources(providerReader), ...(provider && { provider }) };
   let metrics = parsedMetrics;
   if (metrics !== null) {
-    metrics = relativiseMetricUrls(providerReader, metrics, providers.web);
+    metrics = relativiseMetricUrls(providerReader, metrics, providers.webEndpoint);
     metrics = applyVersionSelectorChecks(metrics, deployment, reader.warn);
   }
 

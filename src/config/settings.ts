@@ -14,7 +14,7 @@ export interface Settings extends FleetSettings {
    * same way as by kubectl.
    */
   readonly kubeconfig: string | null;
-  readonly context: string | null;
+  readonly kubeContext: string | null;
   /**
    * The token for the GitHub API. If it is null, the pull request comment and the commit status are skipped with one
    * warning.
@@ -22,7 +22,7 @@ export interface Settings extends FleetSettings {
   readonly githubToken: string | null;
   /** The notification settings. Unset if no notification target is configured. */
   readonly notifiers?: NotifierSettings;
-  readonly comment: AutoSwitch;
+  readonly commentMode: AutoSwitch;
   readonly commitStatus: AutoSwitch;
   /** The cluster's display name in reports. Unset if the user did not set `cluster-name`. */
   readonly clusterName?: string;
@@ -35,10 +35,10 @@ export const readRunSettings = (reader: ConfigReader): Settings => {
   const clusterName = readClusterName(reader);
   return {
     kubeconfig: readTextInput(reader, 'kubeconfig'),
-    context: readTextInput(reader, 'context'),
+    kubeContext: readTextInput(reader, 'context'),
     githubToken: readTextInput(reader, 'github-token'),
     ...readNotifierSettings(withDefaultRule('invalid-notifier', reader)),
-    comment: readChoiceInput(reader, 'comment'),
+    commentMode: readChoiceInput(reader, 'comment'),
     commitStatus: readChoiceInput(reader, 'commit-status'),
     ...(clusterName === null ? {} : { clusterName }),
     ...readEnvironmentAndMultiClusterInputs(reader, clusterName),

@@ -121,16 +121,16 @@ const findMatchingHistogram = (
   name: string,
   names: readonly string[],
   pods: string,
-): Pick<PresetVariant, 'histogram' | 'unit'> => {
+): Pick<PresetVariant, 'histogram' | 'latencyUnit'> => {
   const getNamePrefix = (metricName: string): string => metricName.replace(/(?:request|response).*/, '');
   const durationCounter = [name, ...names].find(
     (metricName) =>
       /_(?:s|secs?|seconds|ms|millis|milliseconds)_count$/.test(metricName) &&
       getNamePrefix(metricName) === getNamePrefix(name),
   );
-  if (durationCounter === undefined) return { histogram: null, unit: null };
+  if (durationCounter === undefined) return { histogram: null, latencyUnit: null };
   return {
     histogram: `${durationCounter.replace(/_count$/, '_bucket')}{${pods}}`,
-    unit: /_s[a-z]*_count$/.test(durationCounter) ? 's' : 'ms',
+    latencyUnit: /_s[a-z]*_count$/.test(durationCounter) ? 's' : 'ms',
   };
 };

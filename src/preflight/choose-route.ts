@@ -251,7 +251,7 @@ const listRouteObjectsToRead = (
   const sources: RouteSource[] = [];
   for (const { kind: alias, name, namespace: routeNamespace } of choice.routes) {
     const kind = router.kinds.find(({ aliases }) => aliases.includes(alias))?.kind;
-    const path = routeKinds.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
+    const path = routeKinds.find((pathKind) => pathKind.routerName === router.name && pathKind.type.kind === kind);
     if (path === undefined) continue;
     const ref = createObjectRef(path.type, routeNamespace ?? namespace, name);
     sources.push({

@@ -38,8 +38,8 @@ export const listChangedConfigKeys = (before: KubeObject | null, after: KubeObje
     ...asRecord(config?.['data']),
     ...asRecord(config?.['binaryData']),
   });
-  const source = `${after.kind} ${after.metadata.name}`;
-  return listDifferingKeys(readData(before), readData(after)).map((key) => ({ source, key }));
+  const location = `${after.kind} ${after.metadata.name}`;
+  return listDifferingKeys(readData(before), readData(after)).map((key) => ({ location, key }));
 };
 
 const listDifferingKeys = (before: UnknownRecord, after: UnknownRecord): readonly string[] =>
@@ -88,8 +88,8 @@ const compareRenamedConfig = async (
 const indexByName = (list: unknown): UnknownRecord =>
   Object.fromEntries(asArray(list).map((entry) => [String(asRecord(entry)['name']), entry]));
 
-const listChangedFields = (source: string, before: UnknownRecord, after: UnknownRecord): readonly ConfigChange[] =>
-  listChangedPaths(before, after, '').map((path) => ({ source, key: path.replace(/^\./, '') }));
+const listChangedFields = (location: string, before: UnknownRecord, after: UnknownRecord): readonly ConfigChange[] =>
+  listChangedPaths(before, after, '').map((path) => ({ location, key: path.replace(/^\./, '') }));
 
 const splitPodTemplate = (template: UnknownRecord): Readonly<Record<'containers' | 'fields', UnknownRecord>> => {
   const { metadata, spec } = withoutConfigVersion(withoutRestartMarkers(template));
@@ -108,22 +108,22 @@ const listPodTemplateChanges = (oldTemplate: UnknownRecord, newTemplate: Unknown
   for (const name of listDifferingKeys(before.containers, after.containers)) {
     if (Object.hasOwn(before.containers, name) && Object.hasOwn(after.containers, name))
       changes.push(...listContainerChanges(name, asRecord(before.containers[name]), asRecord(after.containers[name])));
-    else changes.push({ source: 'pod template', key: `containers[${name}]` });
+    else changes.push({ location: 'pod template', key: `containers[${name}]` });
   }
   return [...changes, ...listChangedFields('pod template', before.fields, after.fields)];
 };
 
 const listContainerChanges = (name: string, before: UnknownRecord, after: UnknownRecord): readonly ConfigChange[] => {
-  const source = `container ${name}`;
+  const location = `container ${name}`;
   const variables = listDifferingKeys(indexByName(before['env']), indexByName(after['env']));
   const flags = ['command', 'args'].flatMap((field) =>
     listChangedFlags(field, asArray(before[field]), asArray(after[field])),
   );
   const ignored = { image: null, env: null, command: null, args: null };
   return [
-    ...variables.map((key) => ({ source: `env of ${source}`, key })),
-    ...flags.map((key) => ({ source, key })),
-    ...listChangedFields(source, { ...before, ...ignored }, { ...after, ...ignored }),
+    ...variables.map((key) => ({ location: `env of ${location}`, key })),
+    ...flags.map((key) => ({ location, key })),
+    ...listChangedFields(location, { ...before, ...ignored }, { ...after, ...ignored }),
   ];
 };
 

@@ -18,7 +18,7 @@ export const listDeclaredPermissions = (input: PreflightContext): readonly Permi
   const permissions = [
     ...BASE_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log'),
     ...workload.permissions,
-    ...listCopyPermissions(spec.clusterOptions.copy),
+    ...listCopyPermissions(spec.clusterOptions.copiedKinds),
     ...listSmokeTestPermissions(spec),
     ...listLoadTestPermissions(spec),
     ...listLogsPresetPermissions(spec),

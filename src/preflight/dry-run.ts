@@ -205,10 +205,7 @@ const checkAdmissionRewritesTemplate = (
     responses[requests.findIndex((candidate) => toCanonicalJson(candidate) === toCanonicalJson(request))];
   if (request === undefined || response?.kind !== 'ok') return;
   const cacheAfterWrite = cache.merge(
-    new ObjectCache({
-      objects: new Map([[toCacheKey(request.ref), response.value]]),
-      lists: new Map(),
-    }),
+    new ObjectCache({ objects: new Map([[toCacheKey(request.ref), response.value]]), lists: new Map() }),
   );
   const remainingWrites = workload.planStage(cacheAfterWrite, plan.target, stage, guard);
   if (!remainingWrites.ok || remainingWrites.value.length === 0) return;

@@ -21,7 +21,7 @@ export interface RouteSelection {
   /** The `route` prefix of each chosen route, such as `httproute`. */
   readonly routePrefixes: readonly string[];
   /** The objects that discovery listed, keyed by the `toCacheKey` of each list. */
-  readonly lists?: ObjectCache['lists'];
+  readonly listedObjects?: ObjectCache['lists'];
   readonly findings: readonly Finding[];
 }
 
@@ -66,7 +66,7 @@ export const discoverRoute = async (
 ): Promise<Result<RouteSelection, Finding>> => {
   const listResult = await listRouteCandidates(cluster, routers, service, signal);
   if (!listResult.ok) return problem(withSkipDiscoveryAdvice(listResult.problem));
-  const { forbiddenKindsNote, lists } = listResult.value;
+  const { forbiddenKindsNote, routeLists: lists } = listResult.value;
   const candidates = listResult.value.candidates.filter((candidate) => isRequestedRoute(candidate, requestedRoutes));
   const [first, ...others] = candidates;
   if (first === undefined)
@@ -82,8 +82,8 @@ export const discoverRoute = async (
   return ok({
     router: first.router,
     routes: candidates.map(({ ref }) => ref),
-    routePrefixes: candidates.map(({ prefix }) => prefix),
-    lists,
+    routePrefixes: candidates.map(({ routePrefix }) => routePrefix),
+    listedObjects: lists,
     findings: forbiddenKindsNote === null ? [] : [buildUnlistedKindsFinding(forbiddenKindsNote)],
   });
 };

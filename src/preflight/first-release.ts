@@ -21,8 +21,8 @@ export const checkFirstRelease = async (
   firstRelease: Omit<PreparedFirstRelease, 'kind'>,
   allow: readonly string[] = [],
 ): Promise<PreparedFirstRelease | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }> => {
-  const { version } = firstRelease.request;
-  const template = version.kind === 'manifest' ? version.template : null;
+  const { newVersion } = firstRelease.request;
+  const template = newVersion.kind === 'manifest' ? newVersion.template : null;
   if (template === null || hasErrors(firstRelease.findings))
     return { kind: 'rejected', findings: firstRelease.findings };
   const appFindings: Finding[] = [];
@@ -61,7 +61,7 @@ const dryRunPodOfNewDeployment = async (
 
 /** Builds the outcome of `command: plan` for a first release, which writes nothing. */
 export const buildFirstReleasePlan = (
-  { creation, findings, permissions }: PreparedFirstRelease,
+  { createRequest, findings, permissions }: PreparedFirstRelease,
   subject: ReleaseSubject,
   rolloutId: string,
 ): FirstRelease => ({
@@ -69,14 +69,14 @@ export const buildFirstReleasePlan = (
   status: 'planned',
   reason: {
     code: 'planned',
-    text: `${formatObjectRef(creation.ref)} does not exist. It would be created from the manifest without canary steps, because there is no stable version to compare with.`,
+    text: `${formatObjectRef(createRequest.ref)} does not exist. It would be created from the manifest without canary steps, because there is no stable version to compare with.`,
     metric: null,
   },
   subject,
   rolloutId,
   times: null,
   findings,
-  role: formatRolesPerNamespace(permissions, creation.ref.namespace),
+  role: formatRolesPerNamespace(permissions, createRequest.ref.namespace),
 });
 
 /**

@@ -15,9 +15,9 @@ import type { PreflightResult, ReadyPreflight } from './preflight.ts';
 import { toApiErrorFinding } from './rules/cluster/api-errors.ts';
 
 interface JobCheckInput {
-  readonly spec: Pick<Spec, 'command' | 'jobs' | 'clusterOptions'>;
+  readonly spec: Pick<Spec, 'command' | 'jobChecks' | 'clusterOptions'>;
   readonly cluster: Cluster;
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
 }
 
 /** Dry-runs each Job in `checks`. `command: rollback` skips a Job that cannot run. */
@@ -25,13 +25,13 @@ export const validateAndPlanCheckJobs = async (
   input: JobCheckInput,
   preflight: PreflightResult,
 ): Promise<PreflightResult> => {
-  const { jobs = [], command, clusterOptions } = input.spec;
-  if (preflight.kind !== 'ready' || jobs.length === 0) return preflight;
-  const findingsByJob = await Promise.all(jobs.map((job) => validateCheckJob(input, preflight, job)));
+  const { jobChecks = [], command, clusterOptions } = input.spec;
+  if (preflight.kind !== 'ready' || jobChecks.length === 0) return preflight;
+  const findingsByJob = await Promise.all(jobChecks.map((job) => validateCheckJob(input, preflight, job)));
   const jobFindings = findingsByJob.flat();
   if (jobFindings.length > 0 && command !== 'rollback')
     return { kind: 'rejected', findings: [...preflight.findings, ...jobFindings] };
-  const plannedJobs = jobs
+  const plannedJobs = jobChecks
     .filter((_, index) => findingsByJob[index]?.length === 0)
     .map(({ file, timeoutMs, trigger }): PlannedWorkflow => ({ file, timeoutMs, trigger, ref: '' }));
   const warnings = jobFindings.map((jobFinding): Finding => ({ ...jobFinding, severity: 'warning' }));
@@ -52,7 +52,8 @@ const validateCheckJob = async (
 ): Promise<readonly Finding[]> => {
   const { target } = preflight.plan;
   const placeholderValues = buildJobValues(preflight.plan, -1);
-  const creation = buildCheckJobCreateRequest(job, { target, step: -1, placeholderValues, stateConfigMapUid: null });
+  const options = { target, stepIndex: -1, placeholderValues, stateConfigMapUid: null };
+  const creation = buildCheckJobCreateRequest(job, options);
   const findings: Finding[] = [];
   const report = reportTo(findings);
   for (const name of ['service', 'preview', 'image'] as const) {
@@ -100,12 +101,12 @@ const findMatchingAppSelector = ({ plan: { target }, cache }: ReadyPreflight, la
 
 /** The API server accepts a Job even if admission would reject its pods, so one pod is dry-run too, if RBAC allows. */
 const dryRunCheckJob = async (
-  { cluster, cancelled }: JobCheckInput,
+  { cluster, cancelSignal }: JobCheckInput,
   { file }: JobCheck,
   creation: WriteRequest,
   report: ReportFinding,
 ): Promise<void> => {
-  const options = { dryRun: true, signal: cancelled };
+  const options = { dryRun: true, signal: cancelSignal };
   const jobResponse = await cluster.send(creation, options);
   if (jobResponse.kind !== 'ok') {
     const jobFinding = toApiErrorFinding(jobResponse, file, cluster.server);

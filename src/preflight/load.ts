@@ -105,14 +105,14 @@ const sendTrialRequestsToStable = async (
     if (!isSafeHttpMethod(request.method)) return [];
     const destination = findLoadTarget(target, request.port, 'stable', pod);
     if (destination === null)
-      return [{ request, response: { kind: 'unsent', why: `the pods have no port named ${request.port}` } }];
+      return [{ request, response: { kind: 'unsent', reason: `the pods have no port named ${request.port}` } }];
     return [{ request, response: await sender.send(load, index, destination, signal) }];
   });
   return (await Promise.all(trials)).flat();
 };
 
 const describeFailedTrialRequest = ({ request, response }: LoadTrial): string | null => {
-  const error = response.kind === 'unsent' ? response.why : describeLoadError(request, response);
+  const error = response.kind === 'unsent' ? response.reason : describeLoadError(request, response);
   return error === null ? null : `${formatLoadRequest(request)}: ${error}`;
 };
 

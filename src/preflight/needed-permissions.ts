@@ -163,12 +163,13 @@ const listPossibleAutoscalerPermissions = (
   { target }: DiscoveredTarget,
   getPresence: PresenceLookup,
 ): readonly Permission[] =>
-  AUTOSCALERS.filter(({ type }) => spec.workload === undefined && target === null && getPresence(type) !== 'none').map(
-    ({ type, verbs }) =>
-      toConditionalPermission(
-        { group: getApiGroup(type), resource: type.plural, verbs, why: '' },
-        `if a ${type.kind} scales the Deployment`,
-      ),
+  AUTOSCALERS.filter(
+    ({ type }) => spec.workloadAdapter === undefined && target === null && getPresence(type) !== 'none',
+  ).map(({ type, verbs }) =>
+    toConditionalPermission(
+      { group: getApiGroup(type), resource: type.plural, verbs, why: '' },
+      `if a ${type.kind} scales the Deployment`,
+    ),
   );
 
 /**
@@ -289,7 +290,7 @@ export const discoverNeededPermissions = async (
 ): Promise<NeededPermissions> => {
   const { spec, routers, controllers = [] } = input;
   const request = buildWorkloadRequest(input);
-  const kinds = spec.workload === undefined ? listKindsCopiedByDefault(request) : [];
+  const kinds = spec.workloadAdapter === undefined ? listKindsCopiedByDefault(request) : [];
   const types: ResourceKind[] = [
     ...kinds.map((kind) => COPIED_RESOURCE_KINDS[kind]),
     ...AUTOSCALERS.map(({ type }) => type),

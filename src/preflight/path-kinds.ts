@@ -21,7 +21,7 @@ const listRouteKindsOfRouter = (router: TrafficRouter): readonly RouterKind[] =>
 
 const toServedRouteKind = ({ router, kind, routePrefix }: RouterKind, apiVersion: string): TrafficPathKind => ({
   type: { apiVersion, kind: kind.kind, plural: kind.plural },
-  router: router.name,
+  routerName: router.name,
   routePrefix,
   routesToService: (object, service) => router.routesToService(object, service),
   ...(router.sharesSplit === undefined ? {} : { sharesSplit: router.sharesSplit }),

@@ -46,7 +46,7 @@ export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDet
     ],
     rbacRoleYaml: formatRolesPerNamespace(permissions, plan.target.namespace),
     watchdogRbacYaml: input.watchdog?.formatRole(plan) ?? null,
-    peak: input.workload.computePeakResources(cache, plan),
+    peakResources: input.workload.computePeakResources(cache, plan),
     forecast,
   };
 };
@@ -55,7 +55,7 @@ export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDet
 export const combinePlanDetails = (members: readonly PlanDetails[]): PlanDetails => {
   const [lead] = members;
   if (lead === undefined) throw new Error('a plan needs at least one Deployment');
-  if (lead.plan.target.group === undefined) return lead;
+  if (lead.plan.target.groupDeployments === undefined) return lead;
   const findings = mergeMemberMessages(
     members.map((member) => ({ name: member.plan.target.deployment, messages: member.findings })),
     prefixFindingWithDeployment,

@@ -120,7 +120,7 @@ const buildPlanFromCache = (
     metrics,
     calibrations,
     readsPerPoll: lightReads.length,
-    smoke: planSmokeTests(spec, target, cache),
+    smokeTests: planSmokeTests(spec, target, cache),
     load: planLoadTest(spec, target, cache),
     serviceProfile: parseLastReleaseAnnotation(cache.get(workload.getStableRef(target.namespace, target.deployment)))
       .profile,
@@ -128,7 +128,7 @@ const buildPlanFromCache = (
 };
 
 const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {
-  const pinnedValue = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.pinnedValue;
+  const pinnedValue = autoscaler?.pinnedFields.find(({ path }) => path === '/spec/minReplicas')?.pinnedValue;
   return typeof pinnedValue === 'number' ? pinnedValue : null;
 };
 

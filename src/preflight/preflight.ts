@@ -81,13 +81,13 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
 
   // 2. Compare the requested version with stable. A first release and an unchanged version need no rollout.
   const manifest = await resolvePodTemplateByDryRun(initialInput, discovery.value.request, discoveryCache);
-  const { request, creation } = manifest;
-  if (creation !== null) {
-    const nameConflicts = await checkWorkloadNameIsFree(initialInput, request, discoveryCache, creation.ref);
+  const { request, createRequest } = manifest;
+  if (createRequest !== null) {
+    const nameConflicts = await checkWorkloadNameIsFree(initialInput, request, discoveryCache, createRequest.ref);
     const findings = [...manifest.findings, ...nameConflicts];
     const firstRelease = await checkFirstRelease(
       initialInput,
-      { request, creation, findings, permissions: declaredPermissions },
+      { request, createRequest, findings, permissions: declaredPermissions },
       allow,
     );
     if (firstRelease.kind === 'rejected') return reject(firstRelease.findings);
@@ -99,12 +99,12 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   }
 
   // 3. Find the Deployment and its Service. If either is missing, findings about routes would only be noise.
-  const resolution = await resolveWorkload(initialInput, request, discoveryCache);
-  if (isWorkloadOrServiceMissing(initialInput.spec, resolution))
-    return reject([...manifest.findings, ...resolution.findings]);
+  const resolvedWorkload = await resolveWorkload(initialInput, request, discoveryCache);
+  if (isWorkloadOrServiceMissing(initialInput.spec, resolvedWorkload))
+    return reject([...manifest.findings, ...resolvedWorkload.findings]);
 
   // 4. Choose the route, and check that its router and the RBAC permissions support this release.
-  const workloadDiscovery = { request, cache: discoveryCache, resolution, manifestFindings: manifest.findings };
+  const workloadDiscovery = { request, cache: discoveryCache, resolvedWorkload, manifestFindings: manifest.findings };
   const routing = await resolveTargetWithRoute(initialInput, workloadDiscovery, declaredPermissions);
   if (!routing.ok) return reject(routing.problem);
   const { spec, selection, permissions } = routing.value;
@@ -114,7 +114,8 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const report = reportTo(findings);
 
   // 5. Read the routes and the workload's objects, and check that the router can split these routes.
-  const routedTarget = { ...routing.value.target, ...(spec.group && { group: spec.group }) };
+  const { groupDeployments } = spec;
+  const routedTarget = { ...routing.value.target, ...(groupDeployments && { groupDeployments }) };
   const routeRead = await readRoutesAndWorkload(input, routedTarget, selection, discoveryCache);
   if (!routeRead.ok) return reject([...findings, ...routeRead.problem]);
   const { cache } = routeRead.value;
@@ -130,7 +131,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
     writtenFields: router.listWrittenFields(cache, target),
     routeKinds: input.routeKinds,
   };
-  const ruleCache = new ObjectCache({ objects: new Map(), lists: selection.lists ?? new Map() }).merge(
+  const ruleCache = new ObjectCache({ objects: new Map(), lists: selection.listedObjects ?? new Map() }).merge(
     cacheWithSamplePod,
   );
   const checks = withNeighbourCheck(input.clusterChecks, router);
@@ -183,10 +184,10 @@ export const discoverReleasePermissions = async (rawInput: PreflightInput): Prom
  * workload that splits traffic itself, such as a Knative Service, has a dedicated router.
  */
 export const buildPreflightContext = async (rawInput: PreflightInput): Promise<PreflightContext> => {
-  const { workload } = rawInput.spec;
-  const routers = rawInput.routers.filter((router) => router.workloadAdapter === workload);
+  const { workloadAdapter } = rawInput.spec;
+  const routers = rawInput.routers.filter((router) => router.workloadAdapter === workloadAdapter);
   const clusterChecks = rawInput.clusterChecks.filter(
-    ({ appliesToAllWorkloads }) => workload === undefined || appliesToAllWorkloads === true,
+    ({ appliesToAllWorkloads }) => workloadAdapter === undefined || appliesToAllWorkloads === true,
   );
   const cluster = withDiscoveryCache(rawInput.cluster);
   return {

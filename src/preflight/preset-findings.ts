@@ -42,7 +42,7 @@ export type PresetMiss =
   | {
       readonly kind: 'empty';
       readonly preset: Preset;
-      readonly counters: readonly string[];
+      readonly counterNames: readonly string[];
       /**
        * For each of the preset's naming variants that has series, the reason why those series would not show failed
        * requests.
@@ -139,7 +139,7 @@ const SCRAPE_CHECK_ADVICE = 'If no Service has these series, also check that the
 
 /** Returns a gap that can explain why a router has no series for stable, although it is scraped. */
 const findGapThatHidesSeries = (misses: readonly PresetMiss[]): MetricsGap | undefined =>
-  misses.flatMap(({ preset }) => preset.gaps ?? []).find(({ disprovedBy }) => disprovedBy !== undefined);
+  misses.flatMap(({ preset }) => preset.metricsGaps ?? []).find(({ disprovedBy }) => disprovedBy !== undefined);
 
 export const rejectUnusablePreset = (
   spec: PresetSpec,
@@ -164,7 +164,7 @@ export const rejectUnusablePreset = (
     const advice = 'Define a metric with your own `requests` and `failures`.';
     return rejectPreset(createFinding('preset-no-status', { where, message, advice }));
   }
-  const message = `The metrics provider has no series of stable for the \`${preset.name}\` preset. Looked for ${formatCodeList(miss.counters)}.`;
+  const message = `The metrics provider has no series of stable for the \`${preset.name}\` preset. Looked for ${formatCodeList(miss.counterNames)}.`;
   const gap = findGapThatHidesSeries([miss]);
   const text =
     gap === undefined
@@ -182,7 +182,7 @@ const formatCodeList = (names: readonly string[]): string => names.map((name) =>
 
 export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]): PresetResolution => {
   const emptyMisses = misses.filter((miss) => miss.kind === 'empty');
-  const counters = emptyMisses.flatMap((miss) => miss.counters);
+  const counters = emptyMisses.flatMap((miss) => miss.counterNames);
   const [noStatusReason] = emptyMisses.flatMap((miss) => miss.hiddenFailureReasons);
   const inseparableMisses = misses.filter((miss) => miss.kind === 'blended');
   const inseparableNotes = [...Map.groupBy(inseparableMisses, ({ why }) => why)].map(

@@ -18,7 +18,7 @@ export const detectMetricsGaps = (
   cache: ObjectCache,
 ): readonly MetricsGap[] => {
   const limits = dataPlanes
-    .filter((dataPlane) => dataPlane.preset === preset.name)
+    .filter((dataPlane) => dataPlane.presetName === preset.name)
     .flatMap(({ hiddenErrors, uncountedRequests }) => [hiddenErrors, uncountedRequests])
     .flatMap((list) => (list === 'unknown' ? [] : list));
   const gapsByMessage = new Map<string, MetricsGap>();
@@ -65,7 +65,7 @@ export const withMetricsGaps = async (
   const findings = [...resolution.findings];
   const report = reportTo(findings);
   let prefersAppMetrics = false;
-  for (const gap of resolution.isUnreachable ? [] : (preset.gaps ?? [])) {
+  for (const gap of resolution.isUnreachable ? [] : (preset.metricsGaps ?? [])) {
     if (gap.isHttpOnly === true && variant.protocol !== 'http') continue;
     if (gap.disprovedBy !== undefined) {
       const requests = `${variant.requests.slice(0, -1)}, ${gap.disprovedBy}}`;

@@ -14,7 +14,7 @@ const EMPTY_SIGNALS = {
   statusLabel: null,
   podLabel: null,
   routeLabels: [],
-  routes: [],
+  busiestRoutes: [],
   probes: [],
   scrapeCounting: 'not-counted',
   baselineFailureRatios: [],
@@ -91,8 +91,8 @@ export const buildLatencyMetric = (
       form === undefined ? buckets : buckets.replace('_bucket{', `${SUFFIX_BY_FORM[form]}{`),
       target,
     );
-  const { canary, unit } = variant;
-  const needsConversionToMs = spec.boundUnit === 's' && unit === 'ms';
+  const { canary, latencyUnit } = variant;
+  const needsConversionToMs = spec.boundUnit === 's' && latencyUnit === 'ms';
   const bound = needsConversionToMs && spec.bound !== null ? Number((spec.bound * 1000).toPrecision(12)) : spec.bound;
   const histogram = toSelector(variant.histogram);
   const canaryOverride = canary?.histogram == null ? {} : { canaryHistogram: toSelector(canary.histogram) };
@@ -106,7 +106,7 @@ export const buildLatencyMetric = (
     ...canaryOverride,
     ...(form && { form }),
     bound,
-    unit,
+    unit: latencyUnit,
   };
 };
 

@@ -103,7 +103,7 @@ export const withDetectedLabelsAndProbes = (
     statusLabel: findStatusLabel(labels),
     podLabel,
     routeLabels,
-    routes: trackedRoutes,
+    busiestRoutes: trackedRoutes,
   };
   if (podLabel === null || !isPresetCheckEnabled(metric.signals, 'exclude-probes')) return { ...metric, signals };
   // A path that no series has may be counted under another one, such as a catch-all route.

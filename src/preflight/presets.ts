@@ -207,13 +207,13 @@ const findPresetVariantWithData = async (
     hiddenFailureReasons.push(probeResult.problem.message.replace(/\.$/, ''));
   }
   const { bothVersionsSeries } = preset;
-  const counters = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
-  if (bothVersionsSeries === null) return { kind: 'empty', preset, counters, hiddenFailureReasons };
+  const counterNames = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
+  if (bothVersionsSeries === null) return { kind: 'empty', preset, counterNames, hiddenFailureReasons };
   const selectors = { requests: bothVersionsSeries.requests, failures: bothVersionsSeries.requests };
   const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
   if (!probeResult.ok) return { kind: 'query-failed', finding: probeResult.problem };
   if (probeResult.value) return { kind: 'blended', preset, why: bothVersionsSeries.why };
-  return { kind: 'empty', preset, counters, hiddenFailureReasons };
+  return { kind: 'empty', preset, counterNames, hiddenFailureReasons };
 };
 
 /**
@@ -342,7 +342,7 @@ const buildMetricsWithAppHistogram = (
     );
     return appCounter?.histogram == null
       ? null
-      : { ...variant, histogram: appCounter.histogram, unit: appCounter.unit };
+      : { ...variant, histogram: appCounter.histogram, latencyUnit: appCounter.latencyUnit };
   };
   const preset = { name: match.preset.name, advice: EXPORT_DURATIONS_ADVICE };
   return buildPresetMetrics(spec, { preset, variant, findAppVariant }, target, probe);

@@ -58,7 +58,7 @@ const applyPreviewOrMatchInput = (
     return targetWithoutPreview;
   }
   if (spec.match !== undefined)
-    return { ...targetWithoutPreview, preview: { headerRouting, pod: null, isForUsers: true } };
+    return { ...targetWithoutPreview, preview: { headerRouting, pod: null, selectsRealUsers: true } };
   if (router.preview.supportsPreviewPod && preview?.pod !== null) return target;
   const reason = router.preview.supportsPreviewPod
     ? 'With `canary-deployment`, no separate preview pod is created'
@@ -93,8 +93,8 @@ export const withPreviewAddress = (target: Target, router: TrafficRouter, cache:
     if (routeAddress === null) continue;
     // If the route's path is a pattern, the host alone is used as the address.
     const host = routeAddress.split('/')[0] ?? '';
-    const address = [routeAddress, host].find((candidate) => SHELL_SAFE_ADDRESS_PATTERN.test(candidate));
-    if (address !== undefined) return { ...target, preview: { ...preview, address } };
+    const publicAddress = [routeAddress, host].find((candidate) => SHELL_SAFE_ADDRESS_PATTERN.test(candidate));
+    if (publicAddress !== undefined) return { ...target, preview: { ...preview, publicAddress } };
   }
   return target;
 };
@@ -125,5 +125,5 @@ const applyMirrorInput = (
     advice: 'Allow this only if every request is idempotent, or the new version writes to a separate data store.',
     allow: 'repeated-requests',
   });
-  return { ...target, mirrors: true };
+  return { ...target, mirrorsRequests: true };
 };

@@ -21,7 +21,7 @@ import { type Ms, ok, problem, type Result } from '../base/util/units.ts';
 export interface DigestPullContext {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   readonly namespace: string;
   readonly rolloutId: string;
   readonly timeoutMs: Ms;
@@ -156,7 +156,7 @@ const waitForPulledDigest = async (
   name: string,
   selector: string,
 ): Promise<Result<string, string>> => {
-  const { cluster, clock, cancelled, namespace, timeoutMs } = context;
+  const { cluster, clock, cancelSignal, namespace, timeoutMs } = context;
   const deadline = clock.now() + timeoutMs;
   for (;;) {
     const podList = await cluster.list(createListRef(POD, namespace, selector), createRequestTimeout());
@@ -164,13 +164,13 @@ const waitForPulledDigest = async (
     const digest = pods[0] === undefined ? null : readPulledDigest(pods[0]);
     if (digest !== null) return digest;
     if (podList.kind === 'forbidden') return problem(podList.message);
-    if (cancelled.aborted || clock.now() >= deadline) {
+    if (cancelSignal.aborted || clock.now() >= deadline) {
       const reason = podList.kind === 'ok' ? describeWhyPodIsPending(pods) : podList.message;
       return problem(
         `the pull did not finish within ${formatDuration(timeoutMs)}${reason === null ? '' : ` (${toSanitizedLine(reason)})`}`,
       );
     }
-    await clock.sleepUntil(clock.now() + POLL_MS, cancelled).catch(() => undefined);
+    await clock.sleepUntil(clock.now() + POLL_MS, cancelSignal).catch(() => undefined);
   }
 };
 

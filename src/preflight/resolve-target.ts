@@ -67,8 +67,7 @@ export const isWorkloadOrServiceMissing = ({ service }: Spec, { target, findings
 interface WorkloadDiscovery {
   readonly request: WorkloadRequest;
   readonly cache: ObjectCache;
-  /** The workload as resolved before the router was known. */
-  readonly resolution: WorkloadResolution;
+  readonly resolvedWorkload: WorkloadResolution;
   readonly manifestFindings: readonly Finding[];
 }
 
@@ -95,7 +94,7 @@ interface RoutedTarget {
  */
 export const resolveTargetWithRoute = async (
   initialInput: PreflightContext,
-  { request, cache, resolution: initialResolution, manifestFindings }: WorkloadDiscovery,
+  { request, cache, resolvedWorkload: initialResolution, manifestFindings }: WorkloadDiscovery,
   declaredPermissions: readonly Permission[],
 ): Promise<Result<RoutedTarget, readonly Finding[]>> => {
   const serviceName = initialResolution.target?.service ?? initialInput.spec.service;

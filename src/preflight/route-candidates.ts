@@ -20,8 +20,7 @@ export interface RouteCandidate {
   readonly router: TrafficRouter;
   readonly ref: ObjectRef;
   readonly object: KubeObject | null;
-  /** The route's prefix in the `route` input, such as `httproute`. */
-  readonly prefix: string;
+  readonly routePrefix: string;
 }
 
 /**
@@ -89,7 +88,7 @@ export interface RouteCandidates {
   readonly referencingRoutes: readonly RouteCandidate[];
   /** The sentence that names the kinds that RBAC forbids listing, or null if all kinds were listed. */
   readonly forbiddenKindsNote: string | null;
-  readonly lists: ObjectCache['lists'];
+  readonly routeLists: ObjectCache['lists'];
 }
 
 export const listRouteCandidates = async (
@@ -116,7 +115,7 @@ export const listRouteCandidates = async (
     router,
     ref,
     object: objects.find(({ kind, metadata }) => kind === ref.kind && metadata.name === ref.name) ?? null,
-    prefix: findRouteKind(router, ref)?.aliases[0] ?? ref.kind.toLowerCase(),
+    routePrefix: findRouteKind(router, ref)?.aliases[0] ?? ref.kind.toLowerCase(),
   });
   const allCandidates = routers.flatMap((router) => {
     const routerObjects = lists.filter((list) => list.router === router).flatMap(({ ref }) => getListedObjects(ref));
@@ -133,7 +132,7 @@ export const listRouteCandidates = async (
     (ref) => preferredCandidates.length === 0 || !isFallbackRouteKind(routers, ref),
   );
   const forbiddenKindsNote = describeMissingListPermissions(forbiddenLists, service.namespace);
-  return ok({ candidates, referencingRoutes, forbiddenKindsNote, lists: listResult.value.objects });
+  return ok({ candidates, referencingRoutes, forbiddenKindsNote, routeLists: listResult.value.objects });
 };
 
 const describeMissingListPermissions = (refs: readonly ListRef[], namespace: string): string | null => {

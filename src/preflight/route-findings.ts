@@ -49,7 +49,7 @@ export const buildAmbiguousRouteFinding = (
   });
 };
 
-const formatRouteName = ({ prefix, ref }: RouteCandidate): string => `${prefix}/${ref.name}`;
+const formatRouteName = ({ routePrefix, ref }: RouteCandidate): string => `${routePrefix}/${ref.name}`;
 
 /** Suggests a `route` input to paste. There is one block per router, because a rollout uses a single router. */
 const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): string => {
@@ -142,8 +142,8 @@ export const buildNoRouteFinding = async (
       'For an HTTPRoute or VirtualService in another namespace, use `KIND/NAMESPACE/NAME`.',
     );
   workarounds.push(REPLICAS_ROUTE_ADVICE);
-  for (const { evidence, router } of unsupportedRoutes) {
-    clauses.push(`${evidence}, but ${router.why}`);
+  for (const { detectedBy, router } of unsupportedRoutes) {
+    clauses.push(`${detectedBy}, but ${router.reason}`);
     workarounds.push(`${router.name}: ${router.advice}`);
   }
   return createFinding('route-none-found', {

@@ -38,7 +38,7 @@ export const runClusterChecks = async (
     else if (requiredKeys.has(key)) unreadableLists.push({ ref, response });
   }
   const mergedCache = cache.merge(new ObjectCache({ objects: new Map(), lists }));
-  const findings = checks.flatMap((check) => check.find(context, mergedCache));
+  const findings = checks.flatMap((check) => check.findProblems(context, mergedCache));
   reportUnreadableKinds(unreadableLists, reportTo(findings));
   return findings;
 };
@@ -94,7 +94,7 @@ export const withNeighbourCheck = (
     permissions: [],
     listReads: () => [],
     listOptionalReads: ({ target }) => neighbourCheck.listReads(target),
-    find: ({ target }, cache) => neighbourCheck.check(cache, target),
+    findProblems: ({ target }, cache) => neighbourCheck.check(cache, target),
   };
   return [...checks, routerCheck];
 };

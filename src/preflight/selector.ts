@@ -83,7 +83,7 @@ export const checkSelectorSwitchInputs = (
   // A metric that selects by `{{service}}` gets only a warning. It misses the canary in a proxy's metrics, but works if
   // Prometheus adds the Service label while scraping through the canary Service.
   for (const metric of metrics) {
-    if (metric.directSource !== undefined || !isMetricSelectedByService(metric)) continue;
+    if (metric.metricEndpoint !== undefined || !isMetricSelectedByService(metric)) continue;
     const message = `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`;
     const advice = 'Select by `{{pods}}` or `{{deployment}}`.';
     report('selector-metric-by-service', { where: formatMetricLocation(metric), message, advice });

@@ -21,10 +21,13 @@ const POD_PROXY_PERMISSION: Permission = {
   why: 'send the HTTP requests in `checks` to the canary',
 };
 
-export const listSmokeTestPermissions = ({ smoke, jobs = [] }: Pick<Spec, 'smoke' | 'jobs'>): readonly Permission[] => {
+export const listSmokeTestPermissions = ({
+  smokeTests,
+  jobChecks = [],
+}: Pick<Spec, 'smokeTests' | 'jobChecks'>): readonly Permission[] => {
   const permissions: Permission[] = [];
-  if (smoke.length > 0) permissions.push(POD_PROXY_PERMISSION);
-  if (jobs.length > 0) permissions.push(CHECK_JOB_PERMISSION);
+  if (smokeTests.length > 0) permissions.push(POD_PROXY_PERMISSION);
+  if (jobChecks.length > 0) permissions.push(CHECK_JOB_PERMISSION);
   return permissions;
 };
 
@@ -85,16 +88,16 @@ export const withDefaultPort = <Request extends Pick<SmokeCheck, 'port' | 'schem
  * `runSmokeTestsOnStable` reports them.
  */
 export const planSmokeTests = (
-  { smoke }: Pick<Spec, 'smoke'>,
+  { smokeTests }: Pick<Spec, 'smokeTests'>,
   target: Target,
   cache: ObjectCache,
 ): readonly PlannedCheck[] => {
   const defaultPort = findDefaultHttpPort(target, cache);
-  return smoke.map((check) => withDefaultPort(check, defaultPort)).filter((check) => check !== null);
+  return smokeTests.map((check) => withDefaultPort(check, defaultPort)).filter((check) => check !== null);
 };
 
 interface SmokeTestInput {
-  readonly spec: Pick<Spec, 'smoke'>;
+  readonly spec: Pick<Spec, 'smokeTests'>;
   readonly cluster: Cluster;
   readonly workload: Workload;
   readonly signal: AbortSignal;
@@ -107,16 +110,16 @@ interface SmokeTestInput {
  */
 export const runSmokeTestsOnStable = async (
   { spec, cluster, workload, signal, clock }: SmokeTestInput,
-  { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
+  { target, smokeTests = [] }: Pick<Plan, 'target' | 'smokeTests'>,
   cache: ObjectCache,
   report: ReportFinding,
 ): Promise<void> => {
-  if (smoke.length < spec.smoke.length) {
+  if (smokeTests.length < spec.smokeTests.length) {
     const message = 'The check has no port. There is no Service, and the containers do not declare a port.';
     return report('check-no-port', { where: 'checks', message, advice: 'Set `port` next to `path`.' });
   }
-  if (smoke.length === 0) return;
-  const outcome = await runSmokeTests({ cluster, workload, clock }, { target, smoke }, 'stable', cache, signal);
+  if (smokeTests.length === 0) return;
+  const outcome = await runSmokeTests({ cluster, workload, clock }, { target, smokeTests }, 'stable', cache, signal);
   if (outcome.kind === 'passed') return;
   report('check-fails-on-stable', {
     where: 'checks',

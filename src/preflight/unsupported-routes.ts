@@ -15,7 +15,7 @@ export const MAX_ROUTES_IN_MESSAGE = 3;
 
 interface InstalledUnsupportedRoute {
   readonly router: UnsupportedRouter;
-  readonly evidence: string;
+  readonly detectedBy: string;
 }
 
 /**
@@ -56,11 +56,11 @@ export const findUnsupportedRouteKinds = async (
     const [first] = routeKindLists;
     if (first === undefined || (objects.length === 0 && router.runsBesideRouters === true)) continue;
     const verb = objects.length === 1 ? 'references' : 'reference';
-    const evidence =
+    const detectedBy =
       objects.length === 0
         ? `This cluster serves ${first.kind.plural}.${getApiGroup(first.kind)}`
         : `${objects.slice(0, MAX_ROUTES_IN_MESSAGE).join(', ')} (${getApiGroup(first.kind)}) ${verb} the Service`;
-    installedRoutes.push({ router, evidence });
+    installedRoutes.push({ router, detectedBy });
   }
   return installedRoutes;
 };
@@ -96,7 +96,7 @@ export const checkUnsupportedMesh = async (
   const { route, kind, affectedRoute } = installedMesh;
   return createFinding('route-mesh-unsupported', {
     where: formatObjectRef(affectedRoute),
-    message: `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.why}.`,
+    message: `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.reason}.`,
     advice: `${toSentence(route.advice)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
   });
 };
@@ -117,7 +117,7 @@ export const checkUnsupportedGroup = async (
       const where = `${kind} ${namespace}/${name}`;
       return createFinding('route-group-unsupported', {
         where,
-        message: `${where} belongs to API group ${getApiGroup(type)}, and ${route.why}.`,
+        message: `${where} belongs to API group ${getApiGroup(type)}, and ${route.reason}.`,
         advice: toSentence(route.advice),
       });
     }

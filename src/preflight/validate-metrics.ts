@@ -56,9 +56,7 @@ export interface MetricsCheckInput {
 export type MetricsCheckResult = Pick<
   PlanInputs,
   'metrics' | 'calibrations' | 'scrapeIntervalMs' | 'counterIntervalMs' | 'minPollIntervalMs' | 'directScrape'
-> & {
-  readonly findings: readonly Finding[];
-};
+> & { readonly findings: readonly Finding[] };
 
 /** The default time between metric polls. Querying Prometheus more often would return no newer data. */
 const DEFAULT_METRICS_POLL_MS: Ms = 5_000;
@@ -155,7 +153,7 @@ const validateMetricsOnce = async (
   ]);
   const classifyDirectScrapes = ({ name }: MetricSpec): 'not-counted' | 'maybe' | null => {
     if (ahead?.metricsIgnoringScrapes.includes(name)) return 'not-counted';
-    return ahead?.metrics.includes(name) || spec.providers.scrape !== null ? 'maybe' : null;
+    return ahead?.metrics.includes(name) || spec.providers.podScrape !== null ? 'maybe' : null;
   };
   const comparativeMetrics = resolution.metrics
     .filter(isComparativeMetric)
@@ -233,8 +231,8 @@ const adaptPresetsToRoutes = (
   const routes = target.routes.flatMap((ref) => cache.get(ref) ?? []);
   return presets.map((preset) => {
     const routeVariants = preset.listRouteVariants?.(routes, target) ?? [];
-    const gaps = detectMetricsGaps(preset, dataPlanes, target, cache);
-    return { ...preset, variants: [...routeVariants, ...preset.variants], gaps };
+    const metricsGaps = detectMetricsGaps(preset, dataPlanes, target, cache);
+    return { ...preset, variants: [...routeVariants, ...preset.variants], metricsGaps };
   });
 };
 

@@ -13,7 +13,7 @@ import { checkPodStartProblems } from './rules/cluster/manifest-pods.ts';
 
 export interface TemplateSource {
   readonly namespace: string;
-  readonly template: Json;
+  readonly podTemplate: Json;
   /** The manifest that the pod template comes from, or null if it is stable's previous template. */
   readonly manifest: Manifest | null;
 }
@@ -34,7 +34,7 @@ export const checkConfigReferences = async (
   signal: AbortSignal,
   report: ReportFinding,
 ): Promise<void> => {
-  const references = listRequiredConfigReferences(source.template);
+  const references = listRequiredConfigReferences(source.podTemplate);
   const lookups = await Promise.all(
     references.slice(0, MAX_CHECKED_REFERENCES).map(async (reference): Promise<ReferenceLookup> => {
       const ref = createObjectRef(REFERENCE_KINDS[reference.kind], source.namespace, reference.name);
@@ -85,7 +85,7 @@ const reportMissingReferences = async (
   );
   for (const reference of missing) {
     const { kind, name } = reference;
-    if (kind === 'Secret' && usesSecretsStoreCsi(source.template)) {
+    if (kind === 'Secret' && usesSecretsStoreCsi(source.podTemplate)) {
       const message = `Secret ${source.namespace}/${name} does not exist yet. The Secrets Store CSI driver may create it when the first pod starts.`;
       const advice = "If it is not in the SecretProviderClass's `secretObjects`, create it before the release.";
       report('reference-csi-secret', { ...aboutReference(reference, source), message, advice });
@@ -197,10 +197,10 @@ export interface TemplateCheckInput {
  */
 export const checkPodTemplate = async (
   { cluster, spec: { manifest }, namespace, signal }: TemplateCheckInput,
-  template: Json,
+  podTemplate: Json,
   report: ReportFinding,
 ): Promise<void> => {
-  const source = { namespace, template, manifest };
+  const source = { namespace, podTemplate, manifest };
   if (manifest === null) return checkConfigReferences(cluster, source, signal, report);
   checkPodStartProblems(manifest, report);
   // The two checks run concurrently, so the findings of the second are held back to keep the order fixed.

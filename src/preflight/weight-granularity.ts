@@ -32,21 +32,21 @@ const readWeightGranularityObjects = async (
 
 const reportTooFineWeights = (
   fineWeights: readonly BasisPoints[],
-  { granularity, why, advice, allowName }: GranularityLimit,
+  { granularity, explanation, advice, allowEntry }: GranularityLimit,
   isFineWeightAllowed: boolean,
   report: ReportFinding,
 ): void => {
-  const reason = why.replace(/\.$/, '');
+  const reason = explanation.replace(/\.$/, '');
   if (isFineWeightAllowed) {
     const message = `Keeping ${fineWeights.map(formatWeight).join(', ')}: ${reason}.`;
-    report('weight-granularity', { where: 'weights', message, allow: allowName, severity: 'error' });
+    report('weight-granularity', { where: 'weights', message, allow: allowEntry, severity: 'error' });
     return;
   }
   const changes = fineWeights.map(
     (weight) => `${formatWeight(weight)} is rounded to ${formatWeight(roundToRouterWeight(weight, granularity))}`,
   );
   const message = `Weight ${changes.join(', ')}: ${reason}.`;
-  report('weight-granularity', { where: 'weights', message, advice, allow: allowName });
+  report('weight-granularity', { where: 'weights', message, advice, allow: allowEntry });
 };
 
 /**
@@ -65,12 +65,12 @@ export const resolveWeightGranularity = async (
     spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
   const initialLimit = router.findGranularityLimit?.(cache, target) ?? null;
   if (initialLimit === null) return router.capabilities;
-  const coarseCapabilities = { ...router.capabilities, granularity: initialLimit.granularity };
+  const coarseCapabilities = { ...router.capabilities, weightGranularity: initialLimit.granularity };
   if (listTooFineWeights(initialLimit).length === 0) return coarseCapabilities;
   const hints = await readWeightGranularityObjects(cluster, router.listGranularityReads?.(cache, target) ?? [], signal);
   const confirmedLimit = router.findGranularityLimit?.(cache.merge(hints), target) ?? null;
   if (confirmedLimit === null) return router.capabilities;
-  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allowName, spec.clusterOptions.allow);
+  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allowEntry, spec.clusterOptions.allow);
   reportTooFineWeights(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed, report);
   return isFineWeightAllowed ? router.capabilities : coarseCapabilities;
 };

@@ -20,7 +20,7 @@ interface WorkflowCheckInput {
 }
 
 interface WorkflowCheckResult {
-  readonly planned: readonly PlannedWorkflow[];
+  readonly plannedChecks: readonly PlannedWorkflow[];
   readonly findings: readonly Finding[];
 }
 
@@ -31,7 +31,7 @@ export const withWorkflowChecks = async (
   input: WorkflowCheckInput,
   preflight: Promise<PreflightResult>,
 ): Promise<PreflightResult> => {
-  const [result, { planned, findings: workflowFindings }] = await Promise.all([
+  const [result, { plannedChecks, findings: workflowFindings }] = await Promise.all([
     preflight,
     validateWorkflowsInChecksInput(input),
   ]);
@@ -40,7 +40,7 @@ export const withWorkflowChecks = async (
   if (result.kind !== 'ready') return result;
   const allFindings = [...result.findings, ...findings];
   if (hasErrors(findings)) return { kind: 'rejected', findings: allFindings };
-  const plan = planned.length === 0 ? result.plan : { ...result.plan, workflows: planned };
+  const plan = plannedChecks.length === 0 ? result.plan : { ...result.plan, workflows: plannedChecks };
   return { ...result, plan, findings: allFindings };
 };
 
@@ -56,7 +56,7 @@ export const validateWorkflowsInChecksInput = async ({
 }: WorkflowCheckInput): Promise<WorkflowCheckResult> => {
   const { workflows: checks = [], command } = spec;
   const [first] = checks;
-  if (first === undefined) return { planned: [], findings: [] };
+  if (first === undefined) return { plannedChecks: [], findings: [] };
   const findings: Finding[] = [];
   const report = reportTo(findings);
   if (github === undefined) {
@@ -86,14 +86,14 @@ export const validateWorkflowsInChecksInput = async ({
 /** `command: rollback` skips a workflow that cannot run instead of failing. */
 const skipBrokenWorkflowsOnRollback = (
   command: Spec['command'],
-  planned: readonly PlannedWorkflow[],
+  plannedChecks: readonly PlannedWorkflow[],
   findings: readonly Finding[],
 ): WorkflowCheckResult => {
-  if (command !== 'rollback') return { planned, findings };
+  if (command !== 'rollback') return { plannedChecks, findings };
   const errorLocations = new Set(findings.filter(({ severity }) => severity === 'error').map(({ where }) => where));
   const areAllBlocked = errorLocations.has('checks');
   return {
-    planned: areAllBlocked ? [] : planned.filter(({ file }) => !errorLocations.has(getWorkflowPath(file))),
+    plannedChecks: areAllBlocked ? [] : plannedChecks.filter(({ file }) => !errorLocations.has(getWorkflowPath(file))),
     findings: findings.map((workflowFinding) => ({ ...workflowFinding, severity: 'warning' })),
   };
 };

@@ -26,10 +26,10 @@ export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: Worklo
   namespace,
   deployment: spec.deployment,
   canaryDeployment: spec.canaryDeployment,
-  copiedKinds: spec.clusterOptions.copy,
+  copiedKinds: spec.clusterOptions.copiedKinds,
   uncopiedObjects: [],
   service: spec.service,
-  version: getRequestedVersion(spec),
+  newVersion: getRequestedVersion(spec),
   ...(spec.retargetedServices && { retargetedServices: spec.retargetedServices }),
   ...(spec.command === 'rollback' && { isRollback: true }),
   ...(spec.skipsAnalysis && { skipsAnalysis: true }),
@@ -52,8 +52,7 @@ const getRequestedVersion = ({ command, manifest, images }: Spec): RequestedVers
 
 interface ManifestDryRunResult {
   readonly request: WorkloadRequest;
-  /** The request that creates the Deployment, or null if it already exists. */
-  readonly creation: WriteRequest | null;
+  readonly createRequest: WriteRequest | null;
   readonly findings: readonly Finding[];
 }
 
@@ -70,19 +69,19 @@ export const resolvePodTemplateByDryRun = async (
   request: WorkloadRequest,
   cache: ObjectCache,
 ): Promise<ManifestDryRunResult> => {
-  const { version } = request;
+  const { newVersion } = request;
   const { write, findings } = workload.planManifestWrite(cache, request);
-  if (version.kind !== 'manifest' || write === null) return { request, creation: null, findings };
-  const creation = write.verb === 'create' ? write : null;
-  if (hasErrors(findings)) return { request, creation, findings };
+  if (newVersion.kind !== 'manifest' || write === null) return { request, createRequest: null, findings };
+  const createRequest = write.verb === 'create' ? write : null;
+  if (hasErrors(findings)) return { request, createRequest, findings };
   const response = await cluster.send(write, { dryRun: true, signal });
   if (response.kind !== 'ok') {
-    const { file, positions } = version.manifest;
+    const { file, positions } = newVersion.manifest;
     const apiFinding = toApiErrorFinding(response, `${file}:${positions.template.line}`, cluster.server);
     const rejection = { ...apiFinding, message: `${formatObjectRef(write.ref)}: ${apiFinding.message}` };
-    return { request, creation, findings: [...findings, rejection] };
+    return { request, createRequest, findings: [...findings, rejection] };
   }
   // The template comes from the API server, so it is valid JSON.
   const template = (asBuiltInKind('Deployment', response.value).spec?.template ?? {}) as Json;
-  return { request: { ...request, version: { ...version, template } }, creation, findings };
+  return { request: { ...request, newVersion: { ...newVersion, template } }, createRequest, findings };
 };

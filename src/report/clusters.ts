@@ -106,21 +106,21 @@ const renderReleaseStatusTable = (
   hasFullDetails: (row: ReleaseStatusRow) => boolean,
 ): string => {
   const columns: TableColumn<ReleaseStatusRow>[] = [
-    { title: '', cell: (row) => inlineText`${RELEASE_STATUS_DISPLAY[row.releaseStatus].sign}` },
+    { title: '', renderCell: (row) => inlineText`${RELEASE_STATUS_DISPLAY[row.releaseStatus].sign}` },
     {
       title: 'Wave',
       isShown: rows.some(({ wave }) => wave !== null && wave > 1),
-      cell: (row) => inlineText`${row.wave ?? ''}`,
+      renderCell: (row) => inlineText`${row.wave ?? ''}`,
     },
-    { title: column, cell: (row) => inlineCode(row.name) },
+    { title: column, renderCell: (row) => inlineCode(row.name) },
     {
       title: 'Status',
-      cell: (row) =>
+      renderCell: (row) =>
         inlineText`${hasFullDetails(row) ? truncateWithEllipsis(row.text, 140) : RELEASE_STATUS_DISPLAY[row.releaseStatus].words}`,
     },
     {
       title: 'Report',
-      cell: (row) => (hasFullDetails(row) ? buildWorkflowRunLink(row.runUrl ?? '') : null) ?? EMPTY_INLINE_TEXT,
+      renderCell: (row) => (hasFullDetails(row) ? buildWorkflowRunLink(row.runUrl ?? '') : null) ?? EMPTY_INLINE_TEXT,
     },
   ];
   return renderMarkdownTable(columns, rows);

@@ -37,7 +37,7 @@ export const describeConfigChanges = ({ plan, members }: PlannedRelease): readon
   (members ?? [{ plan }]).flatMap(({ plan: { configChanges, target } }) => {
     if (configChanges === undefined || configChanges.listed.length === 0) return [];
     const parts: InlineText[] = [];
-    for (const [source, changes] of Map.groupBy(configChanges.listed, (change) => change.source)) {
+    for (const [source, changes] of Map.groupBy(configChanges.listed, (change) => change.location)) {
       const keys = changes.map(({ key }) => inlineCode(key));
       parts.push(inlineText`${joinInline(keys, ', ')} in ${source}`);
     }

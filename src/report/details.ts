@@ -36,7 +36,7 @@ export const buildPodLogsSection = (
   podLabel = 'Canary pod',
 ): ReportSection | null => {
   const blocks = pods.slice(0, MAX_PODS_SHOWN).flatMap((pod) => {
-    const lines = pod.lines.slice(-MAX_LOG_LINES_PER_POD).map((line) => truncateWithEllipsis(line, 1_000));
+    const lines = pod.logLines.slice(-MAX_LOG_LINES_PER_POD).map((line) => truncateWithEllipsis(line, 1_000));
     const title = toMarkdown(
       inlineText`${inlineCode(pod.pod)} (${pod.state})${canShowLogs && lines.length > 0 ? ', last lines:' : ''}`,
     );

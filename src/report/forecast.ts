@@ -119,8 +119,8 @@ const describeBacktestResult = (
         ? inlineText`No backtest: it compares stable's pods with each other, but stable has one pod or its series have no ${inlineCode('pod')} label.`
         : inlineText`No backtest: the history has no period as long as the rollout with traffic on two pods.`,
     ];
-  const { runCount, rollbackCount, heldCount, pods, windowMs } = backtest;
-  const method = `each of ${pods} pods in turn as the canary, for ${formatDuration(windowMs)} at a time`;
+  const { runCount, rollbackCount, heldCount, testedPodCount, windowMs } = backtest;
+  const method = `each of ${testedPodCount} pods in turn as the canary, for ${formatDuration(windowMs)} at a time`;
   const isTooMany = hasTooManyFalsePositives(rollbackCount, runCount);
   const result = inlineText`${rollbackCount} of ${formatCount(runCount)} A/A runs would have been rolled back`;
   const resultText = isTooMany ? inlineText`${boldText(result)} (more than 1 in 30)` : result;
@@ -175,7 +175,7 @@ const describeMetricForecast = (metric: MetricForecast, { historyMs }: Forecast)
 
 const describeFailureBurstsAndTolerance = ({ dispersion, tolerance, failureRates }: MetricWithHistory): InlineText => {
   if (failureRates.every(({ failures }) => failures === 0)) return inlineText``;
-  const [noun, verb] = failureRates[0]?.bound === null ? ['Failures', 'fail'] : ['Slow requests', 'be slow'];
+  const [noun, verb] = failureRates[0]?.latencyBound === null ? ['Failures', 'fail'] : ['Slow requests', 'be slow'];
   const overdispersion =
     dispersion < 1.05
       ? inlineText`${noun} are independent`
@@ -199,19 +199,19 @@ const explainMissingForecast = ({ unavailableReason }: MetricWithoutHistory, ask
 
 const describeHistoricalFailureRate = ({ failureRates, unit, requests, durationMs }: MetricWithHistory): InlineText => {
   const [mainRate] = failureRates;
-  const isCounted = mainRate?.bound === null;
+  const isCounted = mainRate?.latencyBound === null;
   if (failureRates.every(({ failures }) => failures === 0))
     return inlineText`none of ${formatCount(requests)} ${isCounted ? 'failed' : 'was too slow'} in ${formatHistoryLength(durationMs)}.`;
   if (isCounted) return inlineText`of which ${formatRatio(mainRate.failureRatio)} fail.`;
   const slowRates = failureRates.map(
-    ({ bound, failureRatio }) =>
-      inlineText`${formatRatio(failureRatio)} slower than ${formatMetricValue(bound ?? 0, unit)}`,
+    ({ latencyBound, failureRatio }) =>
+      inlineText`${formatRatio(failureRatio)} slower than ${formatMetricValue(latencyBound ?? 0, unit)}`,
   );
   return inlineText`${joinInline(slowRates, ', ')}.`;
 };
 
 const describeTotalFailureCost = ({ totalFailureCost, failureRates }: MetricWithHistory): InlineText => {
-  const failureText = failureRates[0]?.bound === null ? 'fails every request' : 'is too slow in every request';
+  const failureText = failureRates[0]?.latencyBound === null ? 'fails every request' : 'is too slow in every request';
   if (totalFailureCost === null) return inlineText`Not even a release that ${failureText} would be detected.`;
   const worstCaseText =
     formatCount(totalFailureCost.maxRequests) === formatCount(totalFailureCost.requests)
@@ -270,7 +270,7 @@ const findDetectionLimits = (detections: readonly Detection[]): DetectionLimits 
 /** Returns a text such as `5x in 30s, 3x maybe, 2x missed`. */
 const formatDetectionLimits = ({ failureRates }: MetricWithHistory, detections: readonly Detection[]): string => {
   const { reliable, possible, missed } = findDetectionLimits(detections);
-  const totalText = failureRates[0]?.bound === null ? '100% errors' : '100% slow';
+  const totalText = failureRates[0]?.latencyBound === null ? '100% errors' : '100% slow';
   const formatSize = ({ regressionFactor }: Detection): string =>
     regressionFactor === 'all' ? totalText : `${regressionFactor}x`;
   const clauses: string[] = [];

@@ -29,18 +29,18 @@ const NO_CANARY_TEXT = inlineText`no canary: unchanged or new`;
 const renderGroupTable = (rows: readonly GroupRow[], extraColumns: readonly TableColumn<GroupRow>[] = []): string => {
   const formatVersions = ({ plan }: GroupRow): InlineText => {
     if (plan === undefined) return inlineText``;
-    const { from, to } = formatOldAndNewVersion(plan);
-    return inlineText`${from} → ${to}`;
+    const { oldVersion, newVersion } = formatOldAndNewVersion(plan);
+    return inlineText`${oldVersion} → ${newVersion}`;
   };
   const formatRoutes = ({ plan }: GroupRow): InlineText =>
     joinInline(plan === undefined ? [] : listRouteDisplayNames(plan.target).map(inlineCode), ', ');
   return renderMarkdownTable(
     [
-      { title: 'Deployment', cell: ({ deployment }) => inlineCode(deployment) },
-      { title: 'Version', cell: formatVersions },
-      { title: 'Route', cell: formatRoutes },
+      { title: 'Deployment', renderCell: ({ deployment }) => inlineCode(deployment) },
+      { title: 'Version', renderCell: formatVersions },
+      { title: 'Route', renderCell: formatRoutes },
       ...extraColumns,
-      { title: 'Status', cell: ({ status }) => status },
+      { title: 'Status', renderCell: ({ status }) => status },
     ],
     rows,
   );
@@ -76,7 +76,7 @@ export const buildGroupStatusSection = ({ plan, members }: Rollout): ReportSecti
   const errorsColumn: TableColumn<GroupRow> = {
     title: 'Canary errors',
     isShown: members.some((member) => countCanaryRequestsAndFailures(member)?.requests),
-    cell: ({ deployment }) => {
+    renderCell: ({ deployment }) => {
       const member = findMemberByName(members, deployment);
       const harm = member && countCanaryRequestsAndFailures(member);
       if (!harm?.requests) return inlineText``;

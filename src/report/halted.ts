@@ -30,7 +30,7 @@ import { getLastKnownWeight } from './subject.ts';
 import { formatOldAndNewVersion, formatShortImageVersion, hasStableOldVersion } from './versions.ts';
 import { INCOMPLETE_RELEASE_ADVICE } from './whole-release.ts';
 
-type PinnedField = PinnedAutoscaler['fields'][number];
+type PinnedField = PinnedAutoscaler['pinnedFields'][number];
 
 const getAutoscalerFieldName = ({ path }: PinnedField): string =>
   (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
@@ -46,7 +46,7 @@ const describePinnedAutoscaler = ({ plan: { target } }: Rollout): InlineText | n
   const { autoscaler } = target;
   if (autoscaler === null) return null;
   const { kind, name } = autoscaler.ref;
-  const fields = autoscaler.fields.map(
+  const fields = autoscaler.pinnedFields.map(
     (field) =>
       inlineText`${inlineCode(getAutoscalerFieldName(field))} at ${formatAutoscalerValue(field.pinnedValue)} (before: ${formatAutoscalerValue(field.originalValue)})`,
   );
@@ -72,11 +72,11 @@ const formatAnnotationRestoreArgument = (field: PinnedField): string =>
  */
 const buildAutoscalerRestoreCommands = (target: Target): readonly (string | null)[] => {
   if (target.autoscaler === null) return [];
-  const { ref, fields } = target.autoscaler;
+  const { ref, pinnedFields } = target.autoscaler;
   const object = `${ref.plural}.${getApiGroup(ref)}/${ref.name}`;
   const commands: (string | null)[] = [];
 
-  const specFields = fields.filter((field) => !isAnnotationField(field));
+  const specFields = pinnedFields.filter((field) => !isAnnotationField(field));
   if (specFields.length > 0) {
     const isSafe =
       isShellSafeResourceName(ref.name) &&
@@ -86,7 +86,7 @@ const buildAutoscalerRestoreCommands = (target: Target): readonly (string | null
     commands.push(command === null ? null : `${command} --type merge -p '${JSON.stringify({ spec })}'`);
   }
 
-  for (const field of fields.filter(isAnnotationField)) {
+  for (const field of pinnedFields.filter(isAnnotationField)) {
     const command = buildKubectlCommand(target, 'annotate', object, formatAnnotationRestoreArgument(field));
     commands.push(command === null ? null : `${command} --overwrite`);
   }
@@ -171,7 +171,7 @@ const listAdviceBeforeStableUpdate = (rollout: Rollout): readonly InlineText[] =
  * depends on the cause.
  */
 const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] => {
-  const { from, to } = formatOldAndNewVersion(rollout.plan);
+  const { oldVersion, newVersion } = formatOldAndNewVersion(rollout.plan);
   const promote = inlineText`a job with ${inlineCode('command: promote')} and ${inlineCode(`deployment: ${rollout.plan.target.deployment}`)} (with the cluster and metrics inputs of the release)`;
   const finish = inlineText`checks that stable runs the analysed version, shifts traffic back to it in analysed steps and ${describeCanaryCleanup(rollout.plan.target, 'one')}`;
   if (rollout.promotion.isUndoing)
@@ -181,22 +181,22 @@ const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] =>
   switch (rollout.reason?.code) {
     case 'stable-not-updated':
       return [
-        inlineText`Finish with your own deploy step: update stable to the analysed image (${to}), then run ${inlineCode('command: resume')}.`,
+        inlineText`Finish with your own deploy step: update stable to the analysed image (${newVersion}), then run ${inlineCode('command: resume')}.`,
         inlineText`Or finish without it: run ${promote}. It updates stable itself, then ${finish}.`,
-        describeHowToUndoHaltedRollout(rollout, from),
+        describeHowToUndoHaltedRollout(rollout, oldVersion),
       ];
     case 'image-moved':
       return [
         inlineText`Stable pulled a different image under the same tag as the analysed one, so it ${isStableServingDuringUpdate(rollout) ? 'should get' : 'gets'} no traffic.${describeAnalysedImageIds(rollout)}`,
         inlineText`Finish: point the tag at the analysed image again, restart stable's pods${isStableServingDuringUpdate(rollout) ? '' : ' (they have no traffic)'}, then run ${promote}.`,
         inlineText`If the tag was not pushed again, this may be one image with two digests, which only the nodes' image lists show. Allow the job to list ${inlineCode('nodes')} (docs/guides/capacity.md), then run ${inlineCode('command: promote')}.`,
-        describeHowToUndoHaltedRollout(rollout, from),
+        describeHowToUndoHaltedRollout(rollout, oldVersion),
         inlineText`To prevent this, release by digest or with immutable tags.`,
       ];
     default:
       return [
-        inlineText`Finish: fix the cause named in the headline, then run ${promote}. It updates stable to ${to} if necessary, ${finish}.`,
-        describeHowToUndoHaltedRollout(rollout, from),
+        inlineText`Finish: fix the cause named in the headline, then run ${promote}. It updates stable to ${newVersion} if necessary, ${finish}.`,
+        describeHowToUndoHaltedRollout(rollout, oldVersion),
       ];
   }
 };
@@ -239,7 +239,7 @@ const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
   const revertStableGroup = isCommitted && isStableDeployedByUser(rollout) ? formatRevertStableCommands(rollout) : null;
   // These commands would undo only one of several Deployments, and delete the state of all.
   const manualUndo =
-    isCommitted && target.group === undefined
+    isCommitted && target.groupDeployments === undefined
       ? renderShellCommandBlock(
           'Run each group only after the one before it has taken effect.',
           formatManualRollbackCommands(rollout),
@@ -408,7 +408,7 @@ export const renderLastObservedState = (rollout: Rollout): string | null => {
     describeVersionStatus('Stable', observation.stable),
     traffic,
   ];
-  return `State at ${formatTime(observation.at)}:\n${lines.map((line) => `- ${toMarkdown(line)}`).join('\n')}`;
+  return `State at ${formatTime(observation.polledAt)}:\n${lines.map((line) => `- ${toMarkdown(line)}`).join('\n')}`;
 };
 
 /**

@@ -26,7 +26,7 @@ export interface CanaryHarm {
    * The estimated requests that the canary never responded to, in addition to `requests`. Null if there is no sign of
    * any.
    */
-  readonly unanswered: number | null;
+  readonly unansweredRequests: number | null;
 }
 
 const countClientErrors = (counts: RouteCounts): number => sumMatchingCounts(counts, isClientError);
@@ -53,8 +53,8 @@ const estimateUnansweredRequests = (
   if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
   // Only the steps have an expected number of requests.
   if (promotion.hadAllTraffic === true) return null;
-  const missingByStep = traffic.steps.map((stepTraffic) => {
-    const { answered, due } = countExpectedRequests({ ...traffic, steps: [stepTraffic] }, plan);
+  const missingByStep = traffic.countsByStep.map((stepTraffic) => {
+    const { answered, due } = countExpectedRequests({ ...traffic, countsByStep: [stepTraffic] }, plan);
     const { verifiedAt = null, endedAt = null } = record.steps[stepTraffic.step] ?? {};
     // A step that ended in a recheck had no traffic from the start of that recheck.
     const withdrawnAt = rechecks.find(({ restoredAt }) => restoredAt === null)?.startedAt ?? Number.POSITIVE_INFINITY;
@@ -79,7 +79,7 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
 
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   findDelayedErrorProvider(rollout.plan) !== null ||
-  metric.isPartial === true ||
+  metric.hasUncountedRequests === true ||
   mayHaveSubtractedFailures(metric) ||
   hasUncountedCanaryGap(metric) ||
   // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.
@@ -99,20 +99,22 @@ const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boole
  */
 export const countCanaryRequestsAndFailures = (rollout: Rollout): CanaryHarm | null => {
   if (rollout.traffic.firstTrafficAt === null)
-    return { requests: 0, failures: 0, isLowerBound: false, mayLackFailures: false, unanswered: null };
+    return { requests: 0, failures: 0, isLowerBound: false, mayLackFailures: false, unansweredRequests: null };
   const harms = rollout.analysis.metrics
     .filter(({ name }) => rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'))
     .map((metric): CanaryHarm => {
-      const unanswered = estimateUnansweredRequests(rollout, metric);
+      const unansweredRequests = estimateUnansweredRequests(rollout, metric);
       const mayLackFailures =
-        unanswered !== null || rollout.reason?.cause === 'unanswered' || areCanaryCountsIncomplete(rollout, metric);
+        unansweredRequests !== null ||
+        rollout.reason?.cause === 'unanswered' ||
+        areCanaryCountsIncomplete(rollout, metric);
       const requests = Math.round(metric.total.canary.requests);
       return {
         requests,
         failures: Math.min(requests, Math.round(countFailedUserRequests(rollout, metric))),
         isLowerBound: mayLackFailures || mayHaveSubtractedUsers(metric),
         mayLackFailures,
-        unanswered,
+        unansweredRequests,
       };
     });
   return harms.toSorted((a, b) => b.failures - a.failures || b.requests - a.requests)[0] ?? null;
@@ -135,7 +137,7 @@ export const buildHarmOutput = (rollout: Rollout | null): ResultHarm => {
     canaryRequests: harm?.requests ?? null,
     canaryFailures: harm?.failures ?? null,
     ...(harm?.isLowerBound && { isLowerBound: true }),
-    ...(harm?.unanswered != null && { canaryUnanswered: harm.unanswered }),
+    ...(harm?.unansweredRequests != null && { canaryUnanswered: harm.unansweredRequests }),
   };
 };
 
@@ -149,13 +151,13 @@ export const describeUserImpact = (rollout: Rollout): InlineText | null => {
   if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;
   const [failures, requests] = [formatCount(harm.failures), formatCount(harm.requests)];
   const sent = harm.isLowerBound ? `at least ${requests}` : requests;
-  if (harm.unanswered !== null) {
-    const count = `${formatCount(harm.unanswered)} user requests`;
+  if (harm.unansweredRequests !== null) {
+    const count = `${formatCount(harm.unansweredRequests)} user requests`;
     // A sticky client that gets no response gets no cookie either, so the weight says little about its requests.
     if (hasStickySessions(rollout.plan.target))
       return inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary.`;
     return rollout.reason?.cause === 'no-users'
-      ? inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unanswered)} if it hangs.`
+      ? inlineText`${boldText(inlineText`The number of failed user requests is unknown`)}: none if no user reached the canary, about ${formatCount(harm.unansweredRequests)} if it hangs.`
       : inlineText`${boldText(inlineText`About ${count} got no response`)} from the canary. It served ${requests} others, of which ${failures} failed.`;
   }
   if (rollout.reason?.cause === 'unanswered')

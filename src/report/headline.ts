@@ -64,7 +64,7 @@ const describeFinalWeightAndDuration = (rollout: Rollout, now: Ms): string => {
 const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause: InlineText): InlineText => {
   const { plan, reason, step, controllerState } = rollout;
   const name = formatSubjectName(plan.target.deployment, plan.run.cluster);
-  const { to } = formatOldAndNewVersion(plan);
+  const { newVersion } = formatOldAndNewVersion(plan);
   const title = plan.controller?.title ?? '';
   // The name alone does not show that a metric from the workflow failed. A check of Flagger or Argo Rollouts may have
   // the same name.
@@ -78,21 +78,21 @@ const buildExternalControllerHeadline = (rollout: Rollout, now: Ms, workflowMetr
   const statusText = inlineText`${inlineMessage(describeControllerStatus(rollout))}${stepText}`;
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${name}: ${to} promoted by ${title}${controllerState?.wasRecentlyPolled === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
+      return inlineText`🟢 ${name}: ${newVersion} promoted by ${title}${controllerState?.wasRecentlyPolled === true ? ` · ${formatDuration(getRolloutElapsedMs(rollout, now))}` : ''}`;
     case 'rolled-back':
       if (reason?.code === 'superseded')
-        return inlineText`⏹️ ${name}: ${to} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
+        return inlineText`⏹️ ${name}: ${newVersion} superseded${describeFinalWeightAndDuration(rollout, now)}${cause}`;
       return wasRolloutAborted(rollout)
-        ? inlineText`⏹️ ${name}: ${to} aborted${describeFinalWeightAndDuration(rollout, now)}${cause}`
-        : inlineText`🔴 ${name}: ${to} rolled back${describeFinalWeightAndDuration(rollout, now)}${cause}`;
+        ? inlineText`⏹️ ${name}: ${newVersion} aborted${describeFinalWeightAndDuration(rollout, now)}${cause}`
+        : inlineText`🔴 ${name}: ${newVersion} rolled back${describeFinalWeightAndDuration(rollout, now)}${cause}`;
     case 'rolling-back':
-      return inlineText`🔴 ${name}: rolling back ${to}${cause} · waiting for ${title} to shift traffic back`;
+      return inlineText`🔴 ${name}: rolling back ${newVersion}${cause} · waiting for ${title} to shift traffic back`;
     case 'halted':
-      return inlineText`⛔ ${name}: ${to} halted: ${toHeadlineClause(reason?.text ?? '', now)}`;
+      return inlineText`⛔ ${name}: ${newVersion} halted: ${toHeadlineClause(reason?.text ?? '', now)}`;
     case 'left':
-      return inlineText`🟠 ${name}: ${to} is in progress, and no job follows it: ${statusText}`;
+      return inlineText`🟠 ${name}: ${newVersion} is in progress, and no job follows it: ${statusText}`;
     default:
-      return inlineText`${rollout.control.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${to}: ${statusText}`;
+      return inlineText`${rollout.control.waits.length > 0 || reason !== null ? '🟠' : '🟡'} ${name}: ${newVersion}: ${statusText}`;
   }
 };
 
@@ -155,9 +155,9 @@ const formatStepPosition = (rollout: Rollout): string =>
 
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
-  const [from, { to }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
+  const [from, { newVersion }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
   if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)
-    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${to} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.rollbackReason.metric ?? 'metrics')}`;
+    return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${newVersion} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.rollbackReason.metric ?? 'metrics')}`;
   switch (rollout.phase) {
     case 'preparing':
       return buildStartingHeadline(rollout, now);
@@ -165,9 +165,9 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
       if (rollout.promotion.isUndoing) {
         return inlineText`🔴 ${deployment}: rolling back to ${from}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
       }
-      return inlineText`🟡 ${deployment}: promoting ${to}: ${describePromotionStage(rollout)}`;
+      return inlineText`🟡 ${deployment}: promoting ${newVersion}: ${describePromotionStage(rollout)}`;
     case 'rolling-back':
-      return inlineText`🔴 ${deployment}: rolling back ${to}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
+      return inlineText`🔴 ${deployment}: rolling back ${newVersion}${formatReasonSuffix(rollout, now)}${describeTrafficDuringRollback(rollout, from)}`;
     case 'progressing':
       return buildProgressingHeadline(rollout, now);
     default:
@@ -176,30 +176,30 @@ const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
 };
 
 const buildStartingHeadline = (rollout: Rollout, now: Ms): InlineText => {
-  const { from, to } = formatOldAndNewVersion(rollout.plan);
+  const { oldVersion, newVersion } = formatOldAndNewVersion(rollout.plan);
   const startError = findCanaryStartError(rollout);
   return startError === null
-    ? inlineText`🟡 ${formatDeploymentNameFromPlan(rollout.plan)}: starting canary ${to} next to ${from}, no traffic yet`
-    : inlineText`🟠 ${formatDeploymentNameFromPlan(rollout.plan)}: ${to} is not starting and has no traffic: ${toHeadlineClause(startError, now)}`;
+    ? inlineText`🟡 ${formatDeploymentNameFromPlan(rollout.plan)}: starting canary ${newVersion} next to ${oldVersion}, no traffic yet`
+    : inlineText`🟠 ${formatDeploymentNameFromPlan(rollout.plan)}: ${newVersion} is not starting and has no traffic: ${toHeadlineClause(startError, now)}`;
 };
 
 const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
-  const { to } = formatOldAndNewVersion(rollout.plan);
+  const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText`🟠 ${deployment}: ${outage} · ${formatStepPosition(rollout)}`;
   const wait = findMostUrgentWait(rollout.control.waits);
   const weight = rollout.traffic.verified?.canary ?? 0;
   if (wait !== null) return inlineText`🟠 ${deployment}: ${describeHoldReason(rollout, wait, weight, now)}`;
   if (rollout.control.isSampleOnly)
-    return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${to}, paused; checking its metrics once`;
+    return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, paused; checking its metrics once`;
   if (isCountingMatchStep(rollout))
-    return inlineText`🟡 ${deployment}: only the cohort is on ${to} · ${formatStepPosition(rollout)}`;
+    return inlineText`🟡 ${deployment}: only the cohort is on ${newVersion} · ${formatStepPosition(rollout)}`;
   const desiredWeight = rollout.traffic.desired.canary;
   if (desiredWeight !== weight) {
-    return inlineText`🟡 ${deployment}: shifting ${to} from ${formatWeight(weight)} to ${formatWeight(desiredWeight)} of traffic · ${formatStepPosition(rollout)}`;
+    return inlineText`🟡 ${deployment}: shifting ${newVersion} from ${formatWeight(weight)} to ${formatWeight(desiredWeight)} of traffic · ${formatStepPosition(rollout)}`;
   }
-  return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${to}, ${describeCanaryHealth(rollout)} · ${formatStepPosition(rollout)}`;
+  return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, ${describeCanaryHealth(rollout)} · ${formatStepPosition(rollout)}`;
 };
 
 const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
@@ -276,7 +276,7 @@ const describeTrafficDuringRollback = (rollout: Rollout, from: InlineText): Inli
 };
 
 const buildRolledBackHeadline = (rollout: Rollout, at: InlineText, now: Ms): InlineText => {
-  const release = inlineText`${formatDeploymentNameFromPlan(rollout.plan)}: ${formatOldAndNewVersion(rollout.plan).to}`;
+  const release = inlineText`${formatDeploymentNameFromPlan(rollout.plan)}: ${formatOldAndNewVersion(rollout.plan).newVersion}`;
   const outage = summariseStableOutage(rollout);
   const impact = outage === null ? inlineText`` : inlineText` · ${outage}`;
   if (!wasRolloutAborted(rollout))
@@ -290,11 +290,11 @@ const buildRolledBackHeadline = (rollout: Rollout, at: InlineText, now: Ms): Inl
 
 const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
-  const { to } = formatOldAndNewVersion(rollout.plan);
+  const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${deployment}: ${to} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}`;
+      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}`;
     case 'rolled-back':
       return buildRolledBackHeadline(rollout, describeWeightAndTimeAtRollback(rollout, durationText), now);
     case 'left':
@@ -335,7 +335,7 @@ const formatSkippedStepsSuffix = (rollout: Rollout): string => {
  */
 const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
-  const { to } = formatOldAndNewVersion(rollout.plan);
+  const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const { paused } = rollout.control;
   const { finishedAt } = rollout.record;
   const until = paused === null ? '' : ` until ${formatUtcTimeToMinute(getPauseDeadline(rollout, paused.since), now)}`;
@@ -353,21 +353,21 @@ const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
     areAllMetricsPassing(rollout) && finishedAt !== null
       ? `, healthy until ${formatUtcTimeToMinute(finishedAt, now)}`
       : '';
-  return inlineText`🟠 ${deployment}: ${to} paused${at}${by}${healthText} · ${resume}`;
+  return inlineText`🟠 ${deployment}: ${newVersion} paused${at}${by}${healthText} · ${resume}`;
 };
 
 /** Describes the traffic split from the last confirmed weight, and never guesses an unknown one. */
 const describeTrafficSplit = (rollout: Rollout): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return outage;
-  const { to } = formatOldAndNewVersion(rollout.plan);
+  const { newVersion } = formatOldAndNewVersion(rollout.plan);
   const weight = getLastKnownWeight(rollout);
   if (weight === null) return inlineText`the traffic split could not be confirmed`;
   if (weight === ALL_TRAFFIC && rollout.plan.target.routeAffinity !== undefined)
-    return inlineText`new sessions go to the canary (${to}), and older ones may still be on stable`;
-  if (weight === ALL_TRAFFIC) return inlineText`${formatAllTrafficPhrase(rollout)} is on the canary (${to})`;
+    return inlineText`new sessions go to the canary (${newVersion}), and older ones may still be on stable`;
+  if (weight === ALL_TRAFFIC) return inlineText`${formatAllTrafficPhrase(rollout)} is on the canary (${newVersion})`;
   if (weight === 0) return inlineText`all traffic is on stable`;
-  return inlineText`${formatWeight(weight)} of traffic on ${to}, the rest on ${describeStableVersion(rollout)}`;
+  return inlineText`${formatWeight(weight)} of traffic on ${newVersion}, the rest on ${describeStableVersion(rollout)}`;
 };
 
 /**
@@ -380,7 +380,7 @@ const describeStableVersion = (rollout: Rollout): InlineText => {
     !isStableUpdatedUnderTraffic(rollout.plan) ||
     hasStableOldVersion(rollout)
   )
-    return formatOldAndNewVersion(rollout.plan).from;
+    return formatOldAndNewVersion(rollout.plan).oldVersion;
   return isStableOnNewVersion(rollout) ? inlineText`the updated stable` : inlineText`the partly updated stable`;
 };
 

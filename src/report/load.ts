@@ -14,7 +14,7 @@ import { boldText, type InlineText, inlineCode, inlineText, joinInline } from '.
 export const describePlannedLoad = (plan: Plan): InlineText | null => {
   if (plan.load === undefined) return null;
   const requests = plan.load.requests.map(
-    (request) => inlineText`${inlineCode(formatLoadRequest(request))} (${request.rate}/s)`,
+    (request) => inlineText`${inlineCode(formatLoadRequest(request))} (${request.requestsPerSecond}/s)`,
   );
   const destination = plan.load.hasUrl ? inlineText`at ${inlineCode('load-url')}` : inlineText`through the API server`;
   const start = hasLoadStage(plan)

@@ -7,12 +7,12 @@ export interface TableColumn<Row> {
   readonly align?: 'left' | 'center' | 'right';
   /** False hides the column, for example because no row has a value for it. */
   readonly isShown?: boolean;
-  readonly cell: (row: Row, index: number) => InlineText;
+  readonly renderCell: (row: Row, index: number) => InlineText;
 }
 
 export const renderMarkdownTable = <Row>(columns: readonly TableColumn<Row>[], rows: readonly Row[]): string => {
   const shownColumns = columns.filter(({ isShown = true }) => isShown);
   const header = shownColumns.map(({ title }) => title);
-  const body = rows.map((row, index) => shownColumns.map(({ cell }) => toMarkdown(cell(row, index))));
+  const body = rows.map((row, index) => shownColumns.map(({ renderCell }) => toMarkdown(renderCell(row, index))));
   return markdownTable([header, ...body], { align: shownColumns.map(({ align }) => align), alignDelimiters: false });
 };

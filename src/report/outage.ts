@@ -12,7 +12,7 @@ export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
   const requirement = findUnmetRequirement(rollout);
   if (requirement === null) return null;
   const verb = requirement.workaround === undefined ? 'get' : 'may get';
-  return inlineText`all users ${verb} ${String(requirement.status)}, because stable has no ready pod`;
+  return inlineText`all users ${verb} ${String(requirement.httpStatus)}, because stable has no ready pod`;
 };
 
 /**

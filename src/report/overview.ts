@@ -162,18 +162,18 @@ export const buildRolloutOverviewSections = (
 ): readonly (ReportSection | null)[] => {
   if (rollouts.length === 0) return [];
   const columns: TableColumn<RolloutEntry>[] = [
-    { title: '', align: 'center', cell: (entry) => inlineText`${getRolloutStatusIcon(entry)}` },
-    { title: 'Deployment', align: 'left', cell: formatDeploymentCell },
-    { title: 'Status', align: 'left', cell: (entry) => describeRolloutPhase(entry, now) },
-    { title: 'Weight', align: 'right', cell: ({ rollout }) => formatWeightCell(rollout) },
-    { title: 'Step', align: 'right', cell: ({ rollout }) => formatStepCell(rollout) },
-    { title: 'Version', align: 'left', cell: ({ rollout }) => formatVersionChangeCell(rollout) },
-    { title: 'Run', align: 'left', cell: (entry) => describeWhoRunsRollout(entry, now) },
+    { title: '', align: 'center', renderCell: (entry) => inlineText`${getRolloutStatusIcon(entry)}` },
+    { title: 'Deployment', align: 'left', renderCell: formatDeploymentCell },
+    { title: 'Status', align: 'left', renderCell: (entry) => describeRolloutPhase(entry, now) },
+    { title: 'Weight', align: 'right', renderCell: ({ rollout }) => formatWeightCell(rollout) },
+    { title: 'Step', align: 'right', renderCell: ({ rollout }) => formatStepCell(rollout) },
+    { title: 'Version', align: 'left', renderCell: ({ rollout }) => formatVersionChangeCell(rollout) },
+    { title: 'Run', align: 'left', renderCell: (entry) => describeWhoRunsRollout(entry, now) },
     {
       title: reason.code === 'listed' ? 'Note' : 'Action taken',
       align: 'left',
       isShown: rollouts.some(({ note }) => note !== null),
-      cell: ({ note }) => (note === null ? EMPTY_INLINE_TEXT : inlineMessage(note)),
+      renderCell: ({ note }) => (note === null ? EMPTY_INLINE_TEXT : inlineMessage(note)),
     },
   ];
   const shownEntries = rollouts
@@ -321,8 +321,8 @@ export const formatStepCell = (rollout: Rollout | null): InlineText =>
 
 export const formatVersionChangeCell = (rollout: Rollout | null): InlineText => {
   if (rollout === null) return EMPTY_INLINE_TEXT;
-  const { from, to } = formatOldAndNewVersion(rollout.plan);
-  return joinInline([from, to], ' → ');
+  const { oldVersion, newVersion } = formatOldAndNewVersion(rollout.plan);
+  return joinInline([oldVersion, newVersion], ' → ');
 };
 
 const describeWhoRunsRollout = ({ rollout, lock, runUrl }: RolloutEntry, now: Ms): InlineText => {

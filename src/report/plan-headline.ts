@@ -14,7 +14,7 @@ import { formatOldAndNewVersion } from './versions.ts';
 const findBlindSpot = ({ plan, forecast }: PlanDetails): string | null => {
   if (plan.controller !== undefined) return null;
   const { mode, logs } = plan.analysis;
-  const hasChecks = (plan.smoke?.length ?? 0) + (plan.workflows?.length ?? 0) > 0;
+  const hasChecks = (plan.smokeTests?.length ?? 0) + (plan.workflows?.length ?? 0) > 0;
   const undetected = hasChecks ? 'only its checks can detect a total failure' : 'it cannot detect a total failure';
   if (mode === 'dry-run') return 'its analysis is a dry run, which would not stop a total failure';
   if (plan.load === undefined && logs?.dryRun !== false) {
@@ -67,7 +67,7 @@ const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | 
 export const buildPlanHeadline = ({ details }: RunOutcome & { readonly kind: 'planned' }): InlineText => {
   const { plan, minDurationMs } = details;
   const deployment = formatSubjectName(plan.target.deployment, plan.run.cluster);
-  const subject = inlineText`${deployment}: plan for ${formatOldAndNewVersion(plan).to}`;
+  const subject = inlineText`${deployment}: plan for ${formatOldAndNewVersion(plan).newVersion}`;
   const risk = findPredictedRollback(details);
   if (risk?.isCertain) return inlineText`⚠️ ${subject}: the release would be rolled back: ${RISK_TEXTS[risk.cause]}`;
   if (risk !== null) {

@@ -116,8 +116,8 @@ const formatMetricQueries = (metric: MetricSpec, target: Target): string => {
 
 const fillKnownPlaceholders = (query: string, names: Readonly<Record<string, string>>): string =>
   findPlaceholders(query).reduceRight(
-    (text, { name, from, to }) =>
-      Object.hasOwn(names, name) ? text.slice(0, from) + names[name] + text.slice(to) : text,
+    (text, { name, startOffset, endOffset }) =>
+      Object.hasOwn(names, name) ? text.slice(0, startOffset) + names[name] + text.slice(endOffset) : text,
     query,
   );
 
@@ -205,10 +205,10 @@ const buildMemberPlanSection = (member: PlanDetails): ReportSection | null =>
     ...buildCanaryPlanSections(member).map((section) => section?.body ?? null),
   ]);
 
-const summariseCanaryPlan = ({ plan, peak, forecast, minDurationMs }: PlanDetails): readonly InlineText[] =>
+const summariseCanaryPlan = ({ plan, peakResources, forecast, minDurationMs }: PlanDetails): readonly InlineText[] =>
   [
     summariseUniformSteps(plan),
-    peak === null ? null : inlineText`Capacity: up to ${describePeakResources(peak)}`,
+    peakResources === null ? null : inlineText`Capacity: up to ${describePeakResources(peakResources)}`,
     summariseMetrics(plan),
     summariseForecast(plan, forecast),
     ...describeProviderDelayAndCost(plan, minDurationMs),
@@ -224,7 +224,7 @@ const summariseUniformSteps = (plan: Plan): InlineText | null => {
   const intervalMs = steps[0]?.intervalMs ?? 0;
   const isOrdinary = (step: PlannedStep, index: number): boolean =>
     step.intervalMs === intervalMs &&
-    !step.approval &&
+    !step.needsApproval &&
     formatStepSuffix(step) === '' &&
     computeMinHoldForProviderDelay(plan, index) === 0;
   if (intervalMs === 0 || steps.length > MAX_SUMMARISED_STEPS || !steps.every(isOrdinary)) return null;
@@ -265,19 +265,19 @@ const buildRbacSections = (
  * Describes the most pods that run at once, with their CPU and memory requests. Requests are shown because the
  * scheduler and quotas count those.
  */
-const describePeakResources = ({ pods, cpu, memory }: PeakResources): string => {
+const describePeakResources = ({ podCount, cpu, memory }: PeakResources): string => {
   const requests: string[] = [];
   if (cpu !== null) requests.push(formatResourceAmount('cpu', cpu));
   if (memory !== null) requests.push(formatResourceAmount('memory', memory));
   const requestsText = requests.length === 0 ? '' : `, which request ${requests.join(' and ')}`;
-  return `${pods} canary and stable pods at a time${requestsText}`;
+  return `${podCount} canary and stable pods at a time${requestsText}`;
 };
 
 const renderPlanNameAndVersionsLine = ({ target, run, fromImages, ...plan }: Plan): string => {
-  const { from, to } = formatOldAndNewVersion({ target, run, fromImages, ...plan });
+  const { oldVersion, newVersion } = formatOldAndNewVersion({ target, run, fromImages, ...plan });
   const parts: InlineText[] = [
     inlineText`${inlineCode(`${target.namespace}/${target.deployment}`)}`,
-    inlineText`${from} → ${to}`,
+    inlineText`${oldVersion} → ${newVersion}`,
     inlineText`via ${joinInline(listRouteDisplayNames(target).map(inlineCode), ', ')}`,
   ];
   if (run.url !== null) parts.push(inlineLink(`run ${run.id}`, run.url));
@@ -305,11 +305,11 @@ const describeRolloutPolicies = (plan: Plan): readonly InlineText[] => {
   return lines.filter((line) => line !== null);
 };
 
-const describePlannedSmokeTests = ({ smoke = [], capabilities }: Plan): InlineText | null => {
-  if (smoke.length === 0) return null;
+const describePlannedSmokeTests = ({ smokeTests = [], capabilities }: Plan): InlineText | null => {
+  if (smokeTests.length === 0) return null;
   const prefix = capabilities.splitUnit === 'requests' ? 'Before it gets traffic, and again at' : 'At';
   return inlineText`${prefix} each weight, the canary must pass ${joinInline(
-    smoke.map(({ path }) => inlineCode(path)),
+    smokeTests.map(({ path }) => inlineCode(path)),
     ', ',
   )} (${inlineCode('checks')}).`;
 };
@@ -334,7 +334,7 @@ const describePlannedJobEnd = (plan: Plan): InlineText | null => {
 };
 
 const describePlannedApprovals = ({ steps, policy: { approval } }: Plan): InlineText | null => {
-  if (!steps.some((step) => step.approval)) return null;
+  if (!steps.some((step) => step.needsApproval)) return null;
   const names = joinInline(approval.approvers.slice(0, 20).map(inlineCode), ', ');
   const approversText = approval.approvers.length === 0 ? inlineText`anyone who can send commands` : names;
   return inlineText`Approvers: ${approversText}. Without approval within ${formatDuration(approval.timeoutMs)}, the release is rolled back.`;
@@ -347,25 +347,26 @@ const describePlannedWatchdog = ({ watchdog }: Plan): InlineText | null => {
 
 const renderPlannedStepsTable = (plan: Plan): string => {
   const columns: TableColumn<PlannedStep>[] = [
-    { title: 'Step', align: 'right', cell: (_step, index) => inlineText`${index + 1}` },
-    { title: 'Weight', align: 'right', cell: (step) => inlineText`${formatPlannedWeight(step)}` },
+    { title: 'Step', align: 'right', renderCell: (_step, index) => inlineText`${index + 1}` },
+    { title: 'Weight', align: 'right', renderCell: (step) => inlineText`${formatPlannedWeight(step)}` },
     {
       title: 'Duration',
       align: 'right',
-      cell: (step, index) => inlineText`${formatDuration(step.intervalMs)}${formatProviderDelaySuffix(plan, index)}`,
+      renderCell: (step, index) =>
+        inlineText`${formatDuration(step.intervalMs)}${formatProviderDelaySuffix(plan, index)}`,
     },
     {
       title: 'Canary pods',
       align: 'right',
       // The pod count is omitted if Knative, Flagger or Argo Rollouts decides how many pods canary and stable have.
       isShown: getWorkloadKind(plan.target).updatesStable && plan.controller === undefined,
-      cell: (step) => inlineText`${step.canaryReplicas}`,
+      renderCell: (step) => inlineText`${step.canaryReplicas}`,
     },
     {
       title: 'Approval',
       align: 'left',
-      isShown: plan.steps.some(({ approval }) => approval),
-      cell: (step) => (step.approval ? inlineText`needed` : inlineText``),
+      isShown: plan.steps.some(({ needsApproval }) => needsApproval),
+      renderCell: (step) => (step.needsApproval ? inlineText`needed` : inlineText``),
     },
   ];
   return renderMarkdownTable(columns, plan.steps);

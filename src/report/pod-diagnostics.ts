@@ -33,7 +33,7 @@ export const buildLogErrorsSection = (
   canShowLogs: boolean,
 ): ReportSection | null => {
   const isRolledBack = phase === 'rolled-back';
-  const errorGroups = (diagnostics?.errors ?? []).filter(({ isNew }) => isRolledBack || isNew === true);
+  const errorGroups = (diagnostics?.logErrors ?? []).filter(({ isNew }) => isRolledBack || isNew === true);
   if (errorGroups.length === 0) return null;
   const hasNew = errorGroups.some(({ isNew }) => isNew === true);
   if (!canShowLogs) {
@@ -75,7 +75,7 @@ const buildPodHealthSection = (rollout: Rollout, diagnostics: PodDiagnostics | u
 const describePodHealthProblems = ({ analysis: { pods }, plan: { analysis }, reason }: Rollout): InlineText | null => {
   if (pods === undefined || reason?.metric === PODS_METRIC_NAME) return null;
   const name = boldText(inlineText`${PODS_METRIC_NAME}`);
-  const verdict = analysis.pods === 'dry-run' ? findPodFailure(pods, analysis) : null;
+  const verdict = analysis.podsMode === 'dry-run' ? findPodFailure(pods, analysis) : null;
   if (verdict !== null) return inlineText`Dry run: ${name} would have triggered a rollback: ${inlineMessage(verdict)}.`;
   const text = describePodFailures(pods);
   return text === null ? null : inlineText`${name}: ${inlineMessage(text)}.`;
@@ -85,8 +85,8 @@ const formatCpuAndMemory = ({ cpu, memory }: PodResourceUsage): string =>
   `${formatResourceAmount('cpu', cpu)} and ${formatResourceAmount('memory', memory)}`;
 
 const describePodResourceUsage = (diagnostics: PodDiagnostics | undefined): InlineText | null => {
-  if (diagnostics?.usage.canary == null) return null;
-  const { canary, stable } = diagnostics.usage;
+  if (diagnostics?.resourceUsage.canary == null) return null;
+  const { canary, stable } = diagnostics.resourceUsage;
   const stableText = stable === null ? '' : `, stable ${formatCpuAndMemory(stable)}`;
   return inlineText`Mean usage per pod at ${formatWeight(diagnostics.lastStepWeight)} (informational): canary ${formatCpuAndMemory(canary)}${stableText}.`;
 };
@@ -99,7 +99,7 @@ export const describeDirectScraping = ({ directScrape }: Plan): InlineText | nul
   return inlineText`For ${joinInline(directScrape.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${inlineMessage(directScrape.explanation)}. Set ${inlineCode('scrape: off')} to disable this.`;
 };
 
-export const describePlannedPodHealthCheck = ({ analysis: { pods } }: Plan): InlineText | null => {
-  if (pods === undefined) return null;
-  return inlineText`Restarts and failing probes of the canary's pods are compared with stable's${pods === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;
+export const describePlannedPodHealthCheck = ({ analysis: { podsMode } }: Plan): InlineText | null => {
+  if (podsMode === undefined) return null;
+  return inlineText`Restarts and failing probes of the canary's pods are compared with stable's${podsMode === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;
 };

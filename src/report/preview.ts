@@ -24,7 +24,7 @@ const describeMatchedRequestsAnalysis = (headerRouting: HeaderRouting): InlineTe
  */
 export const describePlannedPreview = ({ target: { preview } }: Plan): InlineText | null => {
   if (preview === undefined) return null;
-  return preview.isForUsers === true
+  return preview.selectsRealUsers === true
     ? describeMatchedRequestsAnalysis(preview.headerRouting)
     : inlineText`Starting before the first step, requests with ${describeHeaderOrCookieMatch(preview.headerRouting)} get the new version (${inlineCode('preview')}). ${describePreviewAnalysis(preview.pod !== null)}`;
 };
@@ -42,12 +42,12 @@ const isPreviewAvailable = ({ phase, traffic }: Rollout): boolean =>
  */
 export const renderPreviewInstructions = (rollout: Rollout): string | null => {
   const { preview } = rollout.plan.target;
-  if (preview?.isForUsers === true) return toMarkdown(describeMatchedRequestsAnalysis(preview.headerRouting));
+  if (preview?.selectsRealUsers === true) return toMarkdown(describeMatchedRequestsAnalysis(preview.headerRouting));
   if (preview === undefined || !isPreviewAvailable(rollout)) return null;
   // The command uses `-L`, because many sites redirect from http to https.
-  const curlCommand = `curl -L ${formatCurlOption(preview.headerRouting)} ${preview.address ?? 'HOST'}`;
+  const curlCommand = `curl -L ${formatCurlOption(preview.headerRouting)} ${preview.publicAddress ?? 'HOST'}`;
   const hostNote =
-    preview.address === undefined
+    preview.publicAddress === undefined
       ? inlineText`, replacing ${inlineCode('HOST')} with your site's address`
       : inlineText``;
   return toMarkdown(

@@ -41,8 +41,8 @@ const buildPodNameRegex = (target: Target, version: VersionRole): string => {
     : `${prefix}[^aeiou]+`;
 };
 
-export const isPromqlMetric = ({ provider, directSource }: MetricSpec): boolean =>
-  provider === undefined && directSource === undefined;
+export const isPromqlMetric = ({ provider, metricEndpoint }: MetricSpec): boolean =>
+  provider === undefined && metricEndpoint === undefined;
 
 /** Returns a metric's queries as they are configured, keyed by their config key. */
 export const getConfiguredQueries = (metric: MetricSpec, version: VersionRole): Readonly<Record<string, string>> => {

@@ -239,10 +239,10 @@ const formatServedVersusExpected = (served: number, expectedCount: number): stri
 
 const warnIfCanaryServedTooFew = (
   { plan, reason }: Rollout,
-  { traffic, isPartial }: MetricState,
+  { traffic, hasUncountedRequests }: MetricState,
 ): InlineText | null => {
-  if (traffic === undefined || isPartial === true || reason?.cause === 'unanswered' || reason?.cause === 'no-users')
-    return null;
+  const isCanarySilent = reason?.cause === 'unanswered' || reason?.cause === 'no-users';
+  if (traffic === undefined || hasUncountedRequests === true || isCanarySilent) return null;
   if (hasStickySessions(plan.target)) return null;
   const { answered, due } = countExpectedRequests(traffic, plan);
   return isRequestCountUnexpected(answered, due) && answered < 0.75 * due
@@ -256,9 +256,9 @@ const warnIfCanaryServedTooFew = (
  */
 const warnIfCanaryServedTooMany = (
   { phase }: Rollout,
-  { responsesByStep = [], isPartial }: MetricState,
+  { responsesByStep = [], hasUncountedRequests }: MetricState,
 ): InlineText | null => {
-  if (phase === 'promoted' || isPartial === true) return null;
+  if (phase === 'promoted' || hasUncountedRequests === true) return null;
   const [canary, stable] = [
     addRouteCounts(responsesByStep.map((step) => step.canary)),
     addRouteCounts(responsesByStep.map((step) => step.stable)),

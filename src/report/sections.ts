@@ -125,11 +125,11 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
 };
 
 const describePauseExpiry = (rollout: Rollout, since: Ms, now: Ms): InlineText => {
-  const { from } = formatOldAndNewVersion(rollout.plan);
+  const { oldVersion } = formatOldAndNewVersion(rollout.plan);
   const approvalNote = isAwaitingApproval(rollout)
     ? inlineText` It also needs approval, which ${inlineCode('resume')} gives. Approvers: ${describeApprovers(rollout)}.`
     : inlineText``;
-  return inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}). After that, ${describeWhoReturnsTraffic(rollout)} returns all traffic to ${from}.${approvalNote}`;
+  return inlineText`The pause expires at ${formatUtcTimeToMinute(getPauseDeadline(rollout, since), now)} (${inlineCode('hold')}: ${formatDuration(rollout.plan.policy.holdMs)}). After that, ${describeWhoReturnsTraffic(rollout)} returns all traffic to ${oldVersion}.${approvalNote}`;
 };
 
 const describeWhoReturnsTraffic = ({ plan }: Rollout): string =>
@@ -182,10 +182,10 @@ const formatAnalysisGap = ({ from, to }: UnanalysedPeriod): string =>
 /** Renders a line such as "`shop/checkout` · `1.4.1` → `1.4.2` · since 10:02 UTC · run 812". */
 export const renderRolloutNameAndVersionsLine = (rollout: Rollout, now: Ms): string => {
   const { target, run } = rollout.plan;
-  const { from, to } = formatOldAndNewVersion(rollout.plan);
+  const { oldVersion, newVersion } = formatOldAndNewVersion(rollout.plan);
   const parts: InlineText[] = [
     inlineText`${inlineCode(`${target.namespace}/${target.deployment}`)}`,
-    inlineText`${from} → ${to}`,
+    inlineText`${oldVersion} → ${newVersion}`,
   ];
   if (target.template !== null && target.manifestHash === undefined)
     parts.push(inlineText`rollback to the previous version`);

@@ -148,7 +148,7 @@ export const isLatencyMetric = (specs: readonly MetricSpec[], name: string | nul
  * Describes the traffic that a step sends to the canary in addition to its weight: requests selected by `match`, or
  * mirrored requests.
  */
-export const formatStepSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string => {
-  if (match === true) return ', the cohort';
+export const formatStepSuffix = ({ mirror = 0, isForMatchedUsers }: Partial<PlannedStep>): string => {
+  if (isForMatchedUsers === true) return ', the cohort';
   return mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;
 };

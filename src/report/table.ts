@@ -56,7 +56,7 @@ export const renderStepTable = (rollout: Rollout, now: Ms): string => {
     (header, index): TableColumn<StepRow> => ({
       ...header,
       isShown: rows.some((row) => row[index] !== EMPTY_INLINE_TEXT),
-      cell: (row) => row[index] ?? EMPTY_INLINE_TEXT,
+      renderCell: (row) => row[index] ?? EMPTY_INLINE_TEXT,
     }),
   );
 
@@ -83,7 +83,7 @@ const hasMetricValues = ({ record }: Rollout, column: MetricColumn): boolean =>
  */
 const formatMetricHeader = ({ plan, analysis }: Rollout, { name }: MetricColumn): string => {
   const spec = plan.metrics.find((candidate) => candidate.name === name);
-  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
+  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.latencyBound ?? null;
   const shortName = truncateWithEllipsis(name, MAX_HEADER_NAME_LENGTH);
   const header =
     spec?.kind === 'latency' && bound !== null
@@ -119,7 +119,8 @@ const describeRemainingSteps = ({ plan, record, phase, control: { skipsSteps } }
   const weights = plan.steps
     .slice(record.steps.length)
     .map(
-      (step) => inlineText`${formatStepWeightCell(step, null)}${isAhead && step.approval ? ' (needs approval)' : ''}`,
+      (step) =>
+        inlineText`${formatStepWeightCell(step, null)}${isAhead && step.needsApproval ? ' (needs approval)' : ''}`,
     );
   let label = skipsSteps ? 'Skipped' : 'Not reached';
   if (isAhead) label = 'Next';
@@ -214,7 +215,7 @@ const formatApproverSuffix = (
   { startedAt, endedAt }: StepRecord,
   plannedStep: PlannedStep | null,
 ): InlineText => {
-  if (plannedStep?.approval !== true) return EMPTY_INLINE_TEXT;
+  if (plannedStep?.needsApproval !== true) return EMPTY_INLINE_TEXT;
   const approval = control.commands.findLast(
     ({ name, rejection, at }) => name === 'resume' && rejection === null && at >= startedAt && at <= (endedAt ?? at),
   );

@@ -35,8 +35,8 @@ const listChangedImages = (from: readonly ContainerImage[], to: readonly Contain
 export const hasNewImage = ({ fromImages, target }: Plan): boolean => !hasExpectedImages(fromImages, target.images);
 
 interface VersionLabels {
-  readonly from: InlineText;
-  readonly to: InlineText;
+  readonly oldVersion: InlineText;
+  readonly newVersion: InlineText;
 }
 
 /** Names the old and the new version by their images, or by the changed settings if both run the same images. */
@@ -47,13 +47,13 @@ export const formatOldAndNewVersion = (plan: Plan): VersionLabels => {
   const version = inlineCode(formatShortImageVersion(app.image));
   const isRollback = target.template !== null && target.manifestHash === undefined;
   return {
-    from: inlineText`${version} (${isRollback ? 'newer' : 'old'} config)`,
-    to: inlineText`${version} (${summariseConfigChanges(configChanges, isRollback)})`,
+    oldVersion: inlineText`${version} (${isRollback ? 'newer' : 'old'} config)`,
+    newVersion: inlineText`${version} (${summariseConfigChanges(configChanges, isRollback)})`,
   };
 };
 
 /** Returns the released version as short plain text, such as `1.4.2` or `1.1 (config: LOG_LEVEL, timeout)`. */
-export const describeReleasedVersion = (plan: Plan): string => toPlainText(formatOldAndNewVersion(plan).to);
+export const describeReleasedVersion = (plan: Plan): string => toPlainText(formatOldAndNewVersion(plan).newVersion);
 
 /**
  * Formats the old and new image as inline code. Tags or digests are used if they differ, and otherwise the full names.
@@ -62,22 +62,26 @@ export const describeReleasedVersion = (plan: Plan): string => toPlainText(forma
 const formatOldAndNewImage = (plan: Plan): VersionLabels => {
   const changedImages = listChangedImages(plan.fromImages, plan.target.images);
   const to = (changedImages.length === 0 ? plan.target.images : changedImages)[0];
-  if (to === undefined) return { from: inlineText`the old version`, to: inlineText`the new version` };
+  if (to === undefined) return { oldVersion: inlineText`the old version`, newVersion: inlineText`the new version` };
   const from = plan.fromImages.find((image) => image.container === to.container);
   const moreSuffix = changedImages.length > 1 ? ` +${changedImages.length - 1}` : '';
   const formatLabel = (image: string): InlineText => inlineText`${inlineCode(image)}${moreSuffix}`;
   if (from === undefined)
-    return { from: inlineText`the old version`, to: formatLabel(formatShortImageVersion(to.image)) };
+    return { oldVersion: inlineText`the old version`, newVersion: formatLabel(formatShortImageVersion(to.image)) };
   const [before, after] = [splitImageNameAndVersion(from.image), splitImageNameAndVersion(to.image)];
   if (before.version === after.version && differsOnlyInDigest(from.image, to.image)) {
     const formatPinned = (image: string): InlineText => formatLabel(`${after.version}${formatDigestSuffix(image)}`);
-    return { from: formatPinned(from.image), to: formatPinned(to.image) };
+    return { oldVersion: formatPinned(from.image), newVersion: formatPinned(to.image) };
   }
-  if (before.version === after.version) return { from: formatLabel(from.image), to: formatLabel(to.image) };
+  if (before.version === after.version)
+    return { oldVersion: formatLabel(from.image), newVersion: formatLabel(to.image) };
   if (before.name !== after.name) {
-    return { from: formatLabel(`${before.name}:${before.version}`), to: formatLabel(`${after.name}:${after.version}`) };
+    return {
+      oldVersion: formatLabel(`${before.name}:${before.version}`),
+      newVersion: formatLabel(`${after.name}:${after.version}`),
+    };
   }
-  return { from: formatLabel(before.version), to: formatLabel(after.version) };
+  return { oldVersion: formatLabel(before.version), newVersion: formatLabel(after.version) };
 };
 
 /**
@@ -88,8 +92,8 @@ export const formatRollbackTarget = (rollout: Rollout): InlineText => {
   const stable = hasStableOldVersion(rollout) ? null : rollout.observation?.stable;
   // While a promotion is being undone, stable has the new version until it is reverted.
   const isHotfix = stable != null && !(rollout.promotion.isUndoing && stable.hasNewVersion === true);
-  if (isHotfix) return formatOldAndNewImage({ ...rollout.plan, fromImages: stable.images }).from;
-  return formatOldAndNewVersion(rollout.plan).from;
+  if (isHotfix) return formatOldAndNewImage({ ...rollout.plan, fromImages: stable.images }).oldVersion;
+  return formatOldAndNewVersion(rollout.plan).oldVersion;
 };
 
 const hasExpectedImages = (

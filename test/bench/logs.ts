@@ -77,7 +77,7 @@ const isRolledBack = ({ stablePods, weights, hasRouter }: Workload, pattern: Err
       const errors = drawPoisson(mean * pod.factor, random) + (pod.incidentReads > 0 ? 50 : 0);
       return { errors, otherLines: 1, coverage: 1 };
     });
-    const start = (state.reads * MAX_PODS_PER_READ[version]) % counts.length;
+    const start = (state.readCount * MAX_PODS_PER_READ[version]) % counts.length;
     const inTurn = [...counts.slice(start), ...counts.slice(0, start)];
     return { readyPods: counts.length, pods: inTurn.slice(0, MAX_PODS_PER_READ[version]) };
   };
@@ -91,13 +91,13 @@ const isRolledBack = ({ stablePods, weights, hasRouter }: Workload, pattern: Err
         stepCount: weights.length,
         trafficShare: hasRouter ? weight : null,
         rollbackOdds: ODDS_THRESHOLDS.balanced.rollbackOdds,
-        isHeldLongEnough: heldReads >= MAX_HELD_READS,
+        hasReachedMaxHold: heldReads >= MAX_HELD_READS,
       };
-      const versions = { canary: readVersion('canary', weight), stable: readVersion('stable', 1 - weight) };
+      const countsByVersion = { canary: readVersion('canary', weight), stable: readVersion('stable', 1 - weight) };
       // A worker's new pod is still starting during the first read of a step.
       if (!hasRouter && step === 0 && read === 1) continue;
       const period = { from: state.readAt, to: state.readAt + LOG_READ_INTERVAL_MS };
-      state = addLogsReading(state, { kind: 'counted', ...period, versions, cursors: {} }, context);
+      state = addLogsReading(state, { kind: 'counted', ...period, countsByVersion, cursors: {} }, context);
       const { kind } = computeLogsVerdict(state, context);
       if (kind === 'failed') return true;
       if (read < READS_PER_STEP) continue;

@@ -96,7 +96,7 @@ for (const size of options.sizes.split(',')) {
     version: 'stable',
     arm: 'stable',
     replicaLabels: [],
-    pods: createListRef(POD, size),
+    podList: createListRef(POD, size),
     probePaths: [],
   } as const;
   const queries: BoundQuery[] = [
@@ -114,7 +114,7 @@ for (const size of options.sizes.split(',')) {
     const module: { createPrometheusProvider: typeof createPrometheusProvider } = await import(
       join(adapters, 'providers/prometheus/index.ts')
     );
-    const client = createHttpClient({ environment: {} });
+    const client = createHttpClient({ env: {} });
     let [bytes, series] = [0, 0];
     const get: typeof client.get = async (address, request) => {
       // The check asks for the current time, by which the written series may be stale.

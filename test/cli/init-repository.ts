@@ -69,8 +69,15 @@ export const openInitRepository = (
       const print = (text: string): void => void lines.push(text);
       const ignore = (): void => undefined;
       const terminal: Terminal = {
-        ...{ isInteractive: false, isLive: false, out: print, err: print, draw: ignore, mask: ignore },
-        paint: (_, text) => text,
+        ...{
+          isInteractive: false,
+          isLive: false,
+          writeStdout: print,
+          writeStderr: print,
+          drawLiveView: ignore,
+          maskSecrets: ignore,
+        },
+        colorize: (_, text) => text,
       };
       const context = { programName: 'canary-rollout', workspace, terminal };
       const run = createCliInvocation({
@@ -78,9 +85,9 @@ export const openInitRepository = (
         command,
         secrets: createSecretMasker(),
         parsedOptions: options,
-        flags: { values, explicitPaths: [], errors: [], warnings: [] },
-        environment: { PATH: workspace, KUBECONFIG: shop.kubeconfigPath },
-        cancelled: new AbortController().signal,
+        flags: { values, commandLinePaths: [], errors: [], warnings: [] },
+        env: { PATH: workspace, KUBECONFIG: shop.kubeconfigPath },
+        cancelSignal: new AbortController().signal,
       });
       const code = await subcommand({
         ...context,

@@ -62,7 +62,7 @@ export const parseVendorInputs = (inputs: Inputs, file: string | null = null): C
       unknownInputs: [],
       file: file === null ? null : { path: 'canary.yml', text: file },
     },
-    { routeKinds: [], unsupportedRoutes: [], presets: [], providers: METRICS_VENDORS },
+    { routeKinds: [], unsupportedRoutes: [], presetNames: [], providers: METRICS_VENDORS },
   );
 
 export const buildVendorSpec = (inputs: Inputs): Spec => {
@@ -89,7 +89,7 @@ const bindVendorQueries = ({ metrics }: Spec, namespace: string): readonly Bound
         ...metric,
         metric: metric.name,
         version,
-        pods: createListRef(POD, namespace),
+        podList: createListRef(POD, namespace),
         provider: { ...metric.provider, values },
       };
     }),
@@ -134,7 +134,7 @@ const createProviderOptions = (
   };
   const clock = { now, sleepUntil: failIfCalled };
   return {
-    ...createAuthenticators({ http, clock, environment: AWS_KEYS, readFile: failIfCalled, mask: () => undefined }),
+    ...createAuthenticators({ http, clock, env: AWS_KEYS, readFile: failIfCalled, maskSecrets: () => undefined }),
     cluster,
     clock,
   };

@@ -41,10 +41,13 @@ export type StartProviderFixture = (script: (query: string) => ScriptedResponse)
 export const POLL_FROM = Date.parse('2026-03-01T10:00:00Z');
 export const POLL_TO = POLL_FROM + 10_000;
 
-const COMMON_QUERY_FIELDS = { replicaLabels: ['replica'], pods: createListRef(POD, 'shop', 'app=checkout') } as const;
+const COMMON_QUERY_FIELDS = {
+  replicaLabels: ['replica'],
+  podList: createListRef(POD, 'shop', 'app=checkout'),
+} as const;
 
 export const buildMeasuredQuery = ({ measured, endpoint }: ProviderFixture): BoundQuery => ({
-  ...(endpoint && { directSource: endpoint }),
+  ...(endpoint && { metricEndpoint: endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'latency',
   version: 'canary',
@@ -52,7 +55,7 @@ export const buildMeasuredQuery = ({ measured, endpoint }: ProviderFixture): Bou
   query: measured,
 });
 export const buildCountedQuery = ({ requests, failures, endpoint }: ProviderFixture): BoundQuery => ({
-  ...(endpoint && { directSource: endpoint }),
+  ...(endpoint && { metricEndpoint: endpoint }),
   ...COMMON_QUERY_FIELDS,
   metric: 'errors',
   version: 'stable',

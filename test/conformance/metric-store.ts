@@ -46,7 +46,7 @@ export const definePrometheusServerConformanceTests = (open: () => Promise<LiveP
     metric: 'm',
     version: 'stable',
     replicaLabels: ['prometheus_replica'],
-    pods: createListRef(POD, 'shop'),
+    podList: createListRef(POD, 'shop'),
   } as const;
   const formatMatchers = (extraMatchers = '') => `{namespace="${context.store.namespace}"${extraMatchers}}`;
   const buildCounterQuery = (): BoundQuery => ({
@@ -73,7 +73,7 @@ export const definePrometheusServerConformanceTests = (open: () => Promise<LiveP
     context.store = await open();
     context.source = createPrometheusProvider({
       spec: { address: { kind: 'url', url: context.store.url }, headers: [], ca: null },
-      http: createHttpClient({ environment: {} }),
+      http: createHttpClient({ env: {} }),
       cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },
     });
     // A scrape is timestamped when it starts, but its points appear only when it ends.

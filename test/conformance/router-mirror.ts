@@ -18,7 +18,7 @@ const buildMirrorTraffic = (canary: number, mirror: number): Traffic => ({ canar
 /** Defines the conformance tests for a router that can mirror requests to the canary. */
 export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
   const { router, world, weights, written } = fixture;
-  const target: Target = { ...fixture.target, mirrors: true };
+  const target: Target = { ...fixture.target, mirrorsRequests: true };
   const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ ...fixture, target }, guard);

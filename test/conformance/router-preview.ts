@@ -44,7 +44,7 @@ const defineHeaderRoutingTests = (
     ...fixture.target,
     preview:
       use === 'match'
-        ? { headerRouting, pod: null, isForUsers: true }
+        ? { headerRouting, pod: null, selectsRealUsers: true }
         : { headerRouting, pod: router.preview?.supportsPreviewPod === true ? PREVIEW_POD : null },
   };
   const onWrite = createValidatingWriteHook(fixture);

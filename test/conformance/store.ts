@@ -57,11 +57,11 @@ const createClusterWithToken = (
     users: [{ name: 'u', user: { token } }],
     contexts: [{ name: 'main', context: { cluster: 'c', user: 'u', namespace: connection.namespace } }],
   });
-  const environment = {};
+  const env = {};
   const result = createClusterClient({
     kubeconfig,
-    context: null,
-    environment,
+    contextName: null,
+    env,
     userAgent: 'canary-rollout/conformance',
     findProxy: () => null,
     onRequest,

@@ -15,9 +15,9 @@ import {
 } from './examples.ts';
 
 const catalogue = {
-  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
+  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, routerName: router, group: getApiGroup(kind) })),
   unsupportedRoutes: [],
-  presets: PRESET_NAMES,
+  presetNames: PRESET_NAMES,
   providers: METRICS_VENDORS,
 };
 

@@ -122,14 +122,14 @@ type IdentifierField =
   | ('countKind' | 'currentWindow' | 'deployment' | 'deployments' | 'digest' | 'environment' | 'failure')
   | ('failures' | 'file' | 'finishedTasks' | 'group' | 'histogram' | 'id' | 'idempotencyKey' | 'image')
   | ('imageIdAliases' | 'imageIds' | 'images' | 'isEmpty' | 'key' | 'keyOwner' | 'kind' | 'labels')
-  | ('lastTerminationReason' | 'limit' | 'max' | 'metric' | 'metrics' | 'min' | 'name' | 'namespace' | 'object')
+  | ('lastTerminationReason' | 'max' | 'metric' | 'metrics' | 'min' | 'name' | 'namespace' | 'object')
   | ('path' | 'platform' | 'plural' | 'pod' | 'podLabel' | 'protocol' | 'query' | 'rbacRoleYaml')
   | ('readinessChangedAt' | 'release' | 'replicaLabels' | 'reportedFingerprint' | 'repository' | 'requests')
   | ('restartFreeHash' | 'role' | 'rolloutId' | 'route' | 'routeChangedBy' | 'routeLabels' | 'routes' | 'rule')
   | ('runUrl' | 'sender' | 'server' | 'service' | 'services' | 'source' | 'staleRollbackRecords' | 'startFailure')
   | ('state' | 'statusLabel' | 'step' | 'targetPort' | 'template' | 'templateHash' | 'terminationReasons')
   | ('trigger' | 'uid' | 'undoneDigest' | 'unit' | 'url' | 'value' | 'version' | 'watchdogRbacYaml' | 'where')
-  | ('workflow' | 'writtenPaths');
+  | ('workflow' | 'writtenPaths' | 'busiestRoutes' | 'listedRoutes' | 'location' | 'memoryLimit');
 
 // The compiler checks this test. If it names a field, add that field to `TEXT_FIELDS` or to `IdentifierField`.
 test('every string in an outcome or a saved state is a text or an identifier, and no enum is masked', () => {

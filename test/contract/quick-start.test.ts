@@ -68,7 +68,7 @@ describe('the quick start', () => {
       namespace: 'shop',
     };
     const kubeconfig = template.replaceAll(/\$(\w+)/g, (_, name: string) => values[name] ?? '');
-    const loaded = loadKubeconfig({ kubeconfig, context: null, environment: {}, findProxy: () => null });
+    const loaded = loadKubeconfig({ kubeconfig, contextName: null, env: {}, findProxy: () => null });
 
     expect(loaded).toMatchObject({ ok: true, value: { server: values['server'], namespace: 'shop' } });
   });

@@ -14,12 +14,12 @@ import { ALL_ROUTER_ROWS, STACK_ROUTER_ROWS } from '../e2e/suites/routers/rows.t
 
 const routeAliases = routeKinds.flatMap(({ kind }) => kind.aliases);
 const catalogue = {
-  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
+  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, routerName: router, group: getApiGroup(kind) })),
   unsupportedRoutes: [
-    ...UNSUPPORTED_ROUTERS.map(({ aliases, why }) => ({ aliases, advice: why })),
+    ...UNSUPPORTED_ROUTERS.map(({ aliases, reason }) => ({ aliases, advice: reason })),
     ...MISTAKEN_ROUTE_KINDS,
   ],
-  presets: [],
+  presetNames: [],
 };
 
 /** Parses `route: TEXT`. Returns the route choice, or the error messages if it is invalid. */

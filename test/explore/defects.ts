@@ -17,7 +17,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the canary reads the old config',
     file: 'src/core/workloads/deployment/canary/copy.ts',
-    find: 'target.wholeRelease?.copies',
+    find: 'target.wholeRelease?.configCopies',
     put: '[]',
   },
   {
@@ -60,8 +60,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'load starts with the first weight',
     file: 'src/core/rollout/machine/phases/load.ts',
-    find: 'applies: ({ plan }) => hasLoadStage(plan),',
-    put: 'applies: () => false,',
+    find: 'shouldRun: ({ plan }) => hasLoadStage(plan),',
+    put: 'shouldRun: () => false,',
   },
   {
     name: 'missing data passes',
@@ -150,8 +150,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'the canary Service is never deleted',
     file: 'src/core/rollout/machine/phases/cleaning.ts',
-    find: 'applies: ({ plan }) => plan.target.canaryService !== null,',
-    put: 'applies: () => false,',
+    find: 'shouldRun: ({ plan }) => plan.target.canaryService !== null,',
+    put: 'shouldRun: () => false,',
   },
   {
     name: 'the rollback token is never removed',

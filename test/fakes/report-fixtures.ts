@@ -134,7 +134,7 @@ const podNotes: readonly PodNote[] = [
   {
     pod: 'checkout-canary-7d9f6-abcde',
     state: 'CrashLoopBackOff, 4 restarts, last exit 1',
-    lines: [
+    logLines: [
       'starting checkout 1.4.2',
       '\u001b[31mpanic\u001b[0m: no such table: ```orders```',
       '<img src=x onerror=alert(1)>',
@@ -253,7 +253,7 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'halted-promoting': buildFinishedFixture(
     updateRollout(promotedRollout, {
       phase: 'halted',
-      control: { reopensAs: 'promoting' },
+      control: { phaseOnReopen: 'promoting' },
       reason: {
         code: 'promote-failed',
         text: 'stable could not become ready: `ImagePullBackOff` on 1 of 3 pods',
@@ -391,7 +391,7 @@ export const REPORT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
         ],
         rbacRoleYaml: ROLE_YAML,
         watchdogRbacYaml: null,
-        peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
+        peakResources: { podCount: 20, cpu: 5, memory: 2 ** 32 },
         forecast: null,
       },
     },
@@ -439,6 +439,6 @@ export const buildHostileTextFixture = (hostileText: string): ReportFixture => {
   });
   return buildFinishedFixture(rollout, {
     journal: [{ at: toEpochMs('10:02:00'), group: hostileText, level: 'error', text: hostileText }],
-    pods: [{ pod: hostileText, state: hostileText, lines: [hostileText, hostileText] }],
+    pods: [{ pod: hostileText, state: hostileText, logLines: [hostileText, hostileText] }],
   });
 };

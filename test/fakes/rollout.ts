@@ -51,7 +51,7 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
   },
   capabilities: {
     splitUnit: 'requests',
-    granularity: 1,
+    weightGranularity: 1,
     verificationLevel: 'V1',
     settleMs: 2000,
     allowsZeroWeight: true,
@@ -65,7 +65,7 @@ export const buildTestPlan = (changes: Partial<Plan> = {}): Plan => ({
     weight,
     intervalMs: 60_000,
     canaryReplicas: Math.ceil((weight / 10_000) * 10),
-    approval: false,
+    needsApproval: false,
   })),
   metrics: [
     {
@@ -197,7 +197,7 @@ export const buildStepRecord = (weight: number, start: string, changes: Partial<
 });
 
 export const buildTestObservation = (changes: Partial<Observation> = {}): Observation => ({
-  at: toEpochMs('10:08:00'),
+  polledAt: toEpochMs('10:08:00'),
   desiredTraffic: toTrafficSplit(0),
   observedTraffic: toTrafficSplit(0),
   trafficProblem: null,

@@ -11,8 +11,8 @@ import { createWholeRelease, type WholeRelease } from '../../src/releases/whole-
 export const createFakeTools = (respond: (program: Program, args: readonly string[]) => ProgramResult): Tools => {
   const run: Tools['run'] = async (program, args) => respond(program, args);
   return {
-    environment: {},
-    node: 'node',
+    env: {},
+    nodePath: 'node',
     run,
     withFolder: (use) =>
       use({
@@ -34,7 +34,7 @@ export const createEmptyApplication = (cluster: Cluster, clock: Clock): WholeRel
     clock,
     spec: undefined,
     secrets: createSecretMasker(),
-    context: null,
-    logOnly: () => undefined,
+    contextName: null,
+    writeToJobLog: () => undefined,
     tools: createFakeTools(() => ({ kind: 'not-installed' })),
   });

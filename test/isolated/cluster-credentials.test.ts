@@ -36,8 +36,8 @@ const startMockApiServer = async (isValid?: (token: string) => boolean) => {
 const getConnectError = (options: Partial<Parameters<typeof createClusterClient>[0]>): string => {
   const result = createClusterClient({
     kubeconfig: null,
-    context: null,
-    environment: {},
+    contextName: null,
+    env: {},
     userAgent: 'x',
     findProxy: () => null,
     ...options,
@@ -76,35 +76,33 @@ describe('loading the kubeconfig', () => {
     writeFileSync(join(folder, 'b'), buildTestKubeconfig('https://b.example'));
     const paths = ['missing', 'a', 'b'].map((name) => join(folder, name));
 
-    expect(createTestClusterClient({ environment: { KUBECONFIG: paths.join(delimiter) } }).server).toBe(
-      'https://a.example',
-    );
+    expect(createTestClusterClient({ env: { KUBECONFIG: paths.join(delimiter) } }).server).toBe('https://a.example');
   });
 
   test('falls back to ~/.kube/config if $KUBECONFIG is unset', () => {
     const home = createTempFolder();
-    const environment = { HOME: home };
-    const errorWithoutConfig = getConnectError({ environment });
+    const env = { HOME: home };
+    const errorWithoutConfig = getConnectError({ env });
     mkdirSync(join(home, '.kube'));
     writeFileSync(join(home, '.kube', 'config'), buildTestKubeconfig('https://home.example'));
     writeFileSync(join(home, 'other'), buildTestKubeconfig('https://other.example'));
 
     expect(errorWithoutConfig).toContain('kubeconfig-missing');
-    expect(createTestClusterClient({ environment }).server).toBe('https://home.example');
-    expect(createTestClusterClient({ environment: { ...environment, KUBECONFIG: join(home, 'other') } }).server).toBe(
+    expect(createTestClusterClient({ env }).server).toBe('https://home.example');
+    expect(createTestClusterClient({ env: { ...env, KUBECONFIG: join(home, 'other') } }).server).toBe(
       'https://other.example',
     );
   });
 
   test('uses the requested kubeconfig context instead of the current one', () => {
     expect(
-      createTestClusterClient({ kubeconfig: buildTestKubeconfig('https://a.example'), context: 'other' })
+      createTestClusterClient({ kubeconfig: buildTestKubeconfig('https://a.example'), contextName: 'other' })
         .defaultNamespace,
     ).toBe('default');
   });
 
   test.each<[string, Partial<Parameters<typeof createClusterClient>[0]>, string]>([
-    ['an unknown context', { kubeconfig: buildTestKubeconfig('https://a.example'), context: 'x' }, 'main, other'],
+    ['an unknown context', { kubeconfig: buildTestKubeconfig('https://a.example'), contextName: 'x' }, 'main, other'],
     ['a path that does not exist', { kubeconfig: 'no/such/file' }, 'kubeconfig-missing'],
     ['YAML that is not a kubeconfig', { kubeconfig: 'a: 1\nb: 2\n' }, 'kubeconfig-wrong-content'],
     ['invalid YAML', { kubeconfig: '{ token: "s3cr3t"\n: [' }, 'kubeconfig-unreadable'],

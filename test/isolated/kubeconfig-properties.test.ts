@@ -103,8 +103,8 @@ const collectSecretSubstrings = (credentials: object, kubeconfig: string, isEnco
 const getLoadError = (kubeconfig: string, source: 'input' | 'environment'): string => {
   const result = loadKubeconfig({
     kubeconfig: source === 'input' ? kubeconfig.trim() : null,
-    context: null,
-    environment: source === 'input' ? {} : { KUBECONFIG: kubeconfig },
+    contextName: null,
+    env: source === 'input' ? {} : { KUBECONFIG: kubeconfig },
     findProxy: () => null,
   });
   return result.ok ? '' : result.problem.message;

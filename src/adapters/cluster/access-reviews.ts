@@ -52,7 +52,7 @@ const runAccessReview = async (
       path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
       contentType: 'application/json',
       body: JSON.stringify(body),
-      accept: 'application/json',
+      acceptHeader: 'application/json',
       isReadOnly: true,
     },
     signal,

@@ -35,8 +35,7 @@ const PROMETHEUS_TEXT_ACCEPT = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 export interface ConnectedCluster extends Cluster {
   /** A line for the log that names the API server and where it was configured. */
   readonly connectionLogLine: string;
-  /** The name of the kubeconfig context in use. */
-  readonly context: string | null;
+  readonly contextName: string | null;
   /** Warnings that the user may have meant a different cluster or context. */
   readonly warnings: readonly Finding[];
   /** Returns a kubeconfig for Helm with this connection's cluster and current credentials. */
@@ -56,7 +55,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
     defaultNamespace: sender.session().kubeconfig.namespace,
     server: sender.session().kubeconfig.server,
     connectionLogLine: describeApiServerAndKubeconfig(sender.session().kubeconfig),
-    context: sender.session().kubeconfig.context,
+    contextName: sender.session().kubeconfig.contextName,
     warnings: sender.session().kubeconfig.warnings,
     exportKubeconfig: () => {
       const reloadResult = loadKubeconfig(options);
@@ -116,14 +115,14 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
   });
 };
 
-const describeApiServerAndKubeconfig = ({ server, context, origin }: LoadedKubeconfig): string =>
-  `cluster ${server}, from ${origin}${quoteNameIfPrintable(context) === '' ? '' : ` (context${quoteNameIfPrintable(context)})`}`;
+const describeApiServerAndKubeconfig = ({ server, contextName, sourceDescription }: LoadedKubeconfig): string =>
+  `cluster ${server}, from ${sourceDescription}${quoteNameIfPrintable(contextName) === '' ? '' : ` (context${quoteNameIfPrintable(contextName)})`}`;
 
 const sendJsonRequest = async (sender: ApiSender, call: ApiCall, signal: AbortSignal): ReturnType<RequestJson> => {
   const outcome = await sender.send(call, signal);
   if (outcome.kind === 'answer') return parseApiJsonResponse(call, outcome.answer, sender.session().redact);
   const { isTransient, ...problem } = outcome;
-  return { ...problem, ...(!isTransient && { isLasting: true }) };
+  return { ...problem, ...(!isTransient && { isPermanent: true }) };
 };
 
 /**
@@ -199,7 +198,7 @@ const fetchAllListPages = async (
 const readContinueToken = (metadata: unknown): string | null => asString(asRecord(metadata)['continue']) || null;
 
 const buildApiWriteRequest = (request: WriteRequest, dryRun: boolean): ApiCall => {
-  const mediaTypes = { contentType: request.contentType, accept: 'application/json' };
+  const mediaTypes = { contentType: request.contentType, acceptHeader: 'application/json' };
   const query = {
     fieldManager: request.manager ?? FIELD_MANAGER,
     force: request.forcesConflicts ? 'true' : null,

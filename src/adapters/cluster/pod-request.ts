@@ -45,8 +45,8 @@ export const createPodRequester =
   async (pod, { method, path: requestPath, headers, body }, signal) => {
     const path = buildPodProxyPath(pod, requestPath);
     if (path === null) return { kind: 'invalid', message: 'the request path points outside the pod', causes: [] };
-    const accept = headers.find(([name]) => name.toLowerCase() === 'accept')?.[1] ?? '*/*';
-    const call: ApiCall = { method, path, headers, body, accept, contentType: null };
+    const acceptHeader = headers.find(([name]) => name.toLowerCase() === 'accept')?.[1] ?? '*/*';
+    const call: ApiCall = { method, path, headers, body, acceptHeader, contentType: null };
     const { kubeconfig, redact } = sender.session();
     options.onRequest?.('proxied');
     try {

@@ -76,9 +76,9 @@ export const createApiRequestSender = (options: ClusterOptions): Result<ApiSende
   let reloadAt = 0;
   // Another job on this machine may switch the kubeconfig's current context. A reload is accepted only if it has the
   // same API server, so that a rollout stays in its cluster.
-  const { server, context } = session.kubeconfig;
+  const { server, contextName } = session.kubeconfig;
   const reloadKubeconfig = (): void => {
-    const sameContextSession = createApiSession({ ...options, context });
+    const sameContextSession = createApiSession({ ...options, contextName });
     const reloadedSession = sameContextSession.ok ? sameContextSession : createApiSession(options);
     if (reloadedSession.ok && reloadedSession.value.kubeconfig.server === server) session = reloadedSession.value;
     reloadAt = Date.now() + RELOAD_INTERVAL_MS;
@@ -116,11 +116,11 @@ const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Ap
   if (kubeconfig.renewableCredential !== null) {
     const initialCredential =
       mayPrompt && kubeconfig.renewableCredential.kind === 'exec'
-        ? runPluginInteractively(kubeconfig.renewableCredential, options.environment)
+        ? runPluginInteractively(kubeconfig.renewableCredential, options.env)
         : null;
     const readCredential = createCredentialReader(
       kubeconfig.renewableCredential,
-      options.environment,
+      options.env,
       Date.now,
       initialCredential,
     );

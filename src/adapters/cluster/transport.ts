@@ -24,7 +24,7 @@ export interface ApiCall {
   readonly path: string;
   readonly contentType: string | null;
   readonly body: string | null;
-  readonly accept: string;
+  readonly acceptHeader: string;
   /** True for a POST that changes nothing, such as an access review. It is retried like a GET. */
   readonly isReadOnly?: true;
   /** True if the request is never retried, because the next poll follows soon anyway. */
@@ -34,12 +34,12 @@ export interface ApiCall {
   readonly headers?: readonly (readonly [name: string, value: string])[];
 }
 
-export const buildApiGetRequest = (path: string, accept = 'application/json'): ApiCall => ({
+export const buildApiGetRequest = (path: string, acceptHeader = 'application/json'): ApiCall => ({
   method: 'GET',
   path,
   contentType: null,
   body: null,
-  accept,
+  acceptHeader,
 });
 
 export interface ApiResponse {
@@ -127,7 +127,7 @@ const buildRequestOptions = async (
     ...Object.fromEntries(call.headers ?? []),
     ...options.headers,
     ...kubeconfig.headers,
-    Accept: call.accept,
+    Accept: call.acceptHeader,
     'User-Agent': userAgent,
     ...typeHeader,
     ...lengthHeader,

@@ -46,14 +46,13 @@ interface CommentUpdate {
   readonly target: ReportTarget;
   readonly render: (others: readonly OtherClusterReport[]) => string;
   /** True if the update only reports that another run holds the lock. It must not overwrite that run's comment. */
-  readonly isOnlyIfNew: boolean;
+  readonly mustNotOverwrite: boolean;
   /**
    * True if the release was rejected and changed nothing. If the cluster cannot be identified, a rejection does not add
    * a second pull request comment about the same Deployment.
    */
   readonly isRejection: boolean;
-  /** True for this run's final update of the comment. */
-  readonly isLast: boolean;
+  readonly isFinalUpdate: boolean;
 }
 
 /**
@@ -90,9 +89,9 @@ export const createCommentReporter = (options: CommentReporterOptions): CommentR
           otherClusters,
           actionUrl: options.context.actionFilesUrl,
         }),
-      isOnlyIfNew: isLockHeld(subject),
+      mustNotOverwrite: isLockHeld(subject),
       isRejection: subject.kind === 'rejected',
-      isLast: subject.kind !== 'running',
+      isFinalUpdate: subject.kind !== 'running',
     });
   };
   return {
@@ -129,7 +128,7 @@ const createCommentWriter = (options: CommentReporterOptions): CommentWriter => 
     }
     const location = await locateComment(place, update, comment);
     if (!location.ok) return errors.recordProblem(location.problem);
-    const { existing, otherClusterComment, signatureLines, mayWrite } = location.value;
+    const { existingComment, otherClusterComment, signatureLines, mayWrite } = location.value;
     if (!mayWrite) return;
     const deployment = formatReportTargetName(update.target);
     const otherClusters: readonly OtherClusterReport[] =
@@ -139,7 +138,7 @@ const createCommentWriter = (options: CommentReporterOptions): CommentWriter => 
       ...signatureLines,
       otherClusters.length === 0 ? reportText : update.render(otherClusters),
     ].join('\n');
-    const saveResult = await upsertComment(client, place, existing, body);
+    const saveResult = await upsertComment(client, place, existingComment, body);
     if (!saveResult.ok) return errors.recordProblem(saveResult.problem);
     comment = saveResult.value;
     lastWrittenText = reportText;
@@ -178,7 +177,7 @@ export const isLockHeld = (subject: ReportSubject | RunOutcome): boolean =>
 
 interface CommentLocation {
   /** The comment to edit. Null if a new comment must be created. */
-  readonly existing: ExistingComment | null;
+  readonly existingComment: ExistingComment | null;
   /** Another cluster's comment about the same Deployment. Null if none is known. */
   readonly otherClusterComment: ExistingComment | null;
   /**
@@ -225,18 +224,18 @@ const createCommentLocator = ({ client, context, clusterHash }: CommentReporterO
   let lookupCount = 0;
   let otherClusterComment: ExistingComment | null = null;
   return async (place, update, lastComment) => {
-    const { target, isOnlyIfNew, isRejection, isLast } = update;
+    const { target, mustNotOverwrite, isRejection, isFinalUpdate } = update;
     const ownSignature =
       target.cluster === undefined ? await buildCommentSignatureForRun(clusterHash, target, context) : null;
     const isClusterIdentified = ownSignature !== null && ownSignature.cluster !== null;
     const signatureLines = ownSignature === null ? [] : formatCommentSignatureLines(ownSignature);
     const reuseComment = (comment: ExistingComment): CommentLocation => ({
-      existing: comment,
+      existingComment: comment,
       otherClusterComment,
       signatureLines,
-      mayWrite: !isOnlyIfNew,
+      mayWrite: !mustNotOverwrite,
     });
-    if (lastComment !== null && (!isClusterIdentified || (lookupCount >= INITIAL_LOOKUP_COUNT && !isLast)))
+    if (lastComment !== null && (!isClusterIdentified || (lookupCount >= INITIAL_LOOKUP_COUNT && !isFinalUpdate)))
       return ok(reuseComment(lastComment));
     const listResult = await findComments(place, buildCommentMarker(target));
     if (!listResult.ok) return lastComment === null ? listResult : ok(reuseComment(lastComment));
@@ -246,12 +245,12 @@ const createCommentLocator = ({ client, context, clusterHash }: CommentReporterO
     // GitHub may not list a comment that was just written, so the response to the last write is the fallback.
     const currentComment =
       lastComment === null ? null : (comments.find(({ id }) => id === lastComment.id) ?? lastComment);
-    const existing =
+    const existingComment =
       ownSignature === null ? (comments[0] ?? null) : selectCommentToEdit(comments, ownSignature, currentComment);
-    const isRedundantRejection = isRejection && !isClusterIdentified && existing === null && comments.length > 0;
-    const mayWrite = !isRedundantRejection && !(isOnlyIfNew && existing !== null);
+    const isRedundantRejection = isRejection && !isClusterIdentified && existingComment === null && comments.length > 0;
+    const mayWrite = !isRedundantRejection && !(mustNotOverwrite && existingComment !== null);
     otherClusterComment = ownSignature === null ? null : findOtherClusterComment(comments, ownSignature);
-    return ok({ existing, otherClusterComment, signatureLines, mayWrite });
+    return ok({ existingComment, otherClusterComment, signatureLines, mayWrite });
   };
 };
 

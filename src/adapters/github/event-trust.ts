@@ -8,7 +8,6 @@ export type EventSender =
   /** Users without write access can trigger this event too, so its sender must be verified. */
   | {
       readonly kind: 'anybody';
-      /** A description of the event, for error messages. */
       readonly eventDescription: string;
       readonly user: GitHubUser;
       /** True if a fork's pull request may have triggered the run, although the event does not show it. */

@@ -168,12 +168,7 @@ const combineCommentAndStatusReporters = (
     reporter === null ? [] : [withReportThrottling(withFinalReportFilter(reporter, shouldReport), options.client)],
   );
   if (status === null) return { all: ownReporters, commentUrl: () => comment?.url() ?? null };
-  const combinedReporter = createGroupReporter({
-    ...options,
-    ...settings,
-    fallbackReporter: comment,
-    shouldReport,
-  });
+  const combinedReporter = createGroupReporter({ ...options, ...settings, fallbackReporter: comment, shouldReport });
   return {
     all: [...ownReporters.map(combinedReporter.unlessShared), withReportThrottling(combinedReporter, options.client)],
     commentUrl: () => comment?.url() ?? combinedReporter.url(),

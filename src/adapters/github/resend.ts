@@ -21,7 +21,7 @@ export interface ResendOptions {
   readonly token: string;
   readonly context: RunContext;
   readonly log: { headline(text: string): void; warning(text: string): void };
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
 }
 
 /**
@@ -36,7 +36,7 @@ const RETRY_DELAYS_MS: readonly Ms[] = [0, 5_000, 20_000];
  * Resends the final commit status, comment and replies that did not reach GitHub. If that fails too, it logs a warning.
  */
 export const resendUnsentReports = async (unsent: UnsentReports, options: ResendOptions): Promise<void> => {
-  const { log, cancelled } = options;
+  const { log, cancelSignal } = options;
   const giveUpAt = Date.now() + MAX_RESEND_WAIT_MS;
   const replies = [...unsent.replies];
   let lastProblem: GitHubProblem = { kind: 'rate-limited', status: null, message: '', retryAt: unsent.retryAt };
@@ -44,8 +44,8 @@ export const resendUnsentReports = async (unsent: UnsentReports, options: Resend
     const nextAttemptAt = Math.max(Date.now() + pauseMs, lastProblem.retryAt ?? 0);
     if (nextAttemptAt > giveUpAt || !isTransientProblem(lastProblem)) break;
     log.headline(`canary-rollout: the final report did not reach GitHub; retrying at ${formatTime(nextAttemptAt)}`);
-    await sleep(Math.max(0, nextAttemptAt - Date.now()), undefined, { signal: cancelled }).catch(() => undefined);
-    if (cancelled.aborted) break;
+    await sleep(Math.max(0, nextAttemptAt - Date.now()), undefined, { signal: cancelSignal }).catch(() => undefined);
+    if (cancelSignal.aborted) break;
     const problem = await trySendReports(unsent, replies, options);
     if (problem === null) return log.headline('canary-rollout: the final report was sent');
     lastProblem = problem;

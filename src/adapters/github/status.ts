@@ -38,8 +38,7 @@ interface StatusUpdate {
   readonly runContext: RunContext;
   readonly target: ReportTarget;
   readonly status: { readonly state: CommitState; readonly description: string };
-  /** True for this run's final update of the commit status. */
-  readonly isLast: boolean;
+  readonly isFinalUpdate: boolean;
 }
 
 /**
@@ -52,14 +51,14 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
   const claimStatusName = createCommitStatusNameChooser(options);
   let resolvedContext: RunContext | null = null;
   let lastWrittenKey = '';
-  const write = async ({ runContext, target, status, isLast }: StatusUpdate): Promise<void> => {
+  const write = async ({ runContext, target, status, isFinalUpdate }: StatusUpdate): Promise<void> => {
     const key = JSON.stringify([runContext.sha, buildCommitStatusName(target), status]);
     if (errors.isAccessDenied() || key === lastWrittenKey) return;
     if (runContext === options.context) resolvedContext ??= await resolvePullRequestHead(client, runContext);
     const { repository, sha, runUrl } = (runContext === options.context ? resolvedContext : null) ?? runContext;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
-    const { context, clusterHash, takenName } = await claimStatusName(commit, target, isLast);
+    const { context, clusterHash, takenName } = await claimStatusName(commit, target, isFinalUpdate);
     const response = await client.call('POST /repos/{owner}/{repo}/statuses/{sha}', {
       ...commit,
       ...status,
@@ -83,12 +82,12 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
     if (state === null || runContext === null) return;
     const target = resolveReportTarget(subject, options.target);
     const description = toDescription(formatCommitStatusDescription(subject, options.now(), options.target.cluster));
-    const isLast = subject.kind !== 'running';
+    const isFinalUpdate = subject.kind !== 'running';
     await getSubmitter(`${runContext.sha} ${buildCommitStatusName(target)}`)({
       runContext,
       target,
       status: { state, description },
-      isLast,
+      isFinalUpdate,
     });
   };
   return {
@@ -150,7 +149,7 @@ export interface CommitStatus {
   readonly text: string;
   readonly runUrl: string | null;
   /** The time at which the status was created, in ISO 8601. */
-  readonly at: string | null;
+  readonly createdAt: string | null;
 }
 
 /**
@@ -182,7 +181,7 @@ export const parseCommitStatus = (status: unknown): CommitStatus => {
       ) ?? inferReleaseStatusFromCommitState(state, text),
     text,
     runUrl,
-    at: getJsonString(status, 'created_at'),
+    createdAt: getJsonString(status, 'created_at'),
   };
 };
 

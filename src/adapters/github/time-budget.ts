@@ -41,7 +41,7 @@ export interface GitHubTimeouts {
 
 interface PendingRequest {
   readonly sentAt: Ms;
-  readonly stop: AbortController;
+  readonly abortController: AbortController;
   /** True if the request was sent before the job became blocked on GitHub. */
   wasSentInBackground: boolean;
   timer: NodeJS.Timeout | undefined;
@@ -69,7 +69,7 @@ export const createGitHubTimeouts = (
     clearTimeout(request.timer);
     const deadline = computeDeadline(request);
     const giveUp = (): void =>
-      request.stop.abort(new DOMException(describeTimeout(deadline - request.sentAt), 'TimeoutError'));
+      request.abortController.abort(new DOMException(describeTimeout(deadline - request.sentAt), 'TimeoutError'));
     request.timer = setTimeout(giveUp, Math.max(0, deadline - now()));
   };
   /** Records the blocked time so far, applies the change, and recomputes the deadline of every pending request. */
@@ -104,13 +104,13 @@ export const createGitHubTimeouts = (
     request: async (send) => {
       const request: PendingRequest = {
         sentAt: now(),
-        stop: new AbortController(),
+        abortController: new AbortController(),
         wasSentInBackground: false,
         timer: undefined,
       };
       updateAndReschedule(() => requests.add(request));
       try {
-        return await send(request.stop.signal);
+        return await send(request.abortController.signal);
       } finally {
         clearTimeout(request.timer);
         updateAndReschedule(() => requests.delete(request));

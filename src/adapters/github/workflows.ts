@@ -33,13 +33,13 @@ const createWorkflowDispatcher = (
 ): ((request: WorkflowRunRequest) => ReturnType<GitHubCall>) => {
   let hasRunDetails = true;
   const acceptedInputsByFile = new Map<string, readonly string[]>();
-  return async ({ file, ref, inputs }) => {
-    const declaredInputs = acceptedInputsByFile.get(file) ?? (await fetchDeclaredInputs(file, ref));
+  return async ({ file, gitRef, inputs }) => {
+    const declaredInputs = acceptedInputsByFile.get(file) ?? (await fetchDeclaredInputs(file, gitRef));
     let names = Object.keys(inputs).filter((name) => declaredInputs?.includes(name) ?? true);
     for (;;) {
       const details = hasRunDetails ? { return_run_details: true } : null;
       const sentInputs = Object.fromEntries(names.map((name) => [name, inputs[name]]));
-      const response = await call(DISPATCH_ROUTE, { workflow_id: file, ref, inputs: sentInputs, ...details });
+      const response = await call(DISPATCH_ROUTE, { workflow_id: file, ref: gitRef, inputs: sentInputs, ...details });
       if (response.ok || response.problem.kind !== 'invalid') return response;
       const { message } = response.problem;
       if (details !== null && message.includes('return_run_details')) hasRunDetails = false;
@@ -96,7 +96,7 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
    */
   const findRunByCheckId = async ({
     file,
-    id,
+    correlationId,
   }: WorkflowRunRequest): Promise<Result<WorkflowOutcome | null, GitHubProblem>> => {
     const listing = await call(`GET ${WORKFLOW_PATH}/runs`, {
       workflow_id: file,
@@ -105,7 +105,9 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
     });
     if (!listing.ok) return listing;
     const runs = asArray(getJsonField(listing.value, 'workflow_runs'));
-    const matchingRun = runs.find((run) => (getJsonString(run, 'display_title') ?? '').split(/[^\w-]+/).includes(id));
+    const matchingRun = runs.find((run) =>
+      (getJsonString(run, 'display_title') ?? '').split(/[^\w-]+/).includes(correlationId),
+    );
     return ok(matchingRun === undefined ? null : parseRunOutcome(matchingRun));
   };
 
@@ -134,18 +136,14 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
     start: async (request) => {
       // Search for an existing workflow run first, unless this request is known to be new. A run may exist if the
       // response to an earlier dispatch was lost, or if the runner that sent it died.
-      const isNew = (lastConfirmedIds.get(request.file) ?? request.id) !== request.id;
+      const isNew = (lastConfirmedIds.get(request.file) ?? request.correlationId) !== request.correlationId;
       lastConfirmedIds.delete(request.file);
       const lookup = isNew ? null : await findRunByCheckId(request);
       if (lookup?.ok === true && lookup.value !== null) return lookup.value;
       if (lookup?.ok === false && isTransientProblem(lookup.problem)) return toFailedOutcome(lookup.problem);
       const response = await dispatch(request);
-      if (!response.ok)
-        return {
-          ...toFailedOutcome(response.problem),
-          final: !isTransientProblem(response.problem),
-        };
-      lastConfirmedIds.set(request.file, request.id);
+      if (!response.ok) return { ...toFailedOutcome(response.problem), final: !isTransientProblem(response.problem) };
+      lastConfirmedIds.set(request.file, request.correlationId);
       const id = getJsonNumber(response.value, 'workflow_run_id');
       return { kind: 'running', run: id === null ? null : toWorkflowRun(id), waitsFor: null };
     },
@@ -175,9 +173,8 @@ interface WorkflowFinderOptions {
   readonly apiUrl: string;
   readonly repository: { readonly owner: string; readonly name: string };
   /** The branch or tag of the current run, from `readDispatchableRef`. */
-  readonly ref: string | null;
-  /** Parses the text of a workflow file. Returns null if the text is not a workflow. */
-  readonly parse: (text: string) => WorkflowFile | null;
+  readonly gitRef: string | null;
+  readonly parseWorkflow: (text: string) => WorkflowFile | null;
 }
 
 const WORKFLOWS_FOLDER = '.github/workflows';
@@ -202,7 +199,8 @@ interface WorkflowFinder extends Pick<Workflows, 'find' | 'explainCannotDispatch
 }
 
 /** Creates the functions that inspect a workflow without starting it. */
-const createWorkflowInspector = ({ client, repository, ref, parse }: WorkflowFinderOptions): WorkflowFinder => {
+const createWorkflowInspector = (options: WorkflowFinderOptions): WorkflowFinder => {
+  const { client, repository, gitRef: ref, parseWorkflow } = options;
   const { owner, name: repo } = repository;
   const fetchContents = (path: string, gitRef: string): ReturnType<GitHubClient['call']> =>
     client.call('GET /repos/{owner}/{repo}/contents/{path}', { owner, repo, path, ref: gitRef });
@@ -229,7 +227,7 @@ const createWorkflowInspector = ({ client, repository, ref, parse }: WorkflowFin
     fetchDeclaredInputs: async (file, gitRef) => {
       const text = await fetchWorkflowText(file, gitRef);
       if (!text.ok) return null;
-      return parse(text.value)?.inputs?.map(({ name }) => name) ?? null;
+      return parseWorkflow(text.value)?.inputs?.map(({ name }) => name) ?? null;
     },
     find: async (file) => {
       const [repositoryResponse, workflow] = await Promise.all([
@@ -252,11 +250,11 @@ const createWorkflowInspector = ({ client, repository, ref, parse }: WorkflowFin
       }
       if (ref !== null && ref !== branch) {
         const currentRefText = await fetchWorkflowText(file, ref);
-        const currentRefWorkflow = currentRefText.ok ? parse(currentRefText.value) : null;
+        const currentRefWorkflow = currentRefText.ok ? parseWorkflow(currentRefText.value) : null;
         if (currentRefWorkflow !== null && currentRefWorkflow.inputs !== null)
           return { kind: 'there', ref, file: currentRefWorkflow, isDisabled };
       }
-      return { kind: 'there', ref: branch, file: parse(defaultBranchText.value), isDisabled };
+      return { kind: 'there', ref: branch, file: parseWorkflow(defaultBranchText.value), isDisabled };
     },
     explainCannotDispatch: async (file) => {
       const response = await client.call('POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches', {

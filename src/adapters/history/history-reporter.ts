@@ -21,9 +21,8 @@ const CANCELLED_REPORT_TIMEOUT_MS: Ms = 2_000;
 interface HistoryOptions {
   readonly getCluster: () => Cluster | null;
   readonly currentRun: RunInfo;
-  /** The Deployments of a step that names several. */
-  readonly group: readonly string[] | undefined;
-  readonly cancelled: AbortSignal;
+  readonly groupDeployments: readonly string[] | undefined;
+  readonly cancelSignal: AbortSignal;
 }
 
 interface DeploymentReport {
@@ -35,12 +34,12 @@ interface DeploymentReport {
 
 const listDeploymentReports = (
   outcome: RunOutcome,
-  { currentRun, group }: HistoryOptions,
+  { currentRun, groupDeployments }: HistoryOptions,
 ): readonly DeploymentReport[] => {
   const records = buildReleaseRecords(outcome, currentRun);
   if (outcome.kind === 'first-release') {
     return records.flatMap((record) =>
-      (group ?? [record.deployment]).map((deployment) => ({
+      (groupDeployments ?? [record.deployment]).map((deployment) => ({
         stableRef: deploymentWorkload.getStableRef(outcome.subject.namespace ?? '', deployment),
         events: [buildOutcomeEvent(record)],
         record: { ...record, deployment },
@@ -90,7 +89,7 @@ export const createHistoryReporter = (options: HistoryOptions): Reporter => {
     const { stableRef, events, record } = report;
     const recordKey = `${toCacheKey(stableRef)} ${JSON.stringify(record)}`;
     const isRecordDue = record !== undefined && !writtenKeys.has(recordKey);
-    const signal = AbortSignal.timeout(options.cancelled.aborted ? CANCELLED_REPORT_TIMEOUT_MS : REPORT_TIMEOUT_MS);
+    const signal = AbortSignal.timeout(options.cancelSignal.aborted ? CANCELLED_REPORT_TIMEOUT_MS : REPORT_TIMEOUT_MS);
     let stable = stableByRef.get(toCacheKey(stableRef));
     // The history's owner is read again, because the garbage collector deletes an object whose owner was replaced.
     if (stable === undefined || isRecordDue) {

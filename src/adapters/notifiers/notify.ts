@@ -22,7 +22,7 @@ interface NotifierOptions extends NotificationTargetContext {
   readonly http: Http<string | Buffer>;
   readonly clock: Clock;
   readonly run: RunInfo;
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
 }
 
 type GetDispatcher = (rollout: Rollout | null, id?: string) => NotificationDispatcher;
@@ -34,12 +34,12 @@ type GetDispatcher = (rollout: Rollout | null, id?: string) => NotificationDispa
  */
 const CANCEL_GRACE_MS = { stateSave: 3_000, lastWord: 8_500 } as const;
 
-const createDelayedCancelSignal = ({ cancelled, clock }: NotifierOptions, delayMs: Ms): AbortSignal => {
+const createDelayedCancelSignal = ({ cancelSignal, clock }: NotifierOptions, delayMs: Ms): AbortSignal => {
   const controller = new AbortController();
   const startTimer = (): void =>
     void clock.sleepUntil(clock.now() + delayMs, controller.signal).then(() => controller.abort());
-  if (cancelled.aborted) startTimer();
-  else cancelled.addEventListener('abort', startTimer, { once: true });
+  if (cancelSignal.aborted) startTimer();
+  else cancelSignal.addEventListener('abort', startTimer, { once: true });
   return controller.signal;
 };
 

@@ -76,10 +76,9 @@ const matchAtOffset = (pattern: RegExp, line: string, from: number): RegExpExecA
 };
 
 interface LabelBlock {
-  readonly name: string | null;
+  readonly metricName: string | null;
   readonly labels: ReadonlyMap<string, string>;
-  /** The offset in the line just after the label block. */
-  readonly end: number;
+  readonly endOffset: number;
 }
 
 const parseSampleLine = (line: string): ExpositionSample | null => {
@@ -87,15 +86,17 @@ const parseSampleLine = (line: string): ExpositionSample | null => {
   if (head === null) return null;
   const [start, bareName = null, brace] = head;
   const block: LabelBlock | null =
-    brace === undefined ? { name: null, labels: new Map(), end: start.length } : parseLabelBlock(line, start.length);
-  if (block === null || (bareName === null) === (block.name === null)) return null;
-  const value = parseSampleValue(matchAtOffset(VALUE_AND_TIMESTAMP, line, block.end)?.[1] ?? '');
-  return value === null ? null : { name: bareName ?? block.name ?? '', labels: block.labels, value };
+    brace === undefined
+      ? { metricName: null, labels: new Map(), endOffset: start.length }
+      : parseLabelBlock(line, start.length);
+  if (block === null || (bareName === null) === (block.metricName === null)) return null;
+  const value = parseSampleValue(matchAtOffset(VALUE_AND_TIMESTAMP, line, block.endOffset)?.[1] ?? '');
+  return value === null ? null : { name: bareName ?? block.metricName ?? '', labels: block.labels, value };
 };
 
 const parseLabelBlock = (line: string, from: number): LabelBlock | null => {
   const labels = new Map<string, string>();
-  let name: string | null = null;
+  let metricName: string | null = null;
   let end = from;
   for (let match = matchAtOffset(LABEL_PAIR, line, end); match !== null; match = matchAtOffset(LABEL_PAIR, line, end)) {
     const [matchedText, bareName, quotedName, value] = match;
@@ -103,12 +104,12 @@ const parseLabelBlock = (line: string, from: number): LabelBlock | null => {
     if (value !== undefined) {
       if (labels.has(label) || labels.size === MAX_LABELS) return null;
       labels.set(label, unescapeLabelText(value));
-    } else if (bareName === undefined && name === null) name = label;
+    } else if (bareName === undefined && metricName === null) metricName = label;
     else return null;
     end += matchedText.length;
   }
   const closingBrace = matchAtOffset(CLOSING_BRACE, line, end);
-  return closingBrace === null ? null : { name, labels, end: end + closingBrace[0].length };
+  return closingBrace === null ? null : { metricName, labels, endOffset: end + closingBrace[0].length };
 };
 
 const ESCAPE_SEQUENCES: Readonly<Record<string, string>> = { '\\\\': '\\', '\\"': '"', '\\n': '\n' };

@@ -33,18 +33,18 @@ export const METRICS_PROVIDERS = [
  */
 export const listProviderPermissions = ({
   prometheus,
-  scrape,
-  scrapeRouter,
+  podScrape,
+  routerScrape,
   provider,
 }: ProvidersSpec): readonly Permission[] => {
   const permissions: Permission[] = [];
   if (prometheus !== null) permissions.push(...listServiceProxyPermissions(prometheus, 'Prometheus'));
   if (provider !== undefined) permissions.push(...listServiceProxyPermissions(provider, 'the metrics provider'));
   if (provider?.readsTargetGroups) permissions.push(LIST_TARGET_GROUP_BINDINGS_PERMISSION);
-  if (scrape !== null) permissions.push(buildListPodsPermission(), buildPodProxyPermission());
-  if (scrapeRouter !== null) {
+  if (podScrape !== null) permissions.push(buildListPodsPermission(), buildPodProxyPermission());
+  if (routerScrape !== null) {
     const routerPermissions = [buildListPodsPermission(), buildPodProxyPermission(), buildGetServicePermission()];
-    for (const permission of routerPermissions) permissions.push({ ...permission, namespace: scrapeRouter.namespace });
+    for (const permission of routerPermissions) permissions.push({ ...permission, namespace: routerScrape.namespace });
   }
   return permissions;
 };
@@ -86,12 +86,12 @@ const buildPodProxyPermission = (): Permission => ({
  * more than the action uses.
  */
 export const listMetricsProviderNotices = (
-  { scrape, scrapeRouter }: ProvidersSpec,
+  { podScrape, routerScrape }: ProvidersSpec,
   namespace: string,
 ): readonly Finding[] =>
   collectFindings((report) => {
-    if (scrape !== null) reportPodsProxyPermission('scrape', namespace, report);
-    if (scrapeRouter !== null) reportPodsProxyPermission('scrape-router', scrapeRouter.namespace, report);
+    if (podScrape !== null) reportPodsProxyPermission('scrape', namespace, report);
+    if (routerScrape !== null) reportPodsProxyPermission('scrape-router', routerScrape.namespace, report);
   });
 
 const reportPodsProxyPermission = (where: 'scrape' | 'scrape-router', namespace: string, report: ReportFinding): void =>
@@ -126,17 +126,17 @@ const createConfiguredVendorProvider = (
 };
 
 const createPromqlProvider = (
-  { prometheus, scrape, scrapeRouter }: ProvidersSpec,
+  { prometheus, podScrape, routerScrape }: ProvidersSpec,
   options: MetricsProviderOptions,
 ): MetricsProvider | null => {
   const prometheusProvider = prometheus === null ? null : createPrometheusProvider({ ...options, spec: prometheus });
   // If both the app's pods and the router's pods are scraped, each scraper gets half of the bandwidth limit.
   const bytesPerSecond =
-    scrape === null || scrapeRouter === null ? MAX_SCRAPE_BYTES_PER_SECOND : MAX_SCRAPE_BYTES_PER_SECOND / 2;
+    podScrape === null || routerScrape === null ? MAX_SCRAPE_BYTES_PER_SECOND : MAX_SCRAPE_BYTES_PER_SECOND / 2;
   const podSources: PodSource[] = [];
-  if (scrape !== null) podSources.push(createAppPodScraper({ ...options, spec: scrape, bytesPerSecond }));
-  if (scrapeRouter !== null)
-    podSources.push(createRouterPodScraper({ ...options, spec: scrapeRouter, bytesPerSecond }));
+  if (podScrape !== null) podSources.push(createAppPodScraper({ ...options, spec: podScrape, bytesPerSecond }));
+  if (routerScrape !== null)
+    podSources.push(createRouterPodScraper({ ...options, spec: routerScrape, bytesPerSecond }));
   if (podSources.length > 0)
     return withMissingLabelDetection(combineMetricsProviders(podSources, prometheusProvider, options.clock));
   return prometheusProvider === null ? null : withMissingLabelDetection(prometheusProvider);

@@ -99,13 +99,13 @@ const parseVirtualRouterRules: RouteAdapter['parseRules'] = (object, serviceName
   return parseRouteRules<VirtualRouterRoute>(routes, (route, index) => {
     const protocol = findRouteProtocol(route);
     if (protocol === undefined) return null;
-    const text = `spec.routes[${index}].${protocol}`;
+    const fieldPath = `spec.routes[${index}].${protocol}`;
     const targets = route[protocol]?.action?.weightedTargets;
     const pointer = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
     const backends = parseBackendList(targets, pointer, createWeightedTargetParser(namespace, serviceNames));
-    if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with integer weights`;
+    if (backends === null) return `${fieldPath}.action.weightedTargets is not a list of nodes with integer weights`;
     const matchKey = toCanonicalJson([route.name, protocol, route[protocol]?.match]);
-    return { index, text, matchKey, backends, form: null };
+    return { index, fieldPath, matchKey, backends, form: null };
   });
 };
 
@@ -142,7 +142,7 @@ const virtualRouterAdapter: RouteAdapter = {
   // App Mesh allows weights from 0 to 100
   // (https://docs.aws.amazon.com/app-mesh/latest/APIReference/API_WeightedTarget.html) and 10 targets in a route
   // (API_HttpRouteAction).
-  limits: { relative: { maxWeight: 100, weightTotal: 100 }, maxBackends: 10 },
+  weightLimits: { relative: { maxWeight: 100, weightTotal: 100 }, maxBackends: 10 },
   allowsZeroWeight: true,
   parseRules: parseVirtualRouterRules,
   insertCanaryBackend: (_rule, stable, { canary }, { canaryService }) => {
@@ -150,13 +150,13 @@ const virtualRouterAdapter: RouteAdapter = {
     const virtualNodeRef = { ...stableTarget.virtualNodeRef, name: canaryService };
     return [insertAfterBackend(stable, cloneWith(stable.fields, { virtualNodeRef, weight: canary }))];
   },
-  remove: buildBackendRemoval,
+  removeBackend: buildBackendRemoval,
   pointBackendAtStable: ({ pointer }, { service }) =>
     service === null ? [] : [JsonPatch.add(`${pointer}/virtualNodeRef/name`, service)],
   check: checkVirtualRouter,
   readStatus: verifyVirtualRouterStatus,
-  listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {
-    const list = `${text}.action.weightedTargets`;
+  listWrittenFields: ({ fieldPath }, { service, canaryService }, isScaled) => {
+    const list = `${fieldPath}.action.weightedTargets`;
     const formatTargetPath = (name: string | null): string => `${list}[virtualNodeRef.name=${name}]`;
     return [formatTargetPath(canaryService), isScaled ? `${list}[].weight` : `${formatTargetPath(service)}.weight`];
   },

@@ -90,7 +90,7 @@ const createConsulSplitParser =
  * A Consul split without a weight has weight 0, even if it is the only split. The field is a float32 that is omitted
  * when it is zero.
  */
-const SPLIT_LIST_FORMAT: BackendListFormat = { weightField: 'weight', getDefaultWeight: () => 0, decimals: 2 };
+const SPLIT_LIST_FORMAT: BackendListFormat = { weightField: 'weight', getDefaultWeight: () => 0, weightDecimals: 2 };
 
 const parseServiceSplitterRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const backends = parseBackendList(
@@ -101,7 +101,7 @@ const parseServiceSplitterRules: RouteAdapter['parseRules'] = (object, serviceNa
   );
   return backends === null
     ? problem('spec.splits is not a list of services whose weights have at most two decimals')
-    : ok([{ index: 0, text: 'spec.splits', matchKey: 'splits', backends, form: null }]);
+    : ok([{ index: 0, fieldPath: 'spec.splits', matchKey: 'splits', backends, form: null }]);
 };
 
 /**
@@ -207,11 +207,11 @@ const checkServiceSplitter: RouteCheck = (route, serviceNames, isRolloutStarted,
  */
 const serviceSplitter: RouteAdapter = {
   kind: SERVICE_SPLITTER,
-  limits: { sum: { total: 100, decimals: 2 }, maxBackends: null },
+  weightLimits: { sum: { total: 100, decimals: 2 }, maxBackends: null },
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseServiceSplitterRules,
-  ...createListWriters('service', ({ text }) => text),
+  ...createListWriters('service', ({ fieldPath }) => fieldPath),
   check: checkServiceSplitter,
   readStatus: verifyServiceSplitterStatus,
 };

@@ -217,7 +217,7 @@ const readPreviewRoute = (
   }
   return {
     service: entries.find(({ weight }) => weight > 0)?.name ?? '',
-    identityTests: entries.map(({ at, name }) => JsonPatch.test(`${at}/name`, name)),
+    identityPreconditions: entries.map(({ at, name }) => JsonPatch.test(`${at}/name`, name)),
     pointAtService: (targetService) =>
       entries.map(({ at, name }) => JsonPatch.add(`${at}/weight`, name === targetService ? 1 : 0)),
     removeOperations: [JsonPatch.remove(pointer)],
@@ -324,18 +324,19 @@ const parseHttpProxyRules: RouteAdapter['parseRules'] = (object, serviceNames) =
   const routeRules: RouteRule[] = [];
   for (const [index, route] of listHttpProxyRoutes(object).entries()) {
     if (isPreviewRoute(route, findHeaderRouteService(serviceNames), serviceNames.preview?.headerRouting)) continue;
-    const text = `spec.routes[${index}].services`;
+    const fieldPath = `spec.routes[${index}].services`;
     const services = isRecord(routes[index]) ? (route.services ?? []) : null;
     const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);
-    if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
+    if (backends === null) return problem(`${fieldPath} ${INVALID_SERVICES_REASON}`);
     const matchKey = toCanonicalJson(route.conditions ?? []);
-    routeRules.push({ specField: 'routes', index, text, matchKey, backends, form: null });
+    routeRules.push({ specField: 'routes', index, fieldPath, matchKey, backends, form: null });
   }
   if (!tcpproxy) return ok(routeRules);
   const text = 'spec.tcpproxy.services';
   const backends = parseHttpProxyBackends(tcpproxy.services ?? [], '/spec/tcpproxy/services', namespace, serviceNames);
   if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
-  routeRules.push({ specField: 'tcpproxy', index: routes.length, text, matchKey: 'tcpproxy', backends, form: null });
+  const index = routes.length;
+  routeRules.push({ specField: 'tcpproxy', index, fieldPath: text, matchKey: 'tcpproxy', backends, form: null });
   return ok(routeRules);
 };
 
@@ -398,7 +399,7 @@ const checkSessionAffinity = (route: WeightedRoute, rule: RouteRule, report: Rep
   const { routes, tcpproxy } = getHttpProxySpec(route.object);
   const strategy = (isTcpProxyRule(rule) ? tcpproxy : routes?.[rule.index])?.loadBalancerPolicy?.strategy;
   if (strategy === undefined || !STICKY_STRATEGIES.includes(strategy)) return;
-  reportPodAffinity(route, `${rule.text}: loadBalancerPolicy ${strategy}`, report);
+  reportPodAffinity(route, `${rule.fieldPath}: loadBalancerPolicy ${strategy}`, report);
 };
 
 const listIncludedProxyNames = (object: KubeObject): readonly string[] => {
@@ -436,11 +437,11 @@ const insertCanaryBackend: RouteAdapter['insertCanaryBackend'] = (_rule, stable,
 
 const httpProxyAdapter: RouteAdapter = {
   kind: HTTP_PROXY,
-  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseHttpProxyRules,
-  ...createListWriters('name', ({ text }) => text),
+  ...createListWriters('name', ({ fieldPath }) => fieldPath),
   insertCanaryBackend,
   check: checkHttpProxy,
   readStatus: verifyHttpProxyStatus,

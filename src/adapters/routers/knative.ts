@@ -347,7 +347,7 @@ export const knativeRouter: TrafficRouter = {
   workloadAdapter: 'knative',
   capabilities: {
     splitUnit: 'requests',
-    granularity: 100,
+    weightGranularity: 100,
     verificationLevel: 'V2',
     settleMs: 5_000,
     allowsZeroWeight: false,

@@ -277,7 +277,7 @@ const parseKumaRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) =
     );
     if (backends === null) return `${fieldPath}.default.backendRefs is not a list of backends with integer weights`;
     const matchKey = toCanonicalJson([destination.targetRef, destination.hostnames, rule.matches]);
-    return { index, text: fieldPath, matchKey, backends, form: null };
+    return { index, fieldPath, matchKey, backends, form: null };
   });
 };
 
@@ -368,7 +368,7 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   // Envoy rejects a route whose weights add up to more than 4294967295. With each weight capped at 100,000,000, even
   // dozens of backends stay below that.
-  limits: { relative: { maxWeight: 100_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 100_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   parseRules: parseKumaRouteRules,
   routesOutsideRules: (object, serviceNames) =>
@@ -381,15 +381,15 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
     }
     return [insertAfterBackend(stable, cloneWith(entry, { weight: canary }))];
   },
-  remove: buildBackendRemoval,
+  removeBackend: buildBackendRemoval,
   pointBackendAtStable: ({ pointer, fields }, { namespace, service }) => {
     const serviceRef = resolveMeshServiceRef(fields, namespace);
     if (serviceRef === null || service === null) return [];
     return [JsonPatch.add(`${pointer}/${serviceRef.field}`, serviceRef.valueForService(service))];
   },
   check: checkKumaRoute,
-  listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {
-    const list = `${text}.default.backendRefs`;
+  listWrittenFields: ({ fieldPath }, { service, canaryService }, isScaled) => {
+    const list = `${fieldPath}.default.backendRefs`;
     return [`${list}[${canaryService}]`, isScaled ? `${list}[].weight` : `${list}[${service}].weight`];
   },
 });

@@ -194,11 +194,7 @@ const verifyRouteAdmission: NonNullable<RouteAdapter['readStatus']> = (route) =>
     ({ admittedCondition }) => admittedCondition?.['status'] === 'False',
   );
   if (rejection === undefined) return null;
-  return {
-    kind: 'refused',
-    code: 'route-not-accepted',
-    reason: formatNotAdmittedMessage(route, rejection),
-  };
+  return { kind: 'refused', code: 'route-not-accepted', reason: formatNotAdmittedMessage(route, rejection) };
 };
 
 const checkOpenShiftRoute: RouteCheck = (route, serviceNames, isRolloutStarted, report) => {
@@ -252,12 +248,15 @@ const parseRouteBackends = (
   // `spec.to` is a single backend that was parsed as a list of one, so the index is removed from its JSON Pointers.
   const primaryBackends = primaryEntries.map((backend) => {
     const stripListIndex = (path: string): string => path.replace(`${TO_POINTER}/0`, TO_POINTER);
-    const identityTests = backend.identityTests.map((test) => ({ ...test, path: stripListIndex(test.path) }));
+    const identityPreconditions = backend.identityPreconditions.map((test) => ({
+      ...test,
+      path: stripListIndex(test.path),
+    }));
     return {
       ...backend,
       pointer: stripListIndex(backend.pointer),
       weightPointer: stripListIndex(backend.weightPointer),
-      identityTests,
+      identityPreconditions,
     };
   });
   return [...primaryBackends, ...alternates];
@@ -269,7 +268,7 @@ const parseOpenShiftRouteRules: RouteAdapter['parseRules'] = (object, serviceNam
   if (backends === null) return problem('spec.to and spec.alternateBackends do not name Services with integer weights');
   const rule: RouteRule = {
     index: 0,
-    text: 'spec',
+    fieldPath: 'spec',
     matchKey: toCanonicalJson([spec.host, spec.path]),
     backends,
     form: null,
@@ -310,7 +309,7 @@ const removeAlternateBackend = (object: KubeObject, { pointer }: Backend): reado
  * Removes the canary backend from an OpenShift Route. If an outside edit moved it to `spec.to`, which cannot be
  * removed, stable takes its place there with their combined weight.
  */
-const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, object) => {
+const removeRouteBackend: RouteAdapter['removeBackend'] = ({ backends }, backend, object) => {
   if (backend.pointer !== TO_POINTER) return removeAlternateBackend(object, backend);
   const stable = backends.find(({ role }) => role === 'stable');
   if (stable === undefined) return [];
@@ -322,12 +321,12 @@ const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, objec
 
 const openshiftRouteAdapter: RouteAdapter = {
   kind: OPENSHIFT_ROUTE,
-  limits: { relative: { maxWeight: 256, weightTotal: 100 }, maxBackends: 4 },
+  weightLimits: { relative: { maxWeight: 256, weightTotal: 100 }, maxBackends: 4 },
   // The canary backend is removed at weight 0, because HAProxy would keep sending it the clients that have its cookie.
   allowsZeroWeight: false,
   parseRules: parseOpenShiftRouteRules,
   insertCanaryBackend,
-  remove: removeRouteBackend,
+  removeBackend: removeRouteBackend,
   pointBackendAtStable: ({ pointer }, { service }) =>
     service === null ? [] : [JsonPatch.add(`${pointer}/name`, service)],
   check: checkOpenShiftRoute,

@@ -245,7 +245,7 @@ export const replicasRouter: TrafficRouter = {
   kinds: [],
   capabilities: {
     splitUnit: 'pods',
-    granularity: 1,
+    weightGranularity: 1,
     verificationLevel: 'V2',
     // Kube-proxy applies EndpointSlice changes within a second, which is its default minimum sync period.
     settleMs: 2000,

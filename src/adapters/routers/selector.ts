@@ -197,7 +197,7 @@ export const selectorRouter: TrafficRouter = {
   kinds: [],
   capabilities: {
     splitUnit: 'requests',
-    granularity: ALL_TRAFFIC,
+    weightGranularity: ALL_TRAFFIC,
     verificationLevel: 'V1',
     // Kube-proxy applies EndpointSlice changes within a second.
     settleMs: 2000,

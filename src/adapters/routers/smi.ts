@@ -64,7 +64,7 @@ const parseTrafficSplitRules: RouteAdapter['parseRules'] = (object, serviceNames
     return problem(`spec.backends lists Service ${serviceNames.service} more than once`);
   const rule: RouteRule = {
     index: 0,
-    text: 'spec',
+    fieldPath: 'spec',
     matchKey: toCanonicalJson([service, matches]),
     backends,
     form: null,
@@ -100,7 +100,7 @@ const checkTrafficSplit: RouteCheck = (route, { service }, isRolloutStarted, rep
  */
 const trafficSplitAdapter: RouteAdapter = {
   kind: TRAFFIC_SPLIT,
-  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseTrafficSplitRules,

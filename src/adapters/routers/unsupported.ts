@@ -20,7 +20,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
     ],
     sharedRouteKinds: ['trafficsplits.split.smi-spec.io'],
     // The Open Service Mesh repository is archived: https://github.com/openservicemesh/osm
-    why: 'Open Service Mesh is archived, and its TrafficSplits are not supported',
+    reason: 'Open Service Mesh is archived, and its TrafficSplits are not supported',
     advice: 'migrate to a mesh that supports HTTPRoute (Istio, Linkerd), or use `route: replicas`',
   },
   {
@@ -30,7 +30,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
     sharedRouteKinds: [],
     // A TrafficRoute has no effect on traffic that a MeshHTTPRoute routes, and Kuma 3 does not have the kind:
     // https://kuma.io/docs/latest/policies/traffic-route/
-    why: 'a MeshHTTPRoute overrides a TrafficRoute, and Kuma 3 removes the kind',
+    reason: 'a MeshHTTPRoute overrides a TrafficRoute, and Kuma 3 removes the kind',
     advice: 'use a MeshHTTPRoute',
   },
   {
@@ -55,7 +55,7 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
     // group is therefore reported only if one of its objects references the Service.
     runsBesideRouters: true,
     // Traefik 3 does not read the `traefik.containo.us` group: https://doc.traefik.io/traefik/migrate/v2-to-v3-details/
-    why: 'Traefik 3 no longer supports the API group `traefik.containo.us`',
+    reason: 'Traefik 3 no longer supports the API group `traefik.containo.us`',
     advice: 'recreate the objects in the API group `traefik.io` (Traefik 2.10 or newer)',
   },
   {
@@ -66,7 +66,8 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
     // HAProxy evaluates a `route-acl` condition before all other paths, by path prefix
     // (https://github.com/haproxytech/kubernetes-ingress, pkg/route/route.go). For `blue-green-balance`, see
     // https://haproxy-ingress.github.io/docs/configuration/keys/#blue-green
-    why: "`route-acl` captures requests for the host's other Services, and `blue-green-balance` needs the canary pods in the stable Service",
+    reason:
+      "`route-acl` captures requests for the host's other Services, and `blue-green-balance` needs the canary pods in the stable Service",
     advice: 'use an HTTPRoute served by an HAProxy controller, or `route: replicas`',
     docsAnchor: 'haproxy',
   },

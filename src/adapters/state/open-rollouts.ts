@@ -53,7 +53,7 @@ const listLeasesWithoutState = (
     .filter((lease) => !stateKeys.has(toNamespacedName(lease)))
     .map((lease) => toOpenRollout(lease, listedNamespace))
     .filter((rollout) => rollout !== null)
-    .map((rollout) => ({ ...rollout, lockOnly: true }));
+    .map((rollout) => ({ ...rollout, hasOnlyLease: true }));
 };
 
 const compareByNamespaceAndName = (a: OpenRollout, b: OpenRollout): number => {

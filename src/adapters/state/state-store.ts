@@ -101,7 +101,9 @@ const createStoreContext = (cluster: Cluster, clock: Clock, allowedTargets: Stat
   return { cluster, clock, lock, ref: createObjectRef(CONFIG_MAP, allowedTargets.namespace, name), allowedTargets };
 };
 
-/** Parses the state. Returns null for the reservation of a release that has ended, or whose run died before it began. */
+/**
+ * Parses the state. Returns null for the reservation of a release that has ended, or whose run died before it began.
+ */
 const parseCurrentState = async (
   { cluster, clock, allowedTargets }: StoreContext,
   configMap: KubeObject | null,
@@ -116,7 +118,7 @@ const parseCurrentState = async (
   const ownerState = state.value && parseStateConfigMap(state.value, owner.allowedTargets);
   if (ownerState?.kind === 'unreadable') return saved;
   if (ownerState?.kind === 'rollout')
-    return ownerState.rollout.plan.target.group?.includes(allowedTargets.deployment) ? saved : null;
+    return ownerState.rollout.plan.target.groupDeployments?.includes(allowedTargets.deployment) ? saved : null;
   return lease.value !== null && getLeaseHolder(lease.value) !== null ? saved : null;
 };
 
@@ -136,8 +138,8 @@ const loadStateAndLock = async (
   const saved = await parseCurrentState(context, state.value, signal);
   const lock = lease.value === null ? null : toLockHolderInfo(lease.value, saved);
   if (saved === null) return { kind: 'none', lock };
-  const unrenewedMs = lease.value === null || lock === null ? 0 : now - getLeaseRenewTime(lease.value);
-  return { kind: 'open', saved, lock, ...(unrenewedMs > LEASE_SECONDS * 1000 && { unrenewedMs }) };
+  const leaseUnrenewedMs = lease.value === null || lock === null ? 0 : now - getLeaseRenewTime(lease.value);
+  return { kind: 'open', saved, lock, ...(leaseUnrenewedMs > LEASE_SECONDS * 1000 && { leaseUnrenewedMs }) };
 };
 
 const toLockHolderInfo = (
@@ -150,8 +152,8 @@ const toLockHolderInfo = (
     kind: 'held',
     holder,
     runUrl: lease.metadata.annotations?.[LOCK_RUN_URL_ANNOTATION] ?? null,
-    since: getLeaseAcquireTime(lease),
-    step: saved?.kind === 'rollout' ? describeRolloutPosition(saved.rollout) : null,
+    heldSince: getLeaseAcquireTime(lease),
+    holderStep: saved?.kind === 'rollout' ? describeRolloutPosition(saved.rollout) : null,
   };
 };
 

@@ -19,7 +19,7 @@ export interface FolderFiles extends Omit<PrivateFolder, 'run'> {
    * The file descriptors of the open secret files. A child process must inherit them in this order, after its standard
    * streams.
    */
-  readonly descriptors: readonly number[];
+  readonly fileDescriptors: readonly number[];
   remove(): void;
 }
 
@@ -34,7 +34,7 @@ const CAN_READ_UNLINKED_FILES = process.platform === 'linux';
 
 export const openPrivateFolder = (parent: string | null): FolderFiles => {
   const path = mkdtempSync(join(parent ?? tmpdir(), 'canary-rollout-'));
-  const descriptors: number[] = [];
+  const fileDescriptors: number[] = [];
   let secretCount = 0;
   const writeFile: FolderFiles['writeFile'] = (name, content) => {
     const file = join(path, name);
@@ -47,14 +47,14 @@ export const openPrivateFolder = (parent: string | null): FolderFiles => {
     const name = `secret-${secretCount}`;
     if (!CAN_READ_UNLINKED_FILES) return writeFile(name, content);
     const descriptor = openSync(join(path, name), 'w+', OWNER_ONLY_FILE_MODE);
-    descriptors.push(descriptor);
+    fileDescriptors.push(descriptor);
     unlinkSync(join(path, name));
     writeFileSync(descriptor, content);
-    return `/dev/fd/${STANDARD_STREAM_COUNT + descriptors.length - 1}`;
+    return `/dev/fd/${STANDARD_STREAM_COUNT + fileDescriptors.length - 1}`;
   };
   return {
     path,
-    descriptors,
+    fileDescriptors,
     writeFile,
     writeSecret,
     readFile: (matches) => {
@@ -62,7 +62,7 @@ export const openPrivateFolder = (parent: string | null): FolderFiles => {
       return name === undefined ? null : readFileSync(join(path, name));
     },
     remove: () => {
-      for (const descriptor of descriptors) closeSync(descriptor);
+      for (const descriptor of fileDescriptors) closeSync(descriptor);
       rmSync(path, { recursive: true, force: true });
     },
   };

@@ -8,7 +8,7 @@ import { findManifestFiles, MAX_MANIFEST_MIB, type ManifestRoots } from './manif
 import { type FolderFiles, openPrivateFolder } from './private-folder.ts';
 
 export interface ToolsOptions extends ManifestRoots {
-  readonly environment: EnvironmentVariables;
+  readonly env: EnvironmentVariables;
   /**
    * Returns a kubeconfig that contains only the context in use. The function is called for each Helm command, because
    * credentials may have been renewed.
@@ -28,16 +28,16 @@ interface LaunchOptions {
   readonly env: EnvironmentVariables;
   readonly stdin: string | undefined;
   /** The open file descriptors that the child process inherits after its standard streams. */
-  readonly descriptors: readonly number[];
+  readonly fileDescriptors: readonly number[];
 }
 
 const spawnProgram = (program: Program, args: readonly string[], launch: LaunchOptions): Promise<ProgramResult> =>
   new Promise((finish) => {
-    const { cwd, env, stdin, descriptors } = launch;
+    const { cwd, env, stdin, fileDescriptors } = launch;
     const child = spawn(program, [...args], {
       cwd,
       env,
-      stdio: [stdin === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe', ...descriptors],
+      stdio: [stdin === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe', ...fileDescriptors],
       // Helm runs in its own process group, so that it does not receive the Ctrl-C that a terminal sends to the
       // action's group. An interrupted Helm would fail or undo its upgrade.
       detached: program === 'helm',
@@ -81,18 +81,15 @@ const runProgram = (
   folder: FolderFiles,
   program: Program,
   args: readonly string[],
-  { stdin, environment }: RunOptions = {},
+  { stdin, extraEnv }: RunOptions = {},
 ): Promise<ProgramResult> => {
-  const launch = { cwd: options.workspace, stdin, descriptors: folder.descriptors };
-  if (program !== 'helm')
-    return spawnProgram(program, args, { ...launch, env: { ...options.environment, ...environment } });
+  const launch = { cwd: options.workspace, stdin, fileDescriptors: folder.fileDescriptors };
+  if (program !== 'helm') return spawnProgram(program, args, { ...launch, env: { ...options.env, ...extraEnv } });
   // Helm does not inherit the `HELM_KUBE*` variables. No setting is lost, because `parseHelmCommand` has rejected any
   // of them that differ from the action's kubeconfig.
-  const inheritedVariables = Object.entries(options.environment).filter(
-    ([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name),
-  );
-  const kubeconfig = environment?.['KUBECONFIG'] ?? folder.writeSecret(options.exportKubeconfig());
-  const env = { ...Object.fromEntries(inheritedVariables), ...environment, KUBECONFIG: kubeconfig };
+  const inheritedVariables = Object.entries(options.env).filter(([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name));
+  const kubeconfig = extraEnv?.['KUBECONFIG'] ?? folder.writeSecret(options.exportKubeconfig());
+  const env = { ...Object.fromEntries(inheritedVariables), ...extraEnv, KUBECONFIG: kubeconfig };
   // If Helm cannot read the file in KUBECONFIG, it falls back to the cluster that it runs in. With `--kubeconfig` it
   // fails instead.
   return spawnProgram(program, args.toSpliced(1, 0, `--kubeconfig=${kubeconfig}`), { ...launch, env });
@@ -109,10 +106,10 @@ export const createLocalTools = (options: ToolsOptions): Tools => {
     }
   };
   return {
-    environment: options.environment,
+    env: options.env,
     run: (program, args, runOptions) => withFolder((folder) => folder.run(program, args, runOptions)),
     withFolder,
-    node: process.execPath,
+    nodePath: process.execPath,
     readPath: (path) => readFileOrFolder(resolve(options.workspace, path)),
     loadManifests: (path) => findManifestFiles(options, path),
   };

@@ -132,11 +132,7 @@ const buildWatchdogContainer = (orders: WatchdogOrders, stateUid: string, { imag
     timeoutSeconds: 5,
   },
   resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { cpu: '500m', memory: '128Mi' } },
-  securityContext: {
-    allowPrivilegeEscalation: false,
-    readOnlyRootFilesystem: true,
-    capabilities: { drop: ['ALL'] },
-  },
+  securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
   volumeMounts: [{ name: 'home', mountPath: HOME_DIR }],
 });
 
@@ -181,10 +177,7 @@ export const buildWatchdogJob = (orders: WatchdogOrders, stateUid: string, spec:
       activeDeadlineSeconds: getWatchdogLifetimeSeconds(orders.plan),
       ttlSecondsAfterFinished: TTL_AFTER_FINISHED_SECONDS,
       template: {
-        metadata: {
-          labels: { ...MANAGED_BY_LABELS, ...NO_MESH_LABELS },
-          annotations: NO_MESH_ANNOTATIONS,
-        },
+        metadata: { labels: { ...MANAGED_BY_LABELS, ...NO_MESH_LABELS }, annotations: NO_MESH_ANNOTATIONS },
         spec: buildWatchdogPodSpec(orders, stateUid, spec),
       },
     },

@@ -88,8 +88,7 @@ const buildJobSpec = (
 
 export interface CheckJobOptions {
   readonly target: Target;
-  readonly step: number;
-  /** The values for the `{{name}}` placeholders in the Job manifest. */
+  readonly stepIndex: number;
   readonly placeholderValues: Readonly<Record<string, string>>;
   /**
    * The UID of the state ConfigMap, which owns the Job so that the Job is deleted when the rollout ends. Null in a dry
@@ -100,9 +99,9 @@ export interface CheckJobOptions {
 
 export const buildCheckJobCreateRequest = (
   { file, manifest, timeoutMs }: JobCheck,
-  { target, step, placeholderValues, stateConfigMapUid }: CheckJobOptions,
+  { target, stepIndex, placeholderValues, stateConfigMapUid }: CheckJobOptions,
 ): WriteRequest => {
-  const ref = buildCheckJobRef(target, file, step);
+  const ref = buildCheckJobRef(target, file, stepIndex);
   const filledManifest = fillPlaceholders(manifest, new Map(Object.entries(placeholderValues)));
   const { labels, annotations } = readUserLabelsAndAnnotations(filledManifest);
   const owner = {

@@ -39,8 +39,7 @@ export interface DeploymentStatus {
   /** The number of pods that have the current pod template. */
   readonly updated: number;
   readonly ready: number;
-  /** The number of pods that have been ready for at least `minReadySeconds`. */
-  readonly available: number;
+  readonly availableReplicas: number;
   readonly conditions: NonNullable<NonNullable<BuiltIn<'Deployment'>['status']>['conditions']>;
 }
 
@@ -62,7 +61,7 @@ const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
     replicas: asCount(status?.replicas) ?? 0,
     updated: asCount(status?.updatedReplicas) ?? 0,
     ready: asCount(status?.readyReplicas) ?? 0,
-    available: asCount(status?.availableReplicas) ?? 0,
+    availableReplicas: asCount(status?.availableReplicas) ?? 0,
     conditions: listObjectItems(status?.conditions),
   };
 };
@@ -113,7 +112,7 @@ export const isDeploymentRolledOut = ({ replicas, status }: Deployment): boolean
   status.updated === replicas &&
   status.replicas === replicas &&
   status.ready === replicas &&
-  status.available === replicas;
+  status.availableReplicas === replicas;
 
 const resolveIntOrPercent = (value: unknown, total: number, round: (value: number) => number): number => {
   const intOrPercent = value ?? '25%';

@@ -12,9 +12,10 @@ export const LAST_RELEASE_ANNOTATION = `${ANNOTATION_PREFIX}last-release`;
 export const RELEASE_RECORD_ANNOTATION = `${ANNOTATION_PREFIX}application`;
 
 export interface LastRelease extends RunAttempt {
-  /** True if the last release was made by `command: rollback`. */
   readonly isRollback?: true;
-  /** The run of the last release, for ordering runs. Set if the other fields describe an earlier canary or a rollback. */
+  /**
+   * The run of the last release, for ordering runs. Set if the other fields describe an earlier canary or a rollback.
+   */
   readonly releasedBy?: RunAttempt;
   /** When a release of only the pod template was promoted on top of a Helm chart or a whole release. */
   readonly templateOnlyAt?: number;
@@ -51,12 +52,10 @@ export const parseLastReleaseAnnotation = (object: KubeObject | null): LastRelea
   };
 };
 
-/** Returns the fields that a rollback writes. The last release stays on record, so that a late push is still rejected. */
+/**
+ * Returns the fields that a rollback writes. The last release stays on record, so that a late push is still rejected.
+ */
 export const buildLastRollbackFields = (previous: LastRelease, run: RunAttempt): LastRelease => {
   const releasedBy = previous.releasedBy ?? pickRunAttempt(previous.isRollback ? {} : previous);
-  return {
-    ...pickRunAttempt(run),
-    isRollback: true,
-    ...(releasedBy.order !== undefined && { releasedBy }),
-  };
+  return { ...pickRunAttempt(run), isRollback: true, ...(releasedBy.order !== undefined && { releasedBy }) };
 };

@@ -10,7 +10,7 @@ const STARTUP_WAITING_REASONS = new Set(['ContainerCreating', 'PodInitializing']
 
 interface PodProblem {
   /** A higher rank means that the problem better explains why the pod is not ready. */
-  readonly rank: number;
+  readonly relevance: number;
   readonly text: string;
 }
 
@@ -43,25 +43,25 @@ const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
   if (reason !== null) {
     // The CrashLoopBackOff message is omitted. It only gives the back-off delay and repeats the container name.
     const text = reason === 'CrashLoopBackOff' ? reason : formatReasonAndMessage(waiting);
-    return { rank: STARTUP_WAITING_REASONS.has(reason) ? 1 : 5, text: `container ${name}: ${text}${suffix}` };
+    return { relevance: STARTUP_WAITING_REASONS.has(reason) ? 1 : 5, text: `container ${name}: ${text}${suffix}` };
   }
   const exitCode = asCount(terminated?.exitCode);
   if (exitCode !== null && exitCode !== 0) {
     const exitReason = describeExitReason(terminated);
     return {
-      rank: 5,
+      relevance: 5,
       text: `container ${name}: exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}${suffix}`,
     };
   }
   if (status.ready === true || running === undefined) return null;
-  return { rank: lastTermination === '' ? 2 : 4, text: `container ${name}: running, not ready${suffix}` };
+  return { relevance: lastTermination === '' ? 2 : 4, text: `container ${name}: running, not ready${suffix}` };
 };
 
 /** Returns the first of the problems with the highest rank, or null if there are no problems. */
 const findHighestRankedPodProblem = (problems: readonly PodProblem[]): PodProblem | null => {
   let worst: PodProblem | null = null;
   for (const problem of problems) {
-    if (worst === null || problem.rank > worst.rank) worst = problem;
+    if (worst === null || problem.relevance > worst.relevance) worst = problem;
   }
   return worst;
 };
@@ -73,15 +73,15 @@ const diagnoseUnreadyPod = (pod: KubeObject): PodProblem => {
     .map(findContainerProblem)
     .filter((problem) => problem !== null);
   if (scheduledCondition?.['status'] === 'False')
-    problems.push({ rank: 4, text: formatReasonAndMessage(scheduledCondition) });
+    problems.push({ relevance: 4, text: formatReasonAndMessage(scheduledCondition) });
   // The phase is `Failed` if the pod was evicted, or if its node rejected it.
-  if (status?.phase === 'Failed') problems.push({ rank: 4, text: formatReasonAndMessage(status) || 'Failed' });
-  problems.push({ rank: 1.5, text: formatReasonAndMessage(findStatusCondition(status, 'Ready')) });
+  if (status?.phase === 'Failed') problems.push({ relevance: 4, text: formatReasonAndMessage(status) || 'Failed' });
+  problems.push({ relevance: 1.5, text: formatReasonAndMessage(findStatusCondition(status, 'Ready')) });
   const worst = findHighestRankedPodProblem(problems.filter(({ text }) => text !== '')) ?? {
-    rank: 0,
+    relevance: 0,
     text: 'not ready',
   };
-  return { rank: worst.rank, text: `pod ${pod.metadata.name}: ${worst.text}` };
+  return { relevance: worst.relevance, text: `pod ${pod.metadata.name}: ${worst.text}` };
 };
 
 const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null => {
@@ -101,4 +101,4 @@ export const describeWorstPodProblem = (pods: readonly KubeObject[]): string | n
 
 /** True if the pods that are not ready show no problem other than having just started. */
 export const arePodsOnlyStarting = (pods: readonly KubeObject[]): boolean =>
-  (findWorstPodProblem(pods)?.rank ?? 0) <= 2;
+  (findWorstPodProblem(pods)?.relevance ?? 0) <= 2;

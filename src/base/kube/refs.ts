@@ -34,7 +34,6 @@ export interface ListRef extends ResourceKind {
    * watch.
    */
   readonly fieldSelector?: string;
-  /** If true, only the names of the objects are fetched. */
   readonly nameOnly?: true;
 }
 

@@ -55,10 +55,7 @@ const CONTAINER_LIST_KEYS = ['initContainers', 'containers'];
 
 export const listWorkloadImages = (object: KubeObject | null): readonly ContainerImage[] =>
   CONTAINER_LIST_KEYS.flatMap((list) => asArray(getWorkloadPodSpec(object)[list]).map(asRecord)).map(
-    ({ name, image }) => ({
-      container: asString(name) ?? '',
-      image: asString(image) ?? '',
-    }),
+    ({ name, image }) => ({ container: asString(name) ?? '', image: asString(image) ?? '' }),
   );
 
 export const withWorkloadImages = (object: KubeObject, images: readonly ContainerImage[]): KubeObject => {

@@ -23,16 +23,15 @@ export interface KubeconfigSources {
    */
   readonly kubeconfig: string | null;
   /** The context to use. If null, the kubeconfig's `current-context` is used. */
-  readonly context: string | null;
-  readonly environment: ProcessEnvironment;
+  readonly contextName: string | null;
+  readonly env: ProcessEnvironment;
   /** The directory in which the ServiceAccount token is mounted. Only tests override it. */
   readonly serviceAccountDir?: string;
 }
 
 export interface FoundKubeconfig {
   readonly document: KubeconfigDocument;
-  /** Describes the source of the kubeconfig, for the log. */
-  readonly origin: string;
+  readonly sourceDescription: string;
 }
 
 type KubeconfigResult = Result<FoundKubeconfig, KubeconfigProblem>;
@@ -57,18 +56,18 @@ const NOT_FOUND_MESSAGE =
  * `KUBECONFIG=/dev/null` selects the pod's cluster explicitly.
  */
 export const findKubeconfig = (sources: KubeconfigSources): KubeconfigResult => {
-  const kubeconfigVariable = (sources.environment['KUBECONFIG'] ?? '').trim();
+  const kubeconfigVariable = (sources.env['KUBECONFIG'] ?? '').trim();
   if (sources.kubeconfig !== null) return readKubeconfigInput(sources.kubeconfig, 'the kubeconfig input', sources);
   if (kubeconfigVariable.replaceAll(delimiter, '') !== '')
     return readKubeconfigInput(kubeconfigVariable, '$KUBECONFIG', sources);
-  const homeKubeconfig = readHomeKubeconfig(sources.environment);
+  const homeKubeconfig = readHomeKubeconfig(sources.env);
   if (homeKubeconfig !== null && !homeKubeconfig.ok) return homeKubeconfig;
   const hasContext =
-    homeKubeconfig !== null && (sources.context ?? homeKubeconfig.value.document.currentContext) !== null;
+    homeKubeconfig !== null && (sources.contextName ?? homeKubeconfig.value.document.currentContext) !== null;
   const inClusterKubeconfig = hasContext ? null : buildInClusterKubeconfig(sources);
   if (inClusterKubeconfig !== null) return ok(inClusterKubeconfig);
   return homeKubeconfig === null || isEmptyKubeconfig(homeKubeconfig.value.document)
-    ? createKubeconfigError('kubeconfig-missing', formatKubeconfigNotFound(sources.environment))
+    ? createKubeconfigError('kubeconfig-missing', formatKubeconfigNotFound(sources.env))
     : homeKubeconfig;
 };
 
@@ -95,14 +94,14 @@ const SHELL_VARIABLE = /^\$(?:\{(\w+)\}|(\w+))$/;
 const readKubeconfigInput = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
   const [, bracedName, name = bracedName] = SHELL_VARIABLE.exec(input.trim()) ?? [];
   if (name !== undefined) {
-    const value = sources.environment[name];
-    if (value) return readKubeconfigInput(value, `$${name}`, { ...sources, environment: {} });
+    const value = sources.env[name];
+    if (value) return readKubeconfigInput(value, `$${name}`, { ...sources, env: {} });
     return createKubeconfigError(
       'kubeconfig-missing',
       `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``,
     );
   }
-  const lines = parsePathPerLine(input, sources.environment);
+  const lines = parsePathPerLine(input, sources.env);
   if (lines !== null) return readKubeconfigFromPaths(lines.join(delimiter), origin, sources);
   const text = classifyKubeconfigInput(input);
   if (text.kind === 'damaged')
@@ -126,16 +125,16 @@ const parsePathPerLine = (input: string, environment: ProcessEnvironment): reado
     : null;
 };
 
-const requireClusterInKubeconfig = (document: KubeconfigDocument, origin: string): KubeconfigResult => {
-  if (document.clusters.length > 0) return ok({ document, origin });
+const requireClusterInKubeconfig = (document: KubeconfigDocument, sourceDescription: string): KubeconfigResult => {
+  if (document.clusters.length > 0) return ok({ document, sourceDescription });
   const why = isEmptyKubeconfig(document)
     ? '. If it is empty, check that an earlier step wrote it and that its secret is set. Workflows from forks get no secrets'
     : '';
-  return createKubeconfigError('kubeconfig-wrong-content', `No clusters are defined in ${origin}${why}`);
+  return createKubeconfigError('kubeconfig-wrong-content', `No clusters are defined in ${sourceDescription}${why}`);
 };
 
 const readKubeconfigFromPaths = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
-  const singlePath = expandHomeAndVariables(input, sources.environment);
+  const singlePath = expandHomeAndVariables(input, sources.env);
   const paths = existsSync(singlePath) ? [singlePath] : input.split(delimiter).filter((path) => path.trim() !== '');
   if (paths.every((path) => path === devNull)) {
     const inClusterKubeconfig = buildInClusterKubeconfig(sources);
@@ -147,7 +146,7 @@ const readKubeconfigFromPaths = (input: string, origin: string, sources: Kubecon
   for (const [index, path] of paths.entries()) {
     const where =
       paths.length === 1 ? `the file named in ${origin}` : `file ${index + 1} of ${paths.length} in ${origin}`;
-    const document = readKubeconfigFile(expandHomeAndVariables(path.trim(), sources.environment), where);
+    const document = readKubeconfigFile(expandHomeAndVariables(path.trim(), sources.env), where);
     if (document === null) continue;
     if (!document.ok) return document;
     documents.push(document.value);
@@ -227,15 +226,15 @@ const readHomeKubeconfig = (environment: ProcessEnvironment): KubeconfigResult |
     .find((candidate) => existsSync(candidate));
   const document = path === undefined ? null : readKubeconfigFile(path, HOME_KUBECONFIG);
   if (document === null || !document.ok) return document;
-  return ok({ document: document.value, origin: HOME_KUBECONFIG });
+  return ok({ document: document.value, sourceDescription: HOME_KUBECONFIG });
 };
 
 const buildInClusterKubeconfig = ({
-  environment,
+  env,
   serviceAccountDir = SERVICE_ACCOUNT_DIRECTORY,
 }: KubeconfigSources): FoundKubeconfig | null => {
-  const host = environment['KUBERNETES_SERVICE_HOST'];
-  const port = environment['KUBERNETES_SERVICE_PORT'] ?? '443';
+  const host = env['KUBERNETES_SERVICE_HOST'];
+  const port = env['KUBERNETES_SERVICE_PORT'] ?? '443';
   if (host === undefined || host === '' || !existsSync(`${serviceAccountDir}/token`)) return null;
   const server = `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
   const bytes = readFileOrErrorCode(`${serviceAccountDir}/namespace`);
@@ -247,5 +246,5 @@ const buildInClusterKubeconfig = ({
     contexts: [{ name, context: { cluster: name, user: name, namespace } }],
     currentContext: name,
   };
-  return { document, origin: "the runner pod's ServiceAccount" };
+  return { document, sourceDescription: "the runner pod's ServiceAccount" };
 };

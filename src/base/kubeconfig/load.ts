@@ -29,9 +29,9 @@ export interface LoadedKubeconfig {
   /** The API server's URL, without a trailing slash. */
   readonly server: string;
   readonly namespace: string;
-  readonly context: string;
+  readonly contextName: string;
   /** Describes where the kubeconfig was found, for messages. */
-  readonly origin: string;
+  readonly sourceDescription: string;
   readonly renewableCredential: RenewableCredential | null;
   /** Extra headers for every request, in addition to those that @kubernetes/client-node sends. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
@@ -54,12 +54,12 @@ const MULTIPLE_DOCUMENTS_ADVICE =
 export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubeconfig, KubeconfigProblem> => {
   const kubeconfigResult = findKubeconfig(options);
   if (!kubeconfigResult.ok) return kubeconfigResult;
-  const { document, origin } = kubeconfigResult.value;
+  const { document, sourceDescription } = kubeconfigResult.value;
   // Without `current-context`, a kubeconfig's only context is used. `~/.kube/config` is the exception, because it was
   // not provided for this release and may point to an unrelated cluster.
   const soleContext =
-    document.currentContext === null && origin !== HOME_KUBECONFIG ? findSoleContextName(document) : null;
-  const contextResult = selectKubeconfigContext(document, options.context ?? soleContext);
+    document.currentContext === null && sourceDescription !== HOME_KUBECONFIG ? findSoleContextName(document) : null;
+  const contextResult = selectKubeconfigContext(document, options.contextName ?? soleContext);
   if (!contextResult.ok && document.hasMoreDocuments === true)
     return problem({
       ...contextResult.problem,
@@ -75,7 +75,7 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
     );
   try {
     const user = { ...contextResult.value.user, ...options.impersonate };
-    return ok({ ...buildLoadedKubeconfig({ ...contextResult.value, user }, options), origin });
+    return ok({ ...buildLoadedKubeconfig({ ...contextResult.value, user }, options), sourceDescription });
   } catch {
     return createKubeconfigError('kubeconfig-wrong-content', "The kubeconfig's cluster or user entry is malformed");
   }
@@ -104,7 +104,7 @@ const isBase64EncodedJwt = (token: string): boolean =>
 const buildLoadedKubeconfig = (
   context: ChosenContext,
   options: KubeconfigOptions,
-): Omit<LoadedKubeconfig, 'origin'> => {
+): Omit<LoadedKubeconfig, 'sourceDescription'> => {
   const { cluster, user } = context;
   const server = context.server.href.replace(/\/+$/, '');
   const renewable = findRenewableCredential(user, cluster, server);
@@ -121,7 +121,7 @@ const buildLoadedKubeconfig = (
     config,
     server,
     namespace: context.namespace,
-    context: context.name,
+    contextName: context.name,
     renewableCredential: renewable,
     headers: buildImpersonationHeaders(user),
     authHint: renewable === null && hasOnlyPassword(user) ? BASIC_AUTH_HINT : null,

@@ -22,7 +22,6 @@ export interface ExecPluginConfig {
   readonly apiVersion: string;
   /** The cluster information for the exec plugin, or null unless `provideClusterInfo` is set. */
   readonly cluster: KubeconfigFields | null;
-  /** The kubeconfig's instructions for installing the exec plugin. */
   readonly installHint: string;
   /** True for `interactiveMode: Always`, which means that the plugin needs a user at a terminal. */
   readonly requiresTerminal: boolean;

@@ -9,10 +9,9 @@ export type Cloud = AuthSpec['cloud'];
 export type AuthSpec = AwsAuth | GoogleAuth | AzureAuth;
 
 interface CloudLogin {
-  /** The name of the input that configures this login. */
-  readonly input: string;
+  readonly inputName: string;
   /** The origin of the metrics provider. Requests to any other origin never get the credentials. */
-  readonly origin: string;
+  readonly providerOrigin: string;
   /** The audience of the job's OIDC token. */
   readonly audience: string | null;
   /** The origin of a token service that replaces the cloud's default one. */
@@ -21,10 +20,9 @@ interface CloudLogin {
 
 export interface AwsAuth extends CloudLogin {
   readonly cloud: 'aws';
-  readonly role: string | null;
+  readonly roleArn: string | null;
   readonly region: string | null;
-  /** The AWS service name that requests are signed for. */
-  readonly service: string;
+  readonly signingService: string;
   /** When the job's AWS access keys expire, in epoch ms. */
   readonly expiresAt: Ms | null;
 }

@@ -98,7 +98,6 @@ const workflowRunSchema = z.object({ id: z.number().int().positive(), url: textS
 export type WorkflowRun = Infer<typeof workflowRunSchema>;
 
 export const requestedCheckSchema = z.object({
-  /** The `file` of the planned check that was requested. */
   file: workflowFileSchema,
   /** The index of the step that the check tests, or -1 for a check that must pass before the canary gets users. */
   step: z.number().int().min(-1),

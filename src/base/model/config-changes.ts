@@ -5,7 +5,7 @@ import { countSchema, type Infer, textSchema } from './schema.ts';
 
 const configChangeSchema = z.object({
   /** The place of the setting, such as `ConfigMap settings`, `env of container app` or `pod template`. */
-  source: textSchema,
+  location: textSchema,
   /** The key, variable name or field path, such as `LOG_LEVEL` or `resources.limits.cpu`. */
   key: textSchema,
 });
@@ -14,7 +14,6 @@ export type ConfigChange = Infer<typeof configChangeSchema>;
 export const configChangesSchema = z.object({
   /** The first changes. Keys of ConfigMaps and Secrets come before fields of the pod template. */
   listed: z.array(configChangeSchema),
-  /** The number of further changes. */
   omittedCount: countSchema,
 });
 export type ConfigChanges = Infer<typeof configChangesSchema>;
@@ -28,6 +27,6 @@ export const collectConfigChanges = (changes: readonly ConfigChange[], known?: C
   const all = [...changes, ...(known?.listed ?? [])];
   const listed = all
     .slice(0, MAX_LISTED_CHANGES)
-    .map(({ source, key }) => ({ source, key: key.slice(0, MAX_KEY_LENGTH) }));
+    .map(({ location, key }) => ({ location, key: key.slice(0, MAX_KEY_LENGTH) }));
   return { listed, omittedCount: all.length - listed.length + (known?.omittedCount ?? 0) };
 };

@@ -9,14 +9,14 @@ export interface ControllerSpec {
    */
   readonly controller?: 'none';
   /** Set if the inputs were parsed for a release that Flagger or Argo Rollouts runs. */
-  readonly forController?: {
+  readonly controllerSettings?: {
     /** Findings for inputs whose settings Flagger or Argo Rollouts decides itself. */
     readonly overriddenInputs: readonly ConfigFinding[];
     /**
      * True if the `deployment` input or the manifest names the kind, such as an Argo Rollout. The object with that name
      * is then used even if a Deployment has the same name.
      */
-    readonly isKindNamed: boolean;
+    readonly hasExplicitKind: boolean;
     /** The configuration errors to report if neither Flagger nor Argo Rollouts manages the workload. */
     readonly errorsWithoutController: readonly ConfigFinding[];
   };
@@ -27,5 +27,5 @@ export interface ControllerCommandSpec extends Pick<ControllerSpec, 'controller'
    * Set if the inputs were parsed for a release that Flagger or Argo Rollouts runs. `timeoutMs` limits how long this
    * workflow job watches the release.
    */
-  readonly forController?: { readonly isKindNamed: boolean; readonly timeoutMs: Ms };
+  readonly controllerSettings?: { readonly hasExplicitKind: boolean; readonly timeoutMs: Ms };
 }

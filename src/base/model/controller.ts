@@ -36,7 +36,7 @@ export interface ControllerStatus {
     | 'superseded'
     | 'stuck';
   /** The index of the step whose weight is in effect. It is -1 in every phase other than `stepping`. */
-  readonly step: number;
+  readonly stepIndex: number;
   /** The canary weight, or null if the controller does not report it. */
   readonly weight: BasisPoints | null;
   readonly wait: 'paused' | 'approval' | null;
@@ -51,7 +51,6 @@ export interface ControllerStatus {
 
 /** The extra information that a report needs about a release run by Flagger or Argo Rollouts. */
 export interface ControllerState {
-  /** The controller's latest status. */
   readonly status: ControllerStatus;
   /** The commands that the controller would accept at the moment. */
   readonly availableCommands: readonly CommandName[];
@@ -76,12 +75,12 @@ export interface ReleaseCommands {
 export interface ControllerStep {
   readonly weight: BasisPoints;
   readonly intervalMs: Ms;
-  readonly approval: boolean;
+  readonly needsApproval: boolean;
 }
 
 export const UNNOTICED_STATUS: ControllerStatus = {
   phase: 'unnoticed',
-  step: -1,
+  stepIndex: -1,
   weight: 0,
   wait: null,
   activity: null,

@@ -10,9 +10,9 @@ const replacePlaceholders = (
 ): string => {
   let result = text;
   // The last placeholder is replaced first, so that the offsets of the earlier ones stay valid.
-  for (const { name, from, to } of findPlaceholders(text).toReversed()) {
+  for (const { name, startOffset, endOffset } of findPlaceholders(text).toReversed()) {
     if (!Object.hasOwn(values, name)) continue;
-    result = `${result.slice(0, from)}${escapeValue(values[name] ?? '', name)}${result.slice(to)}`;
+    result = `${result.slice(0, startOffset)}${escapeValue(values[name] ?? '', name)}${result.slice(endOffset)}`;
   }
   return result;
 };

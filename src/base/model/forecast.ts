@@ -42,8 +42,8 @@ export interface MetricPowerAnalysis {
   readonly requests: number;
   readonly requestsPerSecond: number;
   /**
-   * Stable's failure rates before the rollout. An error metric has one rate, whose `bound` is null. A latency metric
-   * has one rate per analysed histogram bucket boundary (in `unit`), and counts slower requests as failures.
+   * Stable's failure rates before the rollout. An error metric has one rate, whose `latencyBound` is null. A latency
+   * metric has one rate per analysed histogram bucket boundary (in `unit`), and counts slower requests as failures.
    */
   readonly failureRates: readonly HistoricalFailureRate[];
   readonly unit: string | null;
@@ -69,7 +69,7 @@ export interface MetricPowerAnalysis {
 }
 
 export interface HistoricalFailureRate {
-  readonly bound: number | null;
+  readonly latencyBound: number | null;
   readonly failures: number;
   /** The fraction of requests that failed, from 0 to 1. */
   readonly failureRatio: number;
@@ -114,7 +114,7 @@ export type Backtest =
        * The number of stable pods that played the canary in at least one A/A run. With very many pods, only a sample is
        * used.
        */
-      readonly pods: number;
+      readonly testedPodCount: number;
       readonly windowMs: Ms;
       /**
        * The number of A/A runs in the backtest. There is one run for each replayed pod in each time window that the

@@ -7,12 +7,16 @@ import type { Spec } from './spec.ts';
 import type { Target } from './target.ts';
 
 /** Lists the Deployments that the `deployment` input names. */
-export const listNamedDeployments = ({ deployment, group }: Pick<Spec, 'deployment' | 'group'>): readonly string[] =>
-  group ?? [deployment];
+export const listNamedDeployments = ({
+  deployment,
+  groupDeployments,
+}: Pick<Spec, 'deployment' | 'groupDeployments'>): readonly string[] => groupDeployments ?? [deployment];
 
 /** Returns the Deployment after which the lock, the saved state and the commit status are named. */
-export const getStateOwner = ({ deployment, group }: Pick<Target, 'deployment' | 'group'>): string =>
-  group?.[0] ?? deployment;
+export const getStateOwner = ({
+  deployment,
+  groupDeployments,
+}: Pick<Target, 'deployment' | 'groupDeployments'>): string => groupDeployments?.[0] ?? deployment;
 
 /** Lists the rollouts of a group. A rollout of one Deployment is its own only member. */
 export const listMembers = (rollout: Rollout): readonly Rollout[] => rollout.members ?? [rollout];

@@ -33,20 +33,19 @@ const plannedRequestSchema = z.object({
    * The number of requests per second to each version at an even split. Twice this rate is sent in total. If there are
    * metrics, the split follows the canary's weight.
    */
-  rate: z.number().int().min(1).max(MAX_LOAD_RATE.url),
+  requestsPerSecond: z.number().int().min(1).max(MAX_LOAD_RATE.url),
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
   expectedStatus: countSchema.nullable(),
   /** The time limit for the response to one generated request. */
   timeoutMs: durationSchema.max(30_000),
   /** The minimum size of the response body in bytes. If null, the size is compared with stable's responses. */
   minResponseBytes: countSchema.nullable(),
-  /** True if the canary's latency for this request is compared with stable's. */
   comparesLatency: z.boolean(),
 });
 export type PlannedRequest = Infer<typeof plannedRequestSchema>;
 
-export const sumRequestRates = (requests: readonly { readonly rate: number }[]): number =>
-  requests.reduce((sum, { rate }) => sum + rate, 0);
+export const sumRequestRates = (requests: readonly { readonly requestsPerSecond: number }[]): number =>
+  requests.reduce((sum, { requestsPerSecond }) => sum + requestsPerSecond, 0);
 
 /**
  * The part of the `load` configuration that is saved in the rollout state. The URL, headers and bodies are left out,
@@ -105,11 +104,11 @@ export type LoadResponse =
  */
 export interface UnsentLoadRequest {
   readonly kind: 'unsent';
-  readonly why: string;
+  readonly reason: string;
   readonly retryAfterMs?: Ms;
 }
 
-export interface LoadResult {
+export interface LoadRequestResult {
   /** The index of the request in the plan's `load.requests`. */
   readonly requestIndex: number;
   readonly version: VersionRole;
@@ -128,7 +127,7 @@ export interface LoadResult {
  */
 export interface LoadRound {
   readonly at: Ms;
-  readonly results: readonly LoadResult[];
+  readonly results: readonly LoadRequestResult[];
   /**
    * Why some generated requests could not be sent, or why the round's results were discarded. Null if neither happened.
    */

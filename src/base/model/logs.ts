@@ -11,7 +11,9 @@ export const LOGS_METRIC_NAME = 'log errors';
 export const logsSpecSchema = z.object({
   /** True if the logs are analysed and reported, but never hold or fail the rollout. */
   dryRun: z.boolean(),
-  /** With `wait`, unreadable logs fail the rollout after `no-data-timeout`. With `ignore`, the step ends without them. */
+  /**
+   * With `wait`, unreadable logs fail the rollout after `no-data-timeout`. With `ignore`, the step ends without them.
+   */
   onNoData: z.enum(['wait', 'ignore']),
 });
 export type LogsSpec = Infer<typeof logsSpecSchema>;
@@ -34,7 +36,7 @@ export const logsStateSchema = z.object({
   /** When the last read began, whether or not it succeeded. The next read covers the time since then. */
   readAt: instantSchema,
   /** The number of reads so far. It selects the pods to read, so that all of them get a turn. */
-  reads: countSchema,
+  readCount: countSchema,
   cursors: logCursorsSchema,
   /** The index of the rollout step that `step` counts. */
   stepIndex: z.number().int().min(-1),
@@ -44,7 +46,7 @@ export const logsStateSchema = z.object({
   /** When the last read began that raised the evidence score, or 0 if none did. */
   evidenceRoseAt: instantSchema,
   /** Since when and why the logs cannot be read. Null if the last read succeeded. */
-  noData: z.object({ since: instantSchema, why: textSchema }).nullable(),
+  readFailure: z.object({ since: instantSchema, why: textSchema }).nullable(),
   /** When and why a dry run would first have rolled the release back, or null if it would not have. */
   dryRunFailure: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
 });
@@ -69,7 +71,7 @@ export interface VersionLogCounts {
 export type LogsReading = { readonly from: Ms; readonly to: Ms } & (
   | {
       readonly kind: 'counted';
-      readonly versions: Readonly<Record<VersionRole, VersionLogCounts>>;
+      readonly countsByVersion: Readonly<Record<VersionRole, VersionLogCounts>>;
       readonly cursors: LogCursors;
     }
   | { readonly kind: 'unreadable'; readonly why: string }

@@ -6,7 +6,7 @@ import type { Traffic } from './traffic.ts';
  * True if the header or cookie that routes to the new version selects real users (the `match` input). False if it
  * selects testers (the `preview` input), or if there is none.
  */
-export const hasMatchStep = ({ preview }: Pick<Target, 'preview'>): boolean => preview?.isForUsers === true;
+export const hasMatchStep = ({ preview }: Pick<Target, 'preview'>): boolean => preview?.selectsRealUsers === true;
 
 /**
  * Returns the Service that gets the requests with the `match` or `preview` header or cookie. Returns null if those
@@ -32,4 +32,4 @@ interface StartedSteps {
  * lasts from the start of the `match` step until the next weight is set.
  */
 export const isCountingMatchStep = ({ plan, record }: StartedSteps): boolean =>
-  plan.steps[record.steps.length - 1]?.match === true;
+  plan.steps[record.steps.length - 1]?.isForMatchedUsers === true;

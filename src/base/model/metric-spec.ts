@@ -23,7 +23,7 @@ const commonMetricSchema = z.object({
   /** The labels that distinguish copies of the same series when several Prometheus replicas scrape the same pods. */
   replicaLabels: z.array(textSchema).max(100),
   /** The endpoint from which the metric is read directly. Unset if a metrics provider evaluates it. */
-  directSource: metricEndpointSchema.exactOptional(),
+  metricEndpoint: metricEndpointSchema.exactOptional(),
   /**
    * The metrics provider that evaluates this metric in its own query language, and reports it in fixed time buckets, as
    * CloudWatch does. Unset for all other metrics.

@@ -46,16 +46,16 @@ export type RiskDifference = Infer<typeof riskDifferenceSchema>;
 
 const evidenceStartSchema = z.object({
   /** The index of the step since which this statistical evidence of a regression has been accumulated. */
-  step: countSchema,
+  startStep: countSchema,
   /** The log-likelihood ratios, one for each regression size that the sequential test considers. */
   logRatios: logRatiosSchema,
-  /** The requests and failures of the version under test (normally the canary) since the start of `step`. */
+  /** The requests and failures of the version under test (normally the canary) since the start of `startStep`. */
   testedCounts: requestCountsSchema,
-  /** The requests and failures of the reference version (normally stable) since the start of `step`. */
+  /** The requests and failures of the reference version (normally stable) since the start of `startStep`. */
   referenceCounts: requestCountsSchema,
   /**
-   * The difference between the versions' error rates since the start of `step`. A fallback test uses it to roll back
-   * obvious failures from the raw counts alone. Unset if an earlier version of the action saved the state.
+   * The difference between the versions' error rates since the start of `startStep`. A fallback test uses it to roll
+   * back obvious failures from the raw counts alone. Unset if an earlier version of the action saved the state.
    */
   riskDifference: riskDifferenceSchema.exactOptional(),
 });
@@ -141,11 +141,11 @@ const overdispersionSchema = z.object({
    */
   groupings: z.array(dispersionViewSchema).max(10),
   /**
-   * `failures` counts the failed requests of the version under test (normally the canary). `bursts` counts the pod
-   * scrapes that showed at least one failure. Their ratio is the mean burst size.
+   * `testedFailures` counts the failed requests of the version under test (normally the canary). `testedBursts` counts
+   * the pod scrapes that showed at least one failure. Their ratio is the mean burst size.
    */
-  failures: countSchema,
-  bursts: countSchema,
+  testedFailures: countSchema,
+  testedBursts: countSchema,
 });
 /**
  * An estimate of how bursty a metric's failures are. If stable has too little data from before the rollout, the
@@ -183,7 +183,7 @@ const streamSchema = z.object({
    * The latency above which a request counts as slow, in the histogram's unit. It is null if failed requests are
    * counted instead of slow ones, and for a latency metric without buckets.
    */
-  bound: z.number().finite().nullable(),
+  latencyBound: z.number().finite().nullable(),
   /**
    * Each version's counter increases that are not analysed yet, because the other version has no data for the same
    * period. A value is null until that version has reported an increase.
@@ -237,7 +237,7 @@ const routeCountsSchema = z.record(z.string().max(300), z.number().finite());
 const indexSchema = z.number().int().min(0);
 
 const stepResponsesSchema = z.object({
-  step: indexSchema,
+  stepIndex: indexSchema,
   canary: routeCountsSchema,
   stable: routeCountsSchema,
   /** The number of requests that the canary should have received, given its weight and stable's request count. */
@@ -254,9 +254,8 @@ const stepTrafficSchema = z.object({ step: indexSchema, ms: elapsedSchema, canar
 export type StepTraffic = Infer<typeof stepTrafficSchema>;
 
 const trafficCountsSchema = z.object({
-  /** The time up to which all scrape targets have been counted. */
-  until: instantSchema,
-  steps: z.array(stepTrafficSchema).max(100),
+  countedUntil: instantSchema,
+  countsByStep: z.array(stepTrafficSchema).max(100),
   /**
    * The period since the canary last served users. `ms` is its length. `expectedRequests` is the number of requests
    * that the canary should have received at its weight. `answered` counts the stray requests, such as probes, that it
@@ -298,7 +297,7 @@ const warmUpSchema = z.object({
   readyPods: countSchema,
   requests: countSchema,
   /** When each pod got its first user, and its request count since then. Empty if the series do not name the pods. */
-  byPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
+  progressByPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
 });
 /**
  * When the version under test (normally the canary) last got new pods, how many were ready, and its request count since
@@ -394,10 +393,8 @@ export const metricStateSchema = z.object({
    * version.
    */
   bucketsReadUntil: buildPerVersionSchema(instantSchema).exactOptional(),
-  /** For a `query` metric, each version's last value. */
-  value: buildPerVersionSchema(z.number().nullable()),
-  /** For a `query` metric, the number of measurements in this step. */
-  measurements: countSchema,
+  lastValues: buildPerVersionSchema(z.number().nullable()),
+  measurementsInStep: countSchema,
   /** For a `query` metric, the number of failed measurements in this step. */
   failedInStep: countSchema,
   /**
@@ -412,21 +409,22 @@ export const metricStateSchema = z.object({
   noDataSince: instantSchema.nullable(),
   /** Why the metric has no usable data, or null if it has data. */
   noDataReason: textSchema.nullable(),
-  /** The metric's latest verdict. */
   verdict: verdictSchema,
   /**
    * Each version's user requests by HTTP route, with their failures, statuses, slow requests and latency sums. Counting
    * stops when stable is updated. The field is not saved if the state would be too large.
    */
   counts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
-  /** Both versions' values over time, for the report's charts. The field is not saved if the state would be too large. */
+  /**
+   * Both versions' values over time, for the report's charts. The field is not saved if the state would be too large.
+   */
   timeline: metricTimelineSchema.exactOptional(),
   /** The HTTP routes that `counts` lists individually. */
-  routes: z.array(textSchema).max(100).exactOptional(),
+  listedRoutes: z.array(textSchema).max(100).exactOptional(),
   /** The time up to which every canary pod has been scraped. */
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
-  isPartial: flagSchema,
+  hasUncountedRequests: flagSchema,
   /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
   hasOverSubtracted: flagSchema,
   /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
@@ -439,7 +437,7 @@ export const metricStateSchema = z.object({
    */
   uncountedSince: buildPerVersionSchema(instantSchema.nullable()).exactOptional(),
   /** True if the metrics provider had no history for a period without a job, as when pods are only scraped directly. */
-  isGapLost: flagSchema,
+  lacksHistoryBetweenJobs: flagSchema,
   /**
    * The sums of each pod's counters at its last direct scrape, which Prometheus may not have caught up with. The key is
    * the version and pod.
@@ -502,7 +500,7 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
  * version's scrape targets have not reported data for the same period yet.
  */
 export interface OpenReading extends ScrapeReading {
-  readonly step: number;
+  readonly stepIndex: number;
   /**
    * How far the pod had warmed up at this scrape. A pod is `overdue` if the last promoted release was fast by then, and
    * `warm` once no warm-up excuses it. Each value has its own counts in `LatencyProfiles`.
@@ -524,7 +522,7 @@ export interface RecentReadings {
    * The scrapes of the version under test (normally the canary) for whose period the other version has no scrape yet.
    * They are a subset of `openReadings`.
    */
-  readonly uncovered: readonly ScrapeReading[];
+  readonly uncoveredReadings: readonly ScrapeReading[];
   /**
    * The comparison of canary and stable without the provisional scrapes in `openReadings`, which still await the other
    * version's data. Null while those scrapes contribute nothing.

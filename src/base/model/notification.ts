@@ -77,20 +77,18 @@ export interface ReleaseEvent {
 /** A named part of a release's timeline, such as a phase or a step. */
 export interface Activity {
   readonly name: string;
-  /** The name of the parent activity, or null for a top-level activity. */
-  readonly parent: string | null;
-  /** The step's index, if the activity is a step. */
-  readonly step?: number;
+  readonly parentName: string | null;
+  readonly stepIndex?: number;
 }
 
 /**
  * A finished phase, step or other part of a release's timeline. Its start time and its parent's start time
- * (`parentFrom`) distinguish it from other parts with the same name.
+ * (`parentStartedAt`) distinguish it from other parts with the same name.
  */
 export interface TimelineSpan extends Activity {
   readonly from: Ms;
   readonly to: Ms;
-  readonly parentFrom: Ms | null;
+  readonly parentStartedAt: Ms | null;
 }
 
 /** The notification inputs that were set and passed validation, keyed by input name. */

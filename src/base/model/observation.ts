@@ -93,7 +93,7 @@ export type StageProgress = Infer<typeof progressSchema>;
 
 export const observationSchema = z.object({
   /** When the first read of this poll was sent. */
-  at: instantSchema,
+  polledAt: instantSchema,
   /** The desired traffic split at the time of this poll. */
   desiredTraffic: trafficSchema,
   /**
@@ -129,9 +129,9 @@ export const observationSchema = z.object({
 });
 
 /**
- * The result of one poll of the cluster, as the router and workload adapters interpret it. `canaryPods` and `health`
- * are not restored from the saved state. Under Flagger or Argo Rollouts the route is not read. Only `at`, `stable`,
- * `canary` and `health` then hold real values.
+ * The result of one poll of the cluster, as the router and workload adapters interpret it. `canaryPods` and `podHealth`
+ * are not restored from the saved state. Under Flagger or Argo Rollouts the route is not read. Only `polledAt`,
+ * `stable`, `canary` and `podHealth` then hold real values.
  */
 export interface Observation extends Infer<typeof observationSchema> {
   /**
@@ -140,5 +140,5 @@ export interface Observation extends Infer<typeof observationSchema> {
    */
   readonly canaryPods?: number;
   /** The health of each version's pods. Unset if this poll did not read pods. */
-  readonly health?: Readonly<Record<VersionRole, readonly PodHealth[]>>;
+  readonly podHealth?: Readonly<Record<VersionRole, readonly PodHealth[]>>;
 }

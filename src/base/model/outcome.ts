@@ -141,12 +141,10 @@ export interface PlanDetails {
     readonly action: 'create' | 'patch' | 'update' | 'delete';
     readonly writtenPaths: readonly string[];
   }[];
-  /** The RBAC Role that the rollout needs, as YAML. */
   readonly rbacRoleYaml: string;
   /** The Role and RoleBinding for the watchdog's ServiceAccount, as YAML. It is null if no watchdog is configured. */
   readonly watchdogRbacYaml: string | null;
-  /** The peak resource usage of the rollout, or null if it is unknown. */
-  readonly peak: PeakResources | null;
+  readonly peakResources: PeakResources | null;
   /**
    * The forecast of false alarms and detectable regressions, from stable's metrics before the rollout. It is null if no
    * metric uses the sequential test, with `route: selector`, and under Flagger or Argo Rollouts.
@@ -159,7 +157,7 @@ export interface PlanDetails {
  * null if the pods do not request that resource.
  */
 export interface PeakResources {
-  readonly pods: number;
+  readonly podCount: number;
   readonly cpu: number | null;
   readonly memory: number | null;
 }
@@ -168,7 +166,7 @@ export interface PeakResources {
 export interface PodNote {
   readonly pod: string;
   readonly state: string;
-  readonly lines: readonly string[];
+  readonly logLines: readonly string[];
 }
 
 /** How a job ended, with the states and last log lines of the pods that failed. */

@@ -1,13 +1,13 @@
 import { PLACEHOLDERS, type Placeholder } from './spec.ts';
 
 /**
- * One occurrence of `{{name}}` in a query. `from` is the offset of its first brace, and `to` the offset after its last.
- * `name` may be an unknown placeholder.
+ * One occurrence of `{{name}}` in a query. `startOffset` is the offset of its first brace, and `endOffset` the offset
+ * after its last. `name` may be an unknown placeholder.
  */
 export interface PlaceholderUse {
   readonly name: string;
-  readonly from: number;
-  readonly to: number;
+  readonly startOffset: number;
+  readonly endOffset: number;
 }
 
 const PLACEHOLDER_PATTERN = /\{\{\s*([^{}]*?)\s*\}\}/g;
@@ -18,14 +18,15 @@ export const isPlaceholder = (name: string): name is Placeholder => (PLACEHOLDER
 export const findPlaceholders = (text: string): readonly PlaceholderUse[] =>
   [...text.matchAll(PLACEHOLDER_PATTERN)].map((match) => ({
     name: match[1] ?? '',
-    from: match.index,
-    to: match.index + match[0].length,
+    startOffset: match.index,
+    endOffset: match.index + match[0].length,
   }));
 
 /** Returns the offset of each `{{` that has no closing `}}`. */
 export const findUnclosedPlaceholders = (text: string): readonly number[] => {
   const uses = findPlaceholders(text);
-  const isInsidePlaceholder = (offset: number): boolean => uses.some((use) => offset >= use.from && offset < use.to);
+  const isInsidePlaceholder = (offset: number): boolean =>
+    uses.some((use) => offset >= use.startOffset && offset < use.endOffset);
   return [...text.matchAll(/\{\{/g)].map((match) => match.index).filter((offset) => !isInsidePlaceholder(offset));
 };
 
@@ -88,12 +89,14 @@ export const bindPlaceholders = (text: string, values: Readonly<Record<Placehold
   let offset = 0;
   let result = '';
   for (const use of findPlaceholders(text)) {
-    const precedingText = text.slice(offset, use.from);
+    const precedingText = text.slice(offset, use.startOffset);
     context = getPromqlQuoteContextAfterText(precedingText, context);
     result +=
       precedingText +
-      (isPlaceholder(use.name) ? escapePromqlValue(values[use.name], context) : text.slice(use.from, use.to));
-    offset = use.to;
+      (isPlaceholder(use.name)
+        ? escapePromqlValue(values[use.name], context)
+        : text.slice(use.startOffset, use.endOffset));
+    offset = use.endOffset;
   }
   return result + text.slice(offset);
 };

@@ -26,7 +26,6 @@ import { targetSchema } from './target.ts';
 import { capabilitiesSchema } from './traffic.ts';
 
 const plannedStepSchema = z.object({
-  /** The weight that the user configured. */
   configuredWeight: basisPointsSchema,
   /** The nearest weight that the router supports, which is the one that is set. */
   weight: basisPointsSchema,
@@ -39,14 +38,13 @@ const plannedStepSchema = z.object({
   canaryReplicas: countSchema,
   /** True if `canaryReplicas` stays the same when stable is scaled up. */
   isFixedSize: flagSchema,
-  /** True if the step does not end until it is approved. */
-  approval: z.boolean(),
+  needsApproval: z.boolean(),
   /** The share of requests that is mirrored to the canary. Unset if the step mirrors nothing. */
   mirror: basisPointsSchema.exactOptional(),
   /**
    * True if only the users whom the `match` input selects by header or cookie are routed to the canary in this step.
    */
-  match: flagSchema,
+  isForMatchedUsers: flagSchema,
 });
 export type PlannedStep = Infer<typeof plannedStepSchema>;
 
@@ -214,7 +212,7 @@ const analysisSchema = z.object({
    * Whether pod restarts and failing probes can fail the rollout. Unset in a plan from an earlier version of the
    * action, which does not analyse them.
    */
-  pods: modeSchema.exactOptional(),
+  podsMode: modeSchema.exactOptional(),
   /** The settings of `preset: logs`. Unset if the logs are not analysed. */
   logs: logsSpecSchema.exactOptional(),
   /** The calibration of each metric that uses the sequential test, by metric name. */
@@ -273,7 +271,6 @@ export const planSchema = z.object({
   /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
   originalRoutes: jsonSchema,
   timings: timingsSchema,
-  /** The settings of the canary analysis. */
   analysis: analysisSchema,
   /** The measurements from the last promoted release. Unset for the first release. */
   serviceProfile: serviceProfileSchema.exactOptional(),
@@ -294,7 +291,7 @@ export const planSchema = z.object({
    */
   bypassingObjects: z.array(textSchema).max(100),
   /** The smoke tests that the canary must pass before it gets users, and at each weight. Unset if there are none. */
-  smoke: z.array(plannedCheckSchema).max(100).exactOptional(),
+  smokeTests: z.array(plannedCheckSchema).max(100).exactOptional(),
   /** The requests that the action generates for both versions. Unset if `load` is not configured. */
   load: plannedLoadSchema.exactOptional(),
   /**

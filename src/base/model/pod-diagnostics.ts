@@ -11,8 +11,8 @@ import type { BasisPoints, VersionRole } from '../util/units.ts';
 export interface PodDiagnostics {
   /** The weight of the last step that was started, or 0 if there was none. */
   readonly lastStepWeight: BasisPoints;
-  readonly usage: Readonly<Record<VersionRole, PodResourceUsage | null>>;
-  readonly errors: readonly LogErrorGroup[];
+  readonly resourceUsage: Readonly<Record<VersionRole, PodResourceUsage | null>>;
+  readonly logErrors: readonly LogErrorGroup[];
 }
 
 /**

@@ -40,8 +40,8 @@ const listOomKills = (pod: KubeObject): readonly OomKill[] => {
     const container = [...listObjectItems(containers), ...listObjectItems(initContainers)].find(
       (candidate) => candidate.name === name,
     );
-    const limit = asString(container?.resources?.limits?.['memory'])?.slice(0, 40) ?? null;
-    kills.push({ pod: pod.metadata.name, container: name, limit, at: parseTimestamp(termination.finishedAt) });
+    const memoryLimit = asString(container?.resources?.limits?.['memory'])?.slice(0, 40) ?? null;
+    kills.push({ pod: pod.metadata.name, container: name, memoryLimit, at: parseTimestamp(termination.finishedAt) });
   }
   return kills;
 };

@@ -45,7 +45,7 @@ const oomKillSchema = z.object({
   pod: textSchema,
   container: textSchema,
   /** The container's memory limit, such as `512Mi`, or null if it has none. */
-  limit: textSchema.nullable(),
+  memoryLimit: textSchema.nullable(),
   /** When the container was killed, by its node's clock. */
   at: instantSchema,
 });

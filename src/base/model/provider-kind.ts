@@ -11,7 +11,6 @@ export type QueryUse = 'count' | 'value';
 export interface ProviderQuery {
   readonly text: string;
   readonly use: QueryUse;
-  /** True if this is the `failures` query of its metric. */
   readonly isFailures?: boolean;
 }
 
@@ -57,17 +56,15 @@ export interface ProviderKind extends TimeBuckets {
   /** The names of the HTTP headers that the user must supply, such as an API key in `store-headers`. */
   readonly headers?: readonly string[];
   /**
-   * How to log in to the metrics provider. `cloud` is the cloud whose credentials it uses. `service` is the AWS service
-   * name and `resource` the Azure resource, if they cannot be derived from the URL.
+   * How to log in to the metrics provider. `cloud` is the cloud whose credentials it uses. `signingService` is the AWS
+   * service name and `resource` the Azure resource, if they cannot be derived from the URL.
    */
   readonly login?: {
     readonly cloud?: 'aws' | 'google' | 'azure';
-    readonly service?: string;
+    readonly signingService?: string;
     readonly resource?: string;
   };
-  /** The maximum number of queries in one request. */
   readonly queriesPerRequest: number;
-  /** Returns true for a query that must be sent in a request of its own. */
   readonly needsOwnRequest?: (query: ProviderQuery) => boolean;
   /**
    * Returns a definite error in a query as the user wrote it, together with a fix. Returns null if there is none. It

@@ -12,20 +12,20 @@ export interface ProvidersSpec {
    * How to scrape the metrics endpoints of the application's pods directly. It is null if `scrape` is unset or off. If
    * it is unset, `withDirectScrape` may still scrape the pods in addition to Prometheus.
    */
-  readonly scrape: ScrapeSpec | null;
+  readonly podScrape: ScrapeSpec | null;
   /**
    * True with `scrape: off`. The application's pods are then never scraped directly, not even in addition to
-   * Prometheus. It does not affect `scrapeRouter`.
+   * Prometheus. It does not affect `routerScrape`.
    */
-  readonly scrapeOff?: true;
+  readonly isPodScrapeOff?: true;
   /** How to scrape the router's own pods, which are found through their Service. */
-  readonly scrapeRouter: RouterScrapeSpec | null;
+  readonly routerScrape: RouterScrapeSpec | null;
   /**
    * A metrics provider, such as CloudWatch, that reports request counts in fixed time buckets instead of cumulative
    * counters. Unset if none is configured.
    */
   readonly provider?: ProviderSpec;
-  readonly web?: WebSpec;
+  readonly webEndpoint?: WebSpec;
 }
 
 /**

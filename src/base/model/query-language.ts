@@ -3,8 +3,7 @@ import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder, type Placeho
 
 /** Describes how a query language quotes strings and matches names, as far as filling in placeholders requires. */
 export interface QueryLanguage {
-  /** The characters that open and close a string. */
-  readonly quotes: string;
+  readonly quoteCharacters: string;
   /**
    * Formats a Kubernetes name for a placeholder that is not inside quotes. Unset if the query language would misread an
    * unquoted name, for example its hyphen as an operator.
@@ -57,11 +56,11 @@ export const blankQuotedStrings = (text: string, quotes: string): string => {
 };
 
 const isInQueryLanguageTemplate = (
-  { quotes, templateContext }: QueryLanguage,
+  { quoteCharacters, templateContext }: QueryLanguage,
   text: string,
   offset: number,
 ): boolean => {
-  const blanked = blankQuotedStrings(text, quotes);
+  const blanked = blankQuotedStrings(text, quoteCharacters);
   return blanked[offset] === '_' && templateContext?.test(blanked.slice(0, offset)) === true;
 };
 
@@ -71,7 +70,7 @@ const isInQueryLanguageTemplate = (
  */
 export const findQueryPlaceholders = (language: QueryLanguage, text: string): readonly PlaceholderUse[] =>
   findPlaceholders(text).filter(
-    ({ name, from }) => isPlaceholder(name) || !isInQueryLanguageTemplate(language, text, from),
+    ({ name, startOffset }) => isPlaceholder(name) || !isInQueryLanguageTemplate(language, text, startOffset),
   );
 
 /**
@@ -79,15 +78,15 @@ export const findQueryPlaceholders = (language: QueryLanguage, text: string): re
  * language and is not reported.
  */
 export const findUnclosedQueryPlaceholders = (language: QueryLanguage, text: string): readonly number[] => {
-  const starts = findPlaceholders(text).map(({ from }) => from);
+  const starts = findPlaceholders(text).map(({ startOffset }) => startOffset);
   return findUnclosedPlaceholders(text).filter(
     (at) => !starts.includes(at + 1) && !isInQueryLanguageTemplate(language, text, at),
   );
 };
 
 interface PlaceholderContext {
-  readonly before: string;
-  readonly after: string;
+  readonly textBefore: string;
+  readonly textAfter: string;
   readonly isQuoted: boolean;
   /**
    * The part of the enclosing regular expression that precedes the placeholder, or null if the placeholder is not
@@ -97,14 +96,14 @@ interface PlaceholderContext {
 }
 
 const getPlaceholderContext = (
-  { quotes, regexSyntax }: QueryLanguage,
+  { quoteCharacters, regexSyntax }: QueryLanguage,
   text: string,
-  { from, to }: PlaceholderUse,
+  { startOffset, endOffset }: PlaceholderUse,
 ): PlaceholderContext => ({
-  before: text.slice(0, from),
-  after: text.slice(to),
-  isQuoted: blankQuotedStrings(text, quotes)[from] === '_',
-  regexPrefix: regexSyntax?.regexContext.exec(text.slice(0, from))?.at(-1) ?? null,
+  textBefore: text.slice(0, startOffset),
+  textAfter: text.slice(endOffset),
+  isQuoted: blankQuotedStrings(text, quoteCharacters)[startOffset] === '_',
+  regexPrefix: regexSyntax?.regexContext.exec(text.slice(0, startOffset))?.at(-1) ?? null,
 });
 
 const LEADING_WILDCARD_PATTERN = /^[-_]?[*%]/;
@@ -129,7 +128,7 @@ const VERSION_SPECIFIC_PLACEHOLDERS = ['deployment', 'service'];
 
 /** Returns why a placeholder cannot work at its position in the query, or null if it may work. */
 export const findPlaceholderError = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
-  const { before, isQuoted, regexPrefix } = getPlaceholderContext(language, text, use);
+  const { textBefore, isQuoted, regexPrefix } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
   if (regexPrefix !== null) return null;
   if (use.name !== 'pods') {
@@ -140,7 +139,7 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
   if (!isQuoted && language.formatUnquotedPods !== undefined) return null;
   if (language.regexSyntax === undefined)
     return `${placeholderText} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
-  if (isQuoted && !LITERAL_COMPARISON_PATTERN.test(before)) return null;
+  if (isQuoted && !LITERAL_COMPARISON_PATTERN.test(textBefore)) return null;
   return `${placeholderText} is a regular expression. Use it as in \`${language.regexSyntax.example}\``;
 };
 
@@ -149,7 +148,7 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
  * This is only a warning, because the query is not fully parsed.
  */
 export const findPlaceholderWarning = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
-  const { before, after, isQuoted, regexPrefix } = getPlaceholderContext(language, text, use);
+  const { textBefore, textAfter, isQuoted, regexPrefix } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
   const example = `\`${language.regexSyntax?.example}\``;
   if (use.name === 'pods') {
@@ -161,9 +160,9 @@ export const findPlaceholderWarning = (language: QueryLanguage, text: string, us
     return `${placeholderText} is not in quotes, so it is read as an identifier. Quote it if it is a value`;
   }
   const isPrefix =
-    LEADING_WILDCARD_PATTERN.test(after) ||
-    (language.substringContext?.test(before) === true && !NAME_DELIMITER_PATTERN.test(after));
-  const matchesPartOfName = regexPrefix === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after);
+    LEADING_WILDCARD_PATTERN.test(textAfter) ||
+    (language.substringContext?.test(textBefore) === true && !NAME_DELIMITER_PATTERN.test(textAfter));
+  const matchesPartOfName = regexPrefix === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(textAfter);
   if (!matchesPartOfName) return null;
   const alternative = language.regexSyntax === undefined ? '' : `, or write ${example}`;
   return `${placeholderText} seems to match part of a name. The canary's name begins with stable's, so its requests would count for both. Compare a field with the whole name${alternative}`;
@@ -191,7 +190,7 @@ const formatPlaceholderValue = (
   const expression = name === 'pods' ? `(${value})` : value.replaceAll('.', '[.]');
   if (language.regexSyntax?.isAnchored === true) return expression;
   const isFirst = /^(?:.*\|)?\(*$/s.test(context.regexPrefix);
-  const isLast = /^\)*(?:[|"'`]|\/(?:$|[\s)]))/.test(context.after);
+  const isLast = /^\)*(?:[|"'`]|\/(?:$|[\s)]))/.test(context.textAfter);
   return `${isFirst ? '^' : ''}${expression}${isLast ? '$' : ''}`;
 };
 
@@ -214,9 +213,9 @@ export const bindProviderQueryPlaceholders = (
     const error = findPlaceholderError(language, text, use);
     if (error !== null) return problem(error);
     result +=
-      text.slice(offset, use.from) +
+      text.slice(offset, use.startOffset) +
       formatPlaceholderValue(language, getPlaceholderContext(language, text, use), use.name, value);
-    offset = use.to;
+    offset = use.endOffset;
   }
   return ok(result + text.slice(offset));
 };

@@ -9,12 +9,7 @@ export const toRejectedOutcome = (
   code: ReasonCode,
   text: string,
   subject: ReleaseSubject | null = null,
-): RunOutcome => ({
-  kind: 'rejected',
-  reason: { code, text, metric: null },
-  findings: [],
-  subject,
-});
+): RunOutcome => ({ kind: 'rejected', reason: { code, text, metric: null }, findings: [], subject });
 
 /**
  * Rejects a run whose kubeconfig gives no usable cluster connection. If the cause is known, `advice` tells the user how

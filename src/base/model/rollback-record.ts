@@ -21,5 +21,5 @@ export type ReplacedObject = Readonly<z.infer<typeof replacedObjectsSchema>[numb
 export interface RecordedRelease {
   readonly record: Pick<ReleaseRecord, 'via' | 'digest' | 'keyOwner' | 'changes' | 'openRollback'>;
   /** The entries of its rollback record. Version 1.0.0 and earlier wrote none. */
-  readonly entries: readonly ReplacedObject[];
+  readonly rollbackEntries: readonly ReplacedObject[];
 }

@@ -204,7 +204,6 @@ export type StepRecord = Infer<typeof stepRecordSchema>;
 const trafficStateSchema = z.object({
   /** The desired traffic split. Changing it is how the state machine shifts traffic. */
   desired: trafficSchema,
-  /** The traffic split that was last verified. */
   verified: trafficSchema.nullable(),
   /** How far the last verified traffic split was confirmed, such as by the route's status or by metrics. */
   verificationLevel: verificationLevelSchema.nullable(),
@@ -217,7 +216,6 @@ const trafficStateSchema = z.object({
    * at which the canary's pods were gone.
    */
   rollbackDoneAt: instantSchema.nullable(),
-  /** How often the rollback patch was rejected. */
   rollbackRejections: countSchema,
 });
 
@@ -241,9 +239,9 @@ const analysisStateSchema = z.object({
    * The total time by which steps were extended because the canary's metrics looked worse than stable's, without
    * failing. Once it reaches `no-data-timeout`, the sequential test stops holding steps.
    */
-  suspectedMs: elapsedSchema,
-  /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
-  suspectedUntil: instantSchema,
+  stepExtensionMs: elapsedSchema,
+  /** The time up to which the extension of steps by suspicious metrics (`stepExtensionMs`) has been counted. */
+  stepExtensionCountedUntil: instantSchema,
   /** The times that the weight was set to 0 to recheck a finding, oldest first. Unset if there were none. */
   rechecks: z.array(recheckSchema).max(100).exactOptional(),
   /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */
@@ -272,7 +270,7 @@ const checksStateSchema = z.object({
   /**
    * The latest result of the smoke tests. `why` is the failure message, or null if they passed. Unset if none has run.
    */
-  smoke: z.object({ at: instantSchema, why: textSchema.nullable() }).exactOptional(),
+  smokeTestResult: z.object({ at: instantSchema, why: textSchema.nullable() }).exactOptional(),
   /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
   workflows: z.array(requestedCheckSchema).max(1000).exactOptional(),
   /** The analysis of the generated requests. Unset until the first ones have been sent. */
@@ -309,7 +307,7 @@ const controlStateSchema = z.object({
    * The phase in which a command or a new run reopens a halted or paused rollout, or `rolling-back` while a failed
    * canary is kept. It is null while a job runs the rollout, and if the rollout cannot be reopened.
    */
-  reopensAs: openPhaseSchema.nullable(),
+  phaseOnReopen: openPhaseSchema.nullable(),
   /**
    * With `on-failure: hold`, the period for which the failed canary is kept. While it is unset, a rollback may still
    * keep the canary. It is null if the canary must not be kept, because a later job took over the rollback.
@@ -419,13 +417,11 @@ export const rolloutSchema = z.object({
   step: z.number().int().min(-1),
   /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
   reason: reasonSchema.nullable(),
-  /** The desired and the verified traffic split. */
   traffic: trafficStateSchema,
   /** The result of the last successful poll of the cluster, or null if this job has not polled yet. */
   observation: widenSchemaType<Observation>(observationSchema).nullable(),
   /** What the canary analysis has counted and concluded. */
   analysis: analysisStateSchema,
-  /** The results of `checks` and `load`. */
   checks: checksStateSchema,
   /** Why the rollout waits or is paused, and the commands and approvals that it received. */
   control: controlStateSchema,
@@ -471,13 +467,13 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
        * rollback patch and undo it. During a rollback, the patch is therefore sent again once this write gets its
        * response. A rollback patch that is still in flight at that time is also marked as superseded.
        */
-      readonly superseded: boolean;
+      readonly isSuperseded: boolean;
     }
   | {
       readonly kind: 'observe';
-      readonly desired: Traffic;
+      readonly desiredTraffic: Traffic;
       readonly stage: WorkloadStage | null;
-      readonly depth: 'light' | 'full' | 'pods';
+      readonly pollDepth: 'light' | 'full' | 'pods';
     }
   | ({ readonly kind: 'query' } & SampleRequest)
   /** Counts the errors that both versions have logged since `from`, for `preset: logs`. */

@@ -92,15 +92,15 @@ export interface ShortenedQuery {
 }
 
 /**
- * A metric's query for one version, with its placeholders filled in, ready for a metrics provider. `pods` specifies how
- * to list the version's pods.
+ * A metric's query for one version, with its placeholders filled in, ready for a metrics provider. `podList` specifies
+ * how to list the version's pods.
  */
 export type BoundQuery = {
   readonly metric: string;
   readonly version: VersionRole;
   readonly replicaLabels: readonly string[];
-  readonly pods: ListRef;
-  readonly directSource?: MetricEndpoint;
+  readonly podList: ListRef;
+  readonly metricEndpoint?: MetricEndpoint;
   /**
    * Set for a preset's metric, which is analysed by route. It lists the paths of the kubelet's probes, which must keep
    * their names if the provider merges routes.
@@ -131,7 +131,7 @@ export type BoundQuery = {
       readonly query: string;
       readonly readsRawCounters?: true;
       readonly readsScrapeTimes?: true;
-      readonly shortened?: ShortenedQuery;
+      readonly shortenedQuery?: ShortenedQuery;
       /**
        * PromQL selectors whose sample timestamps show when this version's pods are scraped, in order of preference.
        * They are used if the query's own selectors return no series.

@@ -51,8 +51,8 @@ export const findStableRequirement = ({ capabilities }: Plan): StableRequirement
  * Describes the router's need for a ready stable pod, as in `ingress-nginx answers 503 to every request while stable
  * has no ready pod, at any canary weight`.
  */
-export const describeStableRequirement = ({ controller, status, workaround }: StableRequirement): string =>
-  `${controller} answers ${status} to every request while stable has no ready pod, at any canary weight${workaround === undefined ? '' : `, unless ${workaround}`}`;
+export const describeStableRequirement = ({ controller, httpStatus, workaround }: StableRequirement): string =>
+  `${controller} answers ${httpStatus} to every request while stable has no ready pod, at any canary weight${workaround === undefined ? '' : `, unless ${workaround}`}`;
 
 /** Counts a version's ready pods that a request can reach. The count is 0 if its Service has no endpoints. */
 export const countServingPods = (version: VersionStatus | null | undefined): number =>

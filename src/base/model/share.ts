@@ -13,7 +13,7 @@ export interface SharePeriod {
   /** Each version's ready pods. Null if the metric's series do not name them, as with a router's metrics. */
   readonly readyPods: Readonly<Record<VersionRole, number | null>>;
   readonly since: Ms;
-  readonly tallies: readonly PodRequestTally[];
+  readonly podTallies: readonly PodRequestTally[];
   /** The scrapes since the last poll of the cluster. The pods or the route may have changed during them. */
   readonly talliesSincePoll: readonly PodRequestTally[];
 }

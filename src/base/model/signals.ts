@@ -15,7 +15,6 @@ export type PresetFailureCause = (typeof PRESET_FAILURE_CAUSES)[number];
 const countedProbeSchema = z.object({
   /** The HTTP route under which the kubelet probe is counted together with user requests, or null if it is unknown. */
   route: textSchema.nullable(),
-  /** The probe's period. */
   intervalMs: pollIntervalSchema,
   /** True for a startup probe, which stops once the pod has started. */
   isStartup: z.boolean(),
@@ -37,7 +36,7 @@ export const signalsSchema = z.object({
   /** The labels whose values identify an HTTP route. The list is empty if the series have none. */
   routeLabels: z.array(textSchema).max(10),
   /** The HTTP routes on which stable serves the most requests, busiest first. Health check routes are left out. */
-  routes: z.array(textSchema).max(100),
+  busiestRoutes: z.array(textSchema).max(100),
   /**
    * The kubelet probes that the request counters include, and that no HTTP route label distinguishes from user
    * requests.

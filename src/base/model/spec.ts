@@ -42,9 +42,9 @@ export interface Spec extends ControllerSpec {
   readonly retargetedServices?: readonly string[];
   readonly deployment: string;
   /** All Deployments that the `deployment` input names, if it names several. Each has a spec of its own. */
-  readonly group?: readonly string[];
+  readonly groupDeployments?: readonly string[];
   /** The name of the workload adapter to use. If unset, the workload is a Deployment. */
-  readonly workload?: string;
+  readonly workloadAdapter?: string;
   /** An existing Deployment to use as the canary. If null, the action creates one. */
   readonly canaryDeployment: string | null;
   /**
@@ -76,7 +76,6 @@ export interface Spec extends ControllerSpec {
   readonly skipsAnalysis?: true;
   readonly metrics: readonly ConfiguredMetric[];
   readonly providers: ProvidersSpec;
-  /** The settings of the canary analysis. */
   readonly analysis: AnalysisSpec;
   readonly timeoutMs: Ms;
   readonly readyTimeoutMs: Ms;
@@ -99,8 +98,7 @@ export interface Spec extends ControllerSpec {
   /** The watchdog's settings, or null if no watchdog is configured. */
   readonly watchdog: WatchdogSpec | null;
   readonly clusterOptions: ClusterOptionsSpec;
-  /** The HTTP smoke tests from the `checks` input. */
-  readonly smoke: readonly SmokeCheck[];
+  readonly smokeTests: readonly SmokeCheck[];
   /** The requests that the action generates for both versions. Unset if `load` is not configured. */
   readonly load?: LoadSpec;
   /** The share of requests that is mirrored to the canary before it gets users. If unset, nothing is mirrored. */
@@ -119,7 +117,7 @@ export interface Spec extends ControllerSpec {
   readonly match?: HeaderRouting;
   /** The workflow checks from the `checks` input. Unset if there are none. */
   readonly workflows?: readonly WorkflowCheck[];
-  readonly jobs?: readonly JobCheck[];
+  readonly jobChecks?: readonly JobCheck[];
 }
 
 export const promoteAtSchema = z.enum(['all-traffic', 'last-step']);
@@ -134,7 +132,7 @@ export interface ClusterOptionsSpec {
   /**
    * The `copy` input: kinds of objects to copy for the canary. Pre-flight adds the kinds that are copied by default.
    */
-  readonly copy: readonly CopiedKind[];
+  readonly copiedKinds: readonly CopiedKind[];
   /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
   readonly promoteAt: Infer<typeof promoteAtSchema>;
 }
@@ -253,7 +251,7 @@ export type WatchdogSpec = Infer<typeof watchdogSchema>;
 /** The configuration of a command that acts on rollouts in progress, such as `abort` or `sweep`. */
 export interface ControlSpec extends ControllerCommandSpec {
   /** All Deployments that the `deployment` input names, if it names several. `deployment` is the first. */
-  readonly group?: readonly string[];
+  readonly groupDeployments?: readonly string[];
   /**
    * The `helm`, `apply` and related inputs. They are needed if this command has to finish a release that was started
    * with them.
@@ -272,7 +270,7 @@ export interface ControlSpec extends ControllerCommandSpec {
   /** With `resume`, the point at which the job pauses the rollout again. If null, the job sets no such point. */
   readonly until: Until | null;
   readonly load?: LoadSpec;
-  readonly jobs?: readonly JobCheck[];
+  readonly jobChecks?: readonly JobCheck[];
   readonly podLogs: Spec['podLogs'];
   readonly failOnRollback: boolean;
 }
@@ -301,8 +299,7 @@ export interface NamedRoute {
 export interface StepSpec {
   readonly weight: BasisPoints;
   readonly intervalMs: Ms;
-  /** True if the step's weight is held and analysed until a user approves it. */
-  readonly approval: boolean;
+  readonly needsApproval: boolean;
 }
 
 /** The user's settings for the canary analysis, which determine how much statistical evidence a verdict needs. */
@@ -328,7 +325,7 @@ export interface AnalysisSpec {
    * dry-run` overrides `decide`. Unset unless `metrics` has a `preset: pods` entry. If unset, pods are still analysed,
    * according to `mode`.
    */
-  readonly pods?: 'decide' | 'dry-run';
+  readonly podsMode?: 'decide' | 'dry-run';
   /** The settings of `preset: logs`. Unset unless `metrics` has that entry. */
   readonly logs?: LogsSpec;
 }

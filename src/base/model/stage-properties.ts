@@ -12,9 +12,8 @@ export type StageSection =
 /** The facts about a rollout from which a stage writes its log line. */
 export interface StageStart {
   readonly plan: Plan;
-  readonly step: PlannedStep | undefined;
-  /** The desired traffic split. */
-  readonly traffic: Traffic;
+  readonly stepIndex: PlannedStep | undefined;
+  readonly desiredTraffic: Traffic;
   readonly verificationLevel: VerificationLevel | null;
   readonly hasHadTraffic: boolean;
   readonly observation: Observation | null;
@@ -55,7 +54,9 @@ export interface StageProperties {
   readonly followsLastStep?: true;
   /** True if the stage analyses the canary with all traffic, while automatic rollback is still possible. */
   readonly isFullLoad?: true;
-  /** True if the stage sets the canary's weight to 0 to see whether a symptom stops. The verdicts do not change in it. */
+  /**
+   * True if the stage sets the canary's weight to 0 to see whether a symptom stops. The verdicts do not change in it.
+   */
   readonly isRecheck?: true;
   /**
    * True if the stage ends automatic rollback, by removing the annotations that the rollback patch requires.
@@ -222,7 +223,6 @@ export interface StageProperties {
   readonly omitsHoldWarning?: true;
   /** True if the stage waits for canary pods, and the log and the reports show why they fail to start. */
   readonly reportsCanaryStartErrors?: true;
-  /** True if the headline of a report describes the stage as "updating stable". */
   readonly isReportedAsStableUpdate?: true;
 }
 

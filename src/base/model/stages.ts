@@ -21,12 +21,12 @@ const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
   V4: 'confirmed by metrics',
 };
 
-const describeTrafficShift = ({ traffic, plan: { target } }: StageStart): string => {
-  if (hasMatchStep(target) && traffic.headerRouting !== null)
-    return `Routing requests with ${describeHeaderRouting(traffic.headerRouting)} to the canary`;
-  if (traffic.mirror > 0) return `Mirroring ${formatWeight(traffic.mirror)} of requests to the canary`;
-  if (target.selectors === undefined) return `Setting canary weight to ${formatWeight(traffic.canary)}`;
-  if (traffic.canary === 0) return `Service ${target.service} still selects stable. The canary has no users yet`;
+const describeTrafficShift = ({ desiredTraffic, plan: { target } }: StageStart): string => {
+  if (hasMatchStep(target) && desiredTraffic.headerRouting !== null)
+    return `Routing requests with ${describeHeaderRouting(desiredTraffic.headerRouting)} to the canary`;
+  if (desiredTraffic.mirror > 0) return `Mirroring ${formatWeight(desiredTraffic.mirror)} of requests to the canary`;
+  if (target.selectors === undefined) return `Setting canary weight to ${formatWeight(desiredTraffic.canary)}`;
+  if (desiredTraffic.canary === 0) return `Service ${target.service} still selects stable. The canary has no users yet`;
   return `Switching the selector of Service ${target.service} to the canary. Open connections stay on stable`;
 };
 
@@ -38,8 +38,8 @@ const describeAutoscaler = ({ target }: Plan): string =>
 const formatCopiedResources = (copiedResources: Plan['target']['copiedResources']): string =>
   copiedResources.map(({ ref }) => formatObjectRef(ref)).join(', ');
 
-export const needsCanaryScaleUp = ({ step, observation }: StageStart): boolean =>
-  (observation?.canary?.replicas ?? 0) < (step?.canaryReplicas ?? 0);
+export const needsCanaryScaleUp = ({ stepIndex, observation }: StageStart): boolean =>
+  (observation?.canary?.replicas ?? 0) < (stepIndex?.canaryReplicas ?? 0);
 
 const STAGES = {
   // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
@@ -101,7 +101,8 @@ const STAGES = {
     needsReadyCanary: true,
     keepsVerifiedWeight: true,
     resumesAt: 'scale',
-    describe: ({ plan }) => `Running HTTP checks against the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
+    describe: ({ plan }) =>
+      `Running HTTP checks against the canary: ${plan.smokeTests?.map(({ path }) => path).join(', ')}`,
   },
   'preview-ready': { section: 'canaryStart', metricsMode: 'off', describe: () => 'Waiting for the preview pod' },
   'open-preview': {
@@ -154,7 +155,7 @@ const STAGES = {
     scalesCanaryFor: 'step',
     reportsCanaryStartErrors: true,
     describe: (start) => {
-      const pods = formatPodCount(start.step?.canaryReplicas ?? 0);
+      const pods = formatPodCount(start.stepIndex?.canaryReplicas ?? 0);
       return needsCanaryScaleUp(start) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
     },
   },
@@ -190,11 +191,11 @@ const STAGES = {
     hasConstantWeight: true,
     pollsSlowly: true,
     logsMetricsInHeartbeat: true,
-    describe: ({ traffic, verificationLevel, step, skipsSteps }) => {
+    describe: ({ desiredTraffic, verificationLevel, stepIndex, skipsSteps }) => {
       const verification = verificationLevel === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[verificationLevel];
-      const weightText = `Canary weight is ${formatWeight(traffic.canary)} (${verification})`;
+      const weightText = `Canary weight is ${formatWeight(desiredTraffic.canary)} (${verification})`;
       if (skipsSteps) return `${weightText}. Analysing the canary once before skipping the remaining steps`;
-      return `${weightText}. Holding for ${formatDuration(step?.intervalMs ?? 0)}`;
+      return `${weightText}. Holding for ${formatDuration(stepIndex?.intervalMs ?? 0)}`;
     },
   },
   recheck: {
@@ -283,10 +284,10 @@ const STAGES = {
     waitsForLeadWrite: true,
     isPartOfHelmUpgrade: true,
     isReportedAsStableUpdate: true,
-    describe: ({ plan, traffic }) => {
+    describe: ({ plan, desiredTraffic }) => {
       const text = `Updating stable Deployment ${plan.target.deployment}`;
       if (!isStableUpdatedInPlace(plan)) return text;
-      return `${text} in place, with the canary at ${formatWeight(traffic.canary)}`;
+      return `${text} in place, with the canary at ${formatWeight(desiredTraffic.canary)}`;
     },
   },
   'without-canary': {
@@ -339,8 +340,8 @@ const STAGES = {
     awaitsScrape: true,
     pollsQuicklyAtStart: true,
     logsMetricsInHeartbeat: true,
-    describe: ({ isUndoing, plan, traffic, observation }) => {
-      const stableWeight = formatWeight(ALL_TRAFFIC - traffic.canary);
+    describe: ({ isUndoing, plan, desiredTraffic, observation }) => {
+      const stableWeight = formatWeight(ALL_TRAFFIC - desiredTraffic.canary);
       if (isStableUpdatedInPlace(plan) && !isUndoing)
         return `Stable is updated. Analysing it at ${stableWeight} of traffic`;
       const versionText =
@@ -388,10 +389,10 @@ const STAGES = {
     isOutOfSequence: true,
     resetsStepCounts: true,
     resendsRevertedSplit: true,
-    describe: ({ traffic }) =>
-      traffic.canary === ALL_TRAFFIC
+    describe: ({ desiredTraffic }) =>
+      desiredTraffic.canary === ALL_TRAFFIC
         ? 'Shifting all traffic to the canary'
-        : `Setting canary weight to ${formatWeight(traffic.canary)}, the most that its pods can serve`,
+        : `Setting canary weight to ${formatWeight(desiredTraffic.canary)}, the most that its pods can serve`,
   },
   'keep-capacity': {
     section: 'stableUpdate',

@@ -23,5 +23,5 @@ export const wereClientsSplitForStep = (steps: readonly StepRecord[]): boolean =
 };
 
 /** Returns how often the clients have been split again. */
-export const getStickyRound = ({ record }: Pick<Rollout, 'record'>): number =>
+export const getCookieGeneration = ({ record }: Pick<Rollout, 'record'>): number =>
   record.steps.filter(wasCanaryIdleInStep).length;

@@ -39,7 +39,7 @@ const copiedResourceSchema = z.object({
    * The manifest of the canary's copy of a user's object, such as a NetworkPolicy. It lacks the annotations that record
    * which rollout and run own the object.
    */
-  body: jsonSchema,
+  manifest: jsonSchema,
 });
 export type CopiedResource = Infer<typeof copiedResourceSchema>;
 
@@ -71,10 +71,10 @@ const pinnedFieldSchema = z.object({
 const autoscalerSchema = z
   .object({
     ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler', 'ScaledObject'])),
-    fields: z.array(pinnedFieldSchema).min(1).max(2),
+    pinnedFields: z.array(pinnedFieldSchema).min(1).max(2),
   })
   .refine(
-    ({ ref, fields }) => fields.every(({ path }) => isPinnableAutoscalerField(ref, path)),
+    ({ ref, pinnedFields }) => pinnedFields.every(({ path }) => isPinnableAutoscalerField(ref, path)),
     'has a field that the action never pins',
   );
 /** Stable's autoscaler, with the fields that are set to fixed values during the rollout. */
@@ -99,7 +99,7 @@ const previewSchema = z.object({
    * True if the header or cookie selects real users, who get the canary for one step. Unset if it selects testers, who
    * get the new version during the whole rollout.
    */
-  isForUsers: flagSchema,
+  selectsRealUsers: flagSchema,
   /**
    * A separate pod that serves only the testers, so that their requests do not affect the canary analysis. If null, the
    * canary's pods serve them.
@@ -109,7 +109,7 @@ const previewSchema = z.object({
    * The host and path at which users reach the route, such as `shop.example/pay`. Reports use it in an example command
    * that requests the new version. Unset if the route does not specify them.
    */
-  address: z.string().regex(SHELL_SAFE_ADDRESS_PATTERN).exactOptional(),
+  publicAddress: z.string().regex(SHELL_SAFE_ADDRESS_PATTERN).exactOptional(),
 });
 
 const existingCanarySchema = z.object({
@@ -127,9 +127,7 @@ const existingCanarySchema = z.object({
 export type ExistingCanary = Infer<typeof existingCanarySchema>;
 
 const subsetsSchema = z.object({
-  /** The subsets that select only stable's pods. */
   stableOnly: z.array(textSchema),
-  /** The subsets that select none of stable's pods. */
   withoutStable: z.array(textSchema),
   /** The labels that distinguish stable's pods from the other pods of the Service. */
   labels: stringMapSchema,
@@ -141,15 +139,13 @@ const subsetsSchema = z.object({
 export type ServiceSubsets = Infer<typeof subsetsSchema>;
 
 const revisionStrategySchema = z.object({
-  /** The name of the workload adapter that the plan was made for. */
-  workload: textSchema,
+  workloadAdapter: textSchema,
   /** The name by which users know this kind of workload, for messages. */
   title: textSchema,
   /** The name of the revision that is stable. */
   stable: objectNameSchema,
   /** The version that was deployed before the rollout. A rollback deploys it again. */
   previousVersion: jsonSchema,
-  /** The version that is deployed as the canary. */
   newVersion: jsonSchema,
 });
 /**
@@ -168,14 +164,13 @@ const targetFieldsSchema = z.object({
   /** The name of stable's workload. */
   deployment: objectNameSchema,
   /** All Deployments that are released together, including unchanged ones. Unset if only one was named. */
-  group: z.array(objectNameSchema).min(2).max(MAX_GROUP_SIZE).exactOptional(),
+  groupDeployments: z.array(objectNameSchema).min(2).max(MAX_GROUP_SIZE).exactOptional(),
   /** The name of the canary's workload. For Knative, it is the predicted name of the new revision. */
   canaryDeployment: objectNameSchema,
   /** The name of stable's Service. It is null for a workload without one, such as a queue worker, and for Knative. */
   service: objectNameSchema.nullable(),
   /** The name of the canary's Service. It is null if none is needed, as with `route: replicas` or a queue worker. */
   canaryService: objectNameSchema.nullable(),
-  /** The name of the router adapter. */
   router: textSchema,
   /**
    * The user's route objects that the router patches. With `route: replicas` there are none. With `route: selector`,
@@ -189,8 +184,7 @@ const targetFieldsSchema = z.object({
    * is configured.
    */
   preview: previewSchema.exactOptional(),
-  /** True if the canary gets mirrored requests before it gets users. */
-  mirrors: flagSchema,
+  mirrorsRequests: flagSchema,
   /** The cookie that keeps each client on one version. Set only with `sticky: true`. */
   sticky: stickyCookieSchema.exactOptional(),
   /** Set if the user's route has session affinity of its own that keeps each client on one version. */

@@ -9,7 +9,7 @@ export const TEXT_FIELDS = {
   haltMessage: 'message',
   lastError: 'message',
   line: 'log-line',
-  lines: 'log-line',
+  logLines: 'log-line',
   message: 'message',
   noDataReason: 'message',
   note: 'message',

@@ -17,7 +17,7 @@ export const trafficSchema = z.object({
   /** True if a cookie keeps each client on its version. */
   sticky: flagSchema,
   /** How often stable's sticky cookie has been replaced, so that its clients were split again. Unset means never. */
-  stickyCookieResets: countSchema.exactOptional(),
+  cookieGeneration: countSchema.exactOptional(),
 });
 /**
  * A desired or actual traffic split. It has the canary's weight, any header or cookie that routes to the new version,
@@ -68,7 +68,7 @@ const stableRequirementSchema = z.object({
   /** The controller's name, for messages. */
   controller: textSchema,
   /** The HTTP status that every request gets while stable has no ready pod. */
-  status: countSchema,
+  httpStatus: countSchema,
   /**
    * A clause that names a controller setting with which requests succeed even if stable has no ready pod. The action
    * cannot read whether that setting is enabled.
@@ -81,8 +81,7 @@ export type StableRequirement = Infer<typeof stableRequirementSchema>;
 export const capabilitiesSchema = z.object({
   /** How traffic is split: by a proxy for each request (`requests`), or by the number of pods (`pods`). */
   splitUnit: z.enum(['requests', 'pods']),
-  /** The smallest difference between two weights that the router supports. */
-  granularity: basisPointsSchema,
+  weightGranularity: basisPointsSchema,
   /**
    * How far this router can confirm a weight without any traffic: written (V0), accepted in the route's status (V1), or
    * programmed in the data plane (V2).

@@ -21,8 +21,8 @@ import { portChangeSchema } from './service-ports.ts';
  */
 export interface WholeReleaseSpec {
   /** The arguments of the `helm` input. They may contain secrets. */
-  readonly helm: string | null;
-  readonly apply: readonly string[];
+  readonly helmArguments: string | null;
+  readonly applyPaths: readonly string[];
   /**
    * The values of the `image` input. They also apply to the workloads in the `followers` input and the Jobs in the
    * `migrations` input.
@@ -32,8 +32,7 @@ export interface WholeReleaseSpec {
   readonly followers: string | null;
   /** The migrations to run. Each entry is `job/NAME`, or the path of a file that contains Jobs. */
   readonly migrations: readonly string[];
-  /** The label selector of the `prune` input. */
-  readonly prune: string | null;
+  readonly pruneSelector: string | null;
   /**
    * The digest that identifies the release. It is set once the release's files have been read. It stays unset for
    * `command: rollback`.
@@ -65,7 +64,6 @@ export const releasedRefSchema = z.object({
 });
 
 const changeSchema = z.object({
-  /** The object that the release changes. */
   ref: releasedRefSchema,
   action: z.enum(['create', 'update', 'restart', 'delete']),
   /**
@@ -102,7 +100,6 @@ const migrationSchema = z.object({
    * random.
    */
   index: countSchema,
-  /** True if the migration is a Helm hook. */
   isHook: flagSchema,
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
@@ -171,7 +168,7 @@ export const wholeReleaseSchema = z.object({
   /**
    * The ConfigMaps and Secrets that are copied for the canary's pods. Without `helm`, migration Jobs read copies too.
    */
-  copies: z.array(configCopySchema).max(200),
+  configCopies: z.array(configCopySchema).max(200),
   migrations: z.array(migrationSchema).max(200),
   /** The ConfigMaps and Secrets that `prune` leaves until the next release, because a rollback needs them. */
   keptConfig: z.array(configCopySchema.omit({ copy: true })).exactOptional(),
@@ -183,7 +180,7 @@ export const wholeReleaseSchema = z.object({
   /** All Deployments that `deployment` names, if it names several. Each gets the release record. */
   group: z.array(objectNameSchema).max(MAX_GROUP_SIZE).exactOptional(),
   /** True if another Deployment's rollout runs the release's tasks. This plan then lists no changes or migrations. */
-  followsLead: flagSchema,
+  leavesTasksToLead: flagSchema,
   /** In a release of version 1.0.0, the Deployment that owns the key of the `previous-encrypted` annotations. */
   keyOwner: objectNameSchema.exactOptional(),
   /** The other Deployments that get a new version without a canary. */
@@ -195,7 +192,7 @@ export const wholeReleaseSchema = z.object({
   /** The Services of the canaries' Deployments whose ports change. */
   portChanges: z.array(portChangeSchema).exactOptional(),
   /** The workloads whose size an autoscaler sets, and which the files' `replicas` must not shrink. */
-  autoscaled: z.array(releasedRefSchema).exactOptional(),
+  autoscaledWorkloads: z.array(releasedRefSchema).exactOptional(),
   /** The builds that the previous version runs under moving tags. A rollback needs them. */
   previousBuilds: z.array(imagePinSchema).exactOptional(),
   /** In a rollback, the builds that are released in place of moving tags. */
@@ -366,7 +363,7 @@ const MAX_LISTED_CHANGES = 50;
  * rollout.
  */
 export const describeObjectChanges = (plan: PlannedWholeRelease): readonly string[] => {
-  const { changes, migrations, copies, extendedObjects = [] } = plan;
+  const { changes, migrations, configCopies, extendedObjects = [] } = plan;
   const describeChanges = (phases: readonly ObjectChange['when'][]): readonly string[] => {
     const phaseChanges = changes.filter((change) => phases.includes(change.when));
     const texts = phaseChanges
@@ -390,7 +387,7 @@ export const describeObjectChanges = (plan: PlannedWholeRelease): readonly strin
       ],
     ],
     [
-      `Tested by the canary${copies.length > 0 ? ', with its own copy of the config' : ''}`,
+      `Tested by the canary${configCopies.length > 0 ? ', with its own copy of the config' : ''}`,
       describeChanges(['canary']),
     ],
     [

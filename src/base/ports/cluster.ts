@@ -21,13 +21,13 @@ export type CallProblem =
   | { readonly kind: 'unauthorised'; readonly message: string }
   | { readonly kind: 'throttled'; readonly message: string; readonly retryAfterMs: number | null }
   /**
-   * The call got no usable response, which includes a redirect and most 5xx statuses. `isLasting` means that a retry
-   * cannot help. The proxy methods, `podRequest` and `readLogs` never set `isLasting` or `localFault`.
+   * The call got no usable response, which includes a redirect and most 5xx statuses. `isPermanent` means that a retry
+   * cannot help. The proxy methods, `podRequest` and `readLogs` never set `isPermanent` or `localFault`.
    */
   | {
       readonly kind: 'unreachable';
       readonly message: string;
-      readonly isLasting?: true;
+      readonly isPermanent?: true;
       readonly isTooLarge?: true;
       readonly localFault?: LocalFault;
     }

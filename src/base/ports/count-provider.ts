@@ -15,7 +15,7 @@ export interface CountProvider extends ProviderKind {
    */
   parseErrorResponse?(status: number, body: string): ProviderQueryError | null;
   /** A hint for users: the usual reason why a query returns no data from this provider, and the fix. */
-  readonly emptyHint?: string;
+  readonly noDataHint?: string;
 }
 
 export interface ProviderQueryRange {

@@ -9,8 +9,7 @@ import type { StableRequirement } from '../model/traffic.ts';
  */
 export interface DataPlane {
   readonly title: string;
-  /** The name of the preset that reads this proxy's metrics, or null if there is none. */
-  readonly preset: string | null;
+  readonly presetName: string | null;
   /** Null if a canary at weight 100 serves requests while stable has no ready pod. */
   readonly readyStableRequirement: StableRequirement | null | 'unknown';
   /** The ways in which the proxy's metrics count a failed response as something else. */

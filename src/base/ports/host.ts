@@ -25,7 +25,6 @@ export interface SavedRun {
 /** The person or job that sent a command, such as `pause` or `abort`, to a rollout in progress. */
 export interface CommandSender {
   readonly login: string | null;
-  /** An id that is unique to this command. */
   readonly commandId: string;
   /** The rollout that the command is for. If null, the command applies to whichever rollout is in progress. */
   readonly rolloutId: string | null;
@@ -38,7 +37,7 @@ export interface CommandSender {
 
 export interface Host {
   readonly log: Log;
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   readonly files: {
     /**
      * Parses the configuration again, for a release that Flagger or Argo Rollouts runs. Returns null if it is invalid
@@ -58,9 +57,8 @@ export interface Host {
   };
   readonly reporters: {
     /** Reports progress, such as a new phase, step, command or wait. The rollout never waits for it. */
-    readonly progress: (rollout: Rollout) => void;
-    /** Receives every state of the rollout, for a live view. */
-    readonly watch?: (rollout: Rollout) => void;
+    readonly reportProgress: (rollout: Rollout) => void;
+    readonly onRolloutUpdate?: (rollout: Rollout) => void;
     /**
      * Reports a release that another process started to GitHub. It does not write the job summary or send
      * notifications. Resolves to false if part of the report was not delivered, or if this process does not report to

@@ -34,7 +34,7 @@ export interface MetricsProvider {
     signal: AbortSignal,
   ) => Promise<DirectScrapeTrial | null>;
   /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
-  readonly describeMissingInputs?: (metrics: readonly Pick<BoundQuery, 'directSource'>[]) => string | null;
+  readonly describeMissingInputs?: (metrics: readonly Pick<BoundQuery, 'metricEndpoint'>[]) => string | null;
   /**
    * Lists the provider's credentials that cannot be refreshed, with their expiry. The list is only known after `check`
    * has run.

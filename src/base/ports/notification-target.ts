@@ -22,7 +22,7 @@ export interface NotificationTarget {
 }
 
 export interface NotificationTargetContext extends NotifierSettings {
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly env: Readonly<Record<string, string | undefined>>;
   /** Warns about invalid environment variables, which input validation does not cover. */
   readonly warn: (text: string) => void;
 }

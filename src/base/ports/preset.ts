@@ -29,8 +29,10 @@ export interface Preset {
   readonly bothVersionsSeries: { readonly requests: string; readonly why: string } | null;
   /** Advice for the user on how to get the preset's series into the metrics provider. */
   readonly advice: string;
-  /** The limits of these series that affect the rollout's routes. Pre-flight takes them from the router's data plane. */
-  readonly gaps?: readonly MetricsGap[];
+  /**
+   * The limits of these series that affect the rollout's routes. Pre-flight takes them from the router's data plane.
+   */
+  readonly metricsGaps?: readonly MetricsGap[];
 }
 
 /**
@@ -64,6 +66,5 @@ export interface PresetVariant extends PresetSelectors {
    * addition to `"5.."`, unless the metric's `off` lists `unanswered`. Unset if the router has no such code.
    */
   readonly unansweredStatus?: string;
-  /** The time unit of the latency histogram. */
-  readonly unit: 's' | 'ms' | null;
+  readonly latencyUnit: 's' | 'ms' | null;
 }

@@ -11,7 +11,7 @@ import type { TrafficRouter } from './traffic-router.ts';
 export interface TrafficPathKind {
   readonly type: ResourceKind;
   /** The name of a router that handles this kind. Several routers may handle the same kind. */
-  readonly router: string;
+  readonly routerName: string;
   /**
    * The name that users write for this kind in the `route` input, such as `httproute` in `httproute/web`. Null if the
    * kind cannot split traffic.
@@ -69,8 +69,8 @@ export interface ClusterCheck {
   readonly listReads: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /**
    * Returns additional Kubernetes list requests that RBAC often forbids. If one fails, its result is missing from
-   * `cache.lists`. The check's own `find` must report that, because the general "skipped pre-flight checks" finding
-   * does not.
+   * `cache.lists`. The check's own `findProblems` must report that, because the general "skipped pre-flight checks"
+   * finding does not.
    */
   readonly listOptionalReads?: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /**
@@ -82,5 +82,5 @@ export interface ClusterCheck {
    * Runs the check. Errors that users can override have `allow` set. `cache` holds the objects read for all checks, the
    * router and the workload.
    */
-  readonly find: (context: RuleContext, cache: ObjectCache) => readonly Finding[];
+  readonly findProblems: (context: RuleContext, cache: ObjectCache) => readonly Finding[];
 }

@@ -26,8 +26,8 @@ export type AcquireLockResult =
       readonly kind: 'held';
       readonly holder: string;
       readonly runUrl: string | null;
-      readonly since: string | null;
-      readonly step: string | null;
+      readonly heldSince: string | null;
+      readonly holderStep: string | null;
     }
   | { readonly kind: 'failed'; readonly problem: CallProblem };
 
@@ -54,7 +54,7 @@ export interface OpenRollout {
    * True if there is a Lease but no state ConfigMap. Its holder has just started, or died before the first save or
    * after finishing the rollout.
    */
-  readonly lockOnly?: boolean;
+  readonly hasOnlyLease?: boolean;
   /** True if the ConfigMap only points to the state of a release of several Deployments. */
   readonly isReservation?: true;
 }
@@ -82,7 +82,7 @@ export interface StateStore {
         readonly kind: 'open';
         readonly saved: SavedRollout;
         /** Set if the lock looks expired. That compares two machines' clocks, so it may only raise a warning. */
-        readonly unrenewedMs?: Ms;
+        readonly leaseUnrenewedMs?: Ms;
         readonly lock: (AcquireLockResult & { kind: 'held' }) | null;
       }
     | { readonly kind: 'failed'; readonly problem: CallProblem }

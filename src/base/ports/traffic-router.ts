@@ -48,10 +48,10 @@ export interface GranularityLimit {
    * A clause that explains how some controllers misapply finer weights, and what is known about this route's
    * controller.
    */
-  readonly why: string;
+  readonly explanation: string;
   readonly advice: string;
   /** The value that users add to the `allow` input to permit weights that are finer than `granularity`. */
-  readonly allowName: string;
+  readonly allowEntry: string;
 }
 
 /** A pre-flight check of the rollout's effect on routes that it does not write. */

@@ -24,7 +24,7 @@ export interface UnsupportedRouter {
   /**
    * The reason why the product is unsupported. `advice` suggests an alternative. Both are clauses without a full stop.
    */
-  readonly why: string;
+  readonly reason: string;
   readonly advice: string;
   /** The section of docs/routers/README.md that has more details, if there is one. */
   readonly docsAnchor?: string;

@@ -18,7 +18,7 @@ export type Program = 'helm' | 'kubectl' | 'kustomize';
 export interface RunOptions {
   readonly stdin?: string;
   /** Environment variables for the program, in addition to those of the job. */
-  readonly environment?: EnvironmentVariables;
+  readonly extraEnv?: EnvironmentVariables;
 }
 
 /** A temporary folder that only this user can read. */
@@ -39,9 +39,8 @@ export interface PrivateFolder {
 
 /** Gives access to the programs and files of the machine that runs the release. */
 export interface Tools {
-  readonly environment: EnvironmentVariables;
-  /** The path of the Node.js executable that runs the action. */
-  readonly node: string;
+  readonly env: EnvironmentVariables;
+  readonly nodePath: string;
   /** Runs a program in the workspace, without a shell. `helm` gets the action's cluster and credentials. */
   run(program: Program, args: readonly string[], options?: RunOptions): Promise<ProgramResult>;
   /** Creates a private temporary folder, and removes it when the `use` callback has finished. */

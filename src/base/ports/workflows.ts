@@ -4,10 +4,9 @@ import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../model/checks
 export interface WorkflowRunRequest {
   /** The workflow's file name in `.github/workflows`. */
   readonly file: string;
-  /** The branch or tag that the workflow runs on. */
-  readonly ref: string;
+  readonly gitRef: string;
   /** A unique id for this request. A workflow run whose name contains the id belongs to this request. */
-  readonly id: string;
+  readonly correlationId: string;
   /**
    * The inputs for the run. Only those that the workflow declares are passed. If its file cannot be read, all are sent,
    * and the dispatch is repeated without those that GitHub rejects.

@@ -32,13 +32,12 @@ export interface WorkloadRequest {
   readonly deployment: string;
   /** The name of an existing Deployment to use as the canary. If null, the rollout creates one. */
   readonly canaryDeployment: string | null;
-  /** The kinds of resource that are copied for the canary. */
   readonly copiedKinds: readonly CopiedKind[];
   /** Objects of the copied kinds that are excluded from copying, as `KIND/NAME`. */
   readonly uncopiedObjects: readonly string[];
   /** The name of stable's Service, or null to auto-detect it. */
   readonly service: string | null;
-  readonly version: RequestedVersion;
+  readonly newVersion: RequestedVersion;
   /** True for `command: rollback`, wherever its version comes from. */
   readonly isRollback?: true;
   /** Set if the canary is not compared with stable, so that stable's pods need not be ready. */

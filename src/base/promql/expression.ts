@@ -152,7 +152,9 @@ const wrapInRangeOrOffset = (operand: Expression, node: SyntaxNode, query: strin
   }
   const duration = node.getChild('DurationExpr');
   if (duration === null) throw new Error('not readable');
-  const isWindow = findPlaceholders(query).some(({ from }) => from >= duration.from && from < duration.to);
+  const isWindow = findPlaceholders(query).some(
+    ({ startOffset }) => startOffset >= duration.from && startOffset < duration.to,
+  );
   return {
     kind: node.name === 'MatrixSelector' ? 'range' : 'subquery',
     duration: isWindow ? 'window' : parseDurationLiteral(getSyntaxNodeSourceText(duration, query)),

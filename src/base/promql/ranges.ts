@@ -79,7 +79,7 @@ export const classifyQueryLookback = (query: string): LookbackKind => {
   for (const node of listSyntaxNodes(parseTreeWithPlaceholders(query).top)) {
     if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') return 'range';
     if (node.name !== 'MatrixSelector' && node.name !== 'SubqueryExpr') continue;
-    const isWindow = windows.some(({ from }) => from === node.getChild('DurationExpr')?.from);
+    const isWindow = windows.some(({ startOffset }) => startOffset === node.getChild('DurationExpr')?.from);
     if (!isWindow) return 'range';
     lookback = 'window';
   }

@@ -11,9 +11,9 @@ export const parseSyntaxTree = (query: string): SyntaxNode => parser.parse(query
 /** Replaces each placeholder with a valid token of the same length, so that offsets still match the user's query. */
 const replacePlaceholdersWithTokens = (query: string): string => {
   let text = query;
-  for (const { name, from, to } of findPlaceholders(query)) {
-    const token = name === 'window' ? '5m'.padEnd(to - from) : 'x'.repeat(to - from);
-    text = text.slice(0, from) + token + text.slice(to);
+  for (const { name, startOffset, endOffset } of findPlaceholders(query)) {
+    const token = name === 'window' ? '5m'.padEnd(endOffset - startOffset) : 'x'.repeat(endOffset - startOffset);
+    text = text.slice(0, startOffset) + token + text.slice(endOffset);
   }
   return text;
 };

@@ -18,7 +18,10 @@ const WHOLE_RELEASE: StoredKeys<PlannedWholeRelease> = {
   undoneDigest: 'undoes',
   haltMessage: 'unrestored',
   staleRollbackRecords: 'earlierRecords',
+  configCopies: 'copies',
   migrations: { idempotencyKey: 'mark', ttlSeconds: 'ttl' },
+  leavesTasksToLead: 'followsLead',
+  autoscaledWorkloads: 'autoscaled',
   extendedObjects: 'extensions',
   imagePins: 'pins',
   helm: {
@@ -32,27 +35,35 @@ const WHOLE_RELEASE: StoredKeys<PlannedWholeRelease> = {
 };
 
 const TARGET: StoredKeys<Target> = {
+  groupDeployments: 'group',
   routerObjects: 'made',
-  preview: { headerRouting: 'cohort', isForUsers: 'match', pod: ['own', { labelOverrides: 'relabel' }] },
+  mirrorsRequests: 'mirrors',
+  preview: {
+    headerRouting: 'cohort',
+    selectsRealUsers: 'match',
+    publicAddress: 'address',
+    pod: ['own', { labelOverrides: 'relabel' }],
+  },
   labelOverrides: 'relabel',
   allPodsSelector: 'arms',
   manifestHash: 'manifest',
-  copiedResources: 'companions',
-  autoscaler: { fields: { originalValue: 'was', pinnedValue: 'held', earlierValues: 'earlier' } },
+  copiedResources: ['companions', { manifest: 'body' }],
+  autoscaler: { pinnedFields: ['fields', { originalValue: 'was', pinnedValue: 'held', earlierValues: 'earlier' }] },
   existingCanary: ['pair', { allPodsSelector: 'arms' }],
   subsets: { stableOnly: 'own', withoutStable: 'foreign' },
-  revisions: ['succeeds', { previousVersion: 'before', newVersion: 'released' }],
+  revisions: ['succeeds', { workloadAdapter: 'workload', previousVersion: 'before', newVersion: 'released' }],
   wholeRelease: ['application', WHOLE_RELEASE],
 };
 
 const METRIC_SPEC: StoredKeys<MetricSpec> = {
-  directSource: 'endpoint',
+  metricEndpoint: 'endpoint',
   provider: ['store', { apiRequestsPerPoll: 'requests' }],
   canarySelectors: 'canary',
   intervalMs: 'everyMs',
   thresholdsWithUnits: 'written',
   signals: {
     disabledChecks: 'off',
+    busiestRoutes: 'routes',
     scrapeCounting: 'scrapes',
     baselineFailureRatios: 'baseline',
     directScrape: ['direct', { scrapeCounting: 'scrapes' }],
@@ -73,6 +84,7 @@ const TIMINGS: StoredKeys<Timings> = {
 
 const PLANNED_ANALYSIS: StoredKeys<PlannedAnalysis> = {
   carriesRequestsOver: 'carriesOver',
+  podsMode: 'pods',
   calibrations: [
     'metrics',
     {
@@ -91,7 +103,7 @@ const PLANNED_ANALYSIS: StoredKeys<PlannedAnalysis> = {
 /** The part of a plan that the annotation on a Flagger Canary or Argo Rollout has too. */
 const SHARED_PLAN = {
   run: { recordsDeployment: 'isRecorded' },
-  configChanges: { omittedCount: 'omitted' },
+  configChanges: { listed: { location: 'source' }, omittedCount: 'omitted' },
   metrics: METRIC_SPEC,
   timings: TIMINGS,
   analysis: ['judgement', PLANNED_ANALYSIS],
@@ -106,31 +118,43 @@ const PLAN: StoredKeys<Plan> = {
     'abilities',
     {
       splitUnit: 'unit',
+      weightGranularity: 'granularity',
       verificationLevel: 'rung',
       allowsZeroWeight: 'zeroWeightEntry',
       supportsAllTraffic: 'allTraffic',
-      readyStableRequirement: ['needsReadyStable', { workaround: 'unless' }],
+      readyStableRequirement: ['needsReadyStable', { httpStatus: 'status', workaround: 'unless' }],
       supportsHeader: 'header',
       supportsCookie: 'cookie',
       supportsMirror: 'mirror',
     },
   ],
-  steps: { configuredWeight: 'asked' },
+  steps: { configuredWeight: 'asked', needsApproval: 'approval', isForMatchedUsers: 'match' },
   stableTemplateHash: 'stableTemplate',
   lockedObjectUids: 'uids',
   originalRoutes: 'original',
   serviceProfile: 'profile',
   bypassingObjects: 'beside',
-  smoke: { expectedStatus: 'status', expectedBodyText: 'body', timeoutMs: 'withinMs' },
+  smokeTests: ['smoke', { expectedStatus: 'status', expectedBodyText: 'body', timeoutMs: 'withinMs' }],
   load: {
-    requests: { expectedStatus: 'status', timeoutMs: 'withinMs', minResponseBytes: 'minSize' },
+    requests: {
+      requestsPerSecond: 'rate',
+      expectedStatus: 'status',
+      timeoutMs: 'withinMs',
+      minResponseBytes: 'minSize',
+    },
     minRounds: 'rounds',
   },
   workflows: { timeoutMs: 'withinMs', trigger: 'at' },
 };
 
 const EVIDENCE: StoredKeys<Evidence> = {
-  starts: { logRatios: 'logs', testedCounts: 'subject', referenceCounts: 'reference', riskDifference: 'difference' },
+  starts: {
+    startStep: 'step',
+    logRatios: 'logs',
+    testedCounts: 'subject',
+    referenceCounts: 'reference',
+    riskDifference: 'difference',
+  },
   floorLogRatios: 'floor',
   upperBoundLogRatios: 'safe',
 };
@@ -145,11 +169,14 @@ const DOUBT: StoredKeys<Doubt> = {
 const METRIC_STATE: StoredKeys<MetricState> = {
   nextQueryAt: 'nextAt',
   streams: {
+    latencyBound: 'bound',
     evidence: EVIDENCE,
     overdispersion: [
       'clumps',
       {
         dispersion: 'phi',
+        testedFailures: 'failures',
+        testedBursts: 'bursts',
         groupings: ['views', { sums: ['split', DISPERSION_SUMS], windowIndex: 'block', currentWindow: 'open' }],
       },
     ],
@@ -160,17 +187,22 @@ const METRIC_STATE: StoredKeys<MetricState> = {
   pendingShare: 'unshared',
   idleScrapes: 'quietScrapes',
   bucketsReadUntil: 'toldUntil',
+  lastValues: 'value',
+  measurementsInStep: 'measurements',
   failedInStep: 'failed',
   failedInRollout: 'failedInAll',
   noDataReason: 'noDataWhy',
   verdict: { evidenceScore: 'odds', recheckCause: ['doubt', DOUBT] },
+  listedRoutes: 'routes',
+  hasUncountedRequests: 'isPartial',
+  lacksHistoryBetweenJobs: 'isGapLost',
   hasOverSubtracted: 'hasSubtractedUsers',
   lacksLatencyBound: 'hasOtherBuckets',
   directScrapeSums: 'countedAhead',
   uncountedErrors: ['uncounted', { stable: { countedFailures: 'counted' }, canary: { countedFailures: 'counted' } }],
-  responsesByStep: ['responses', { expectedRequests: 'due' }],
-  traffic: { silence: { expectedRequests: 'due' } },
-  warmUp: { readyPods: 'pods' },
+  responsesByStep: ['responses', { stepIndex: 'step', expectedRequests: 'due' }],
+  traffic: { countedUntil: 'until', countsByStep: 'steps', silence: { expectedRequests: 'due' } },
+  warmUp: { readyPods: 'pods', progressByPod: 'byPod' },
   latencyProfiles: [
     'latency',
     {
@@ -207,8 +239,10 @@ const POD_FAILURES: StoredKeys<PodFailureCounts> = {
   lastTerminationReason: 'end',
 };
 
+const OOM_KILLS = { memoryLimit: 'limit' };
+const POD_HEALTH = { terminationReasons: 'ends', oomKills: OOM_KILLS };
 const LOG_COUNTS = { stable: { coveredPodMs: 'podMs' }, canary: { coveredPodMs: 'podMs' } };
-const TRAFFIC: StoredKeys<Traffic> = { headerRouting: 'cohort', stickyCookieResets: 'stickyRound' };
+const TRAFFIC: StoredKeys<Traffic> = { headerRouting: 'cohort', cookieGeneration: 'stickyRound' };
 
 const COMMAND: StoredKeys<RecordedCommand> = {
   sender: 'by',
@@ -239,6 +273,7 @@ export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
     rollbackRejections: 'wayBackRefusals',
   },
   observation: {
+    polledAt: 'at',
     desiredTraffic: ['asked', TRAFFIC],
     observedTraffic: ['traffic', TRAFFIC],
     routeChangedBy: 'changedBy',
@@ -247,19 +282,29 @@ export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
     isRouteRestored: 'restored',
     stable: VERSION_STATUS,
     canary: VERSION_STATUS,
-    health: { stable: { terminationReasons: 'ends' }, canary: { terminationReasons: 'ends' } },
+    podHealth: ['health', { stable: POD_HEALTH, canary: POD_HEALTH }],
   },
   wholeRelease: ['application', { startTimes: 'started', finishedTasks: 'done' }],
 
   metrics: METRIC_STATE,
+  stepExtensionMs: 'suspectedMs',
+  stepExtensionCountedUntil: 'suspectedUntil',
   rechecks: { doubt: DOUBT, rollbackReason: 'reason', startedAt: 'since' },
   serviceProfile: 'profile',
   hasWarnedOfCounterDrop: 'countersFell',
   imageDigests: 'analysed',
   unanalysedPeriods: 'unwatched',
   bypassedRequests: 'outside',
-  pods: { needsRead: 'isDue', stable: POD_FAILURES, canary: POD_FAILURES, evidence: EVIDENCE },
+  pods: {
+    needsRead: 'isDue',
+    stable: POD_FAILURES,
+    canary: POD_FAILURES,
+    evidence: EVIDENCE,
+    oomKills: { stable: OOM_KILLS, canary: OOM_KILLS },
+  },
   logs: {
+    readCount: 'reads',
+    readFailure: 'noData',
     step: LOG_COUNTS,
     totalCounts: ['total', LOG_COUNTS],
     evidence: EVIDENCE,
@@ -267,7 +312,7 @@ export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
     dryRunFailure: 'wouldHave',
   },
 
-  smoke: 'smoked',
+  smokeTestResult: 'smoked',
   workflows: { requestedAt: 'askedAt', nextPollAt: 'nextAt' },
   load: {
     requests: { errors: EVIDENCE, latency: EVIDENCE, size: EVIDENCE, stableLatencies: 'times', stableSizes: 'sizes' },
@@ -278,6 +323,7 @@ export const ROLLOUT_KEYS: StoredKeys<FlatRollout> = {
 
   commands: ['asked', COMMAND],
   isUntilReached: 'untilReached',
+  phaseOnReopen: 'reopensAs',
   keptCanary: 'held',
   isSampleOnly: 'checks',
   pausedBetweenJobsMs: 'leftMs',

@@ -120,11 +120,11 @@ const usesPlaceholder = (text: string, names: readonly string[]): boolean =>
  */
 export const attachMetricEndpoint = (
   metric: ConfiguredMetric,
-  directSource: MetricEndpoint,
+  metricEndpoint: MetricEndpoint,
   { tree, locateKey }: MetricFields,
   { reportIneffectiveGate, warn }: ConfigReporter,
 ): ConfiguredMetric => {
-  const urlOrLabels = directSource.kind === 'web' ? directSource.url : directSource.labels;
+  const urlOrLabels = metricEndpoint.kind === 'web' ? metricEndpoint.url : metricEndpoint.labels;
   const comparedQueries = metric.kind === 'counted' ? [metric.requests, metric.failures] : [];
   if (metric.kind === 'measured' && hasRelativeThreshold(metric)) comparedQueries.push(metric.query);
   if (comparedQueries.some((text) => !usesPlaceholder(`${urlOrLabels} ${text}`, VERSION_PLACEHOLDERS)))
@@ -147,5 +147,5 @@ export const attachMetricEndpoint = (
       'endpoint-per-pod-totals',
       `Metric ${quoteUserValue(metric.name)} queries one pod per version at a time, so every pod must report the total for its version. Use \`scrape\` for per-pod counters`,
     );
-  return { ...metric, directSource };
+  return { ...metric, metricEndpoint };
 };

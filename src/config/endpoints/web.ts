@@ -27,7 +27,7 @@ export const findMetricUrlProblem = (url: string): string | null => {
  * Reads the `web`, `web-headers` and `web-ca` inputs. Returns an empty object if `web` is unset or any of them is
  * invalid.
  */
-export const readWebMetricsInputs = (reader: ConfigReader): Pick<ProvidersSpec, 'web'> => {
+export const readWebMetricsInputs = (reader: ConfigReader): Pick<ProvidersSpec, 'webEndpoint'> => {
   const { report } = reader;
   const [address, headersTree, caTree] = [
     getScalarInput(reader, 'web'),
@@ -58,7 +58,7 @@ export const readWebMetricsInputs = (reader: ConfigReader): Pick<ProvidersSpec, 
   if (errors.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
   if (sendsCredentialsUnencrypted(url, headers))
     reader.warn('credentials-over-http', 'Credentials are sent to `web` unencrypted, over `http://`');
-  return { web: { url, headers, ca } };
+  return { webEndpoint: { url, headers, ca } };
 };
 
 /**
@@ -71,15 +71,15 @@ export const relativiseMetricUrls = (
   web: WebSpec | undefined,
 ): readonly ConfiguredMetric[] => {
   const relativeMetrics = metrics.map((metric): ConfiguredMetric => {
-    const { directSource } = metric;
-    return directSource?.kind === 'web' && web !== undefined && directSource.url.startsWith(`${web.url}/`)
-      ? { ...metric, directSource: { ...directSource, url: directSource.url.slice(web.url.length) } }
+    const { metricEndpoint } = metric;
+    return metricEndpoint?.kind === 'web' && web !== undefined && metricEndpoint.url.startsWith(`${web.url}/`)
+      ? { ...metric, metricEndpoint: { ...metricEndpoint, url: metricEndpoint.url.slice(web.url.length) } }
       : metric;
   });
   const metricNeedingWeb = relativeMetrics.find(
-    ({ directSource }) =>
-      directSource?.kind === 'web' &&
-      (directSource.url.startsWith('/') || (web && isUnderWebBaseUrl(directSource.url, web))),
+    ({ metricEndpoint }) =>
+      metricEndpoint?.kind === 'web' &&
+      (metricEndpoint.url.startsWith('/') || (web && isUnderWebBaseUrl(metricEndpoint.url, web))),
   );
   if (metricNeedingWeb !== undefined && reader.getInput('web') === null)
     reader.report(

@@ -25,7 +25,7 @@ const hasIssueAtSamePosition = (issue: ConfigFinding, issues: readonly ConfigFin
 
 /** One combination of service and environment, as another job would select it from the config file. */
 interface ConfigVariant {
-  readonly selectedBy: InputTexts;
+  readonly selectingInputs: InputTexts;
   readonly overrides: readonly YamlMapEntry[];
   /**
    * Names the service and environment where they differ from this job's. It is empty for this job's own combination.
@@ -38,7 +38,7 @@ interface ConfigVariant {
  * error that occurs in every environment is reported without an environment name.
  */
 const listServiceEnvironmentCombinations = (
-  { environments = [], services = [], service: currentService }: ConfigFileResult,
+  { environments = [], services = [], selectedService: currentService }: ConfigFileResult,
   inputs: InputTexts,
 ): readonly ConfigVariant[] => {
   const currentEnvironment = getRequestedEnvironment(inputs);
@@ -53,18 +53,18 @@ const listServiceEnvironmentCombinations = (
   const variants: ConfigVariant[] = [];
   for (const environment of names) {
     for (const service of orderedServices.length === 0 ? [undefined] : orderedServices) {
-      const selectedBy: { environment: string; deployment?: string } = { environment };
+      const selectingInputs: { environment: string; deployment?: string } = { environment };
       const layers = [...environments, ...(service?.environments ?? [])].filter(({ name }) =>
         isSameEnvironmentName(name, environment),
       );
       const labels: string[] = [];
       if (service !== undefined && service !== currentService) {
-        selectedBy.deployment = service.name;
+        selectingInputs.deployment = service.name;
         layers.push(service);
         labels.push(`service ${quoteUserValue(service.name)}`);
-      } else if (service !== undefined) selectedBy.deployment = inputs.deployment || service.name;
+      } else if (service !== undefined) selectingInputs.deployment = inputs.deployment || service.name;
       if (environment !== currentEnvironment) labels.push(`environment ${quoteUserValue(environment)}`);
-      variants.push({ selectedBy, overrides: layers.flatMap(({ entries }) => entries), label: labels.join(', ') });
+      variants.push({ selectingInputs, overrides: layers.flatMap(({ entries }) => entries), label: labels.join(', ') });
     }
   }
   return variants;
@@ -76,12 +76,12 @@ const listServiceEnvironmentCombinations = (
  * may generate the file.
  */
 const checkConfigForServiceEnvironment = (
-  { selectedBy, overrides }: ConfigVariant,
+  { selectingInputs, overrides }: ConfigVariant,
   inputs: InputTexts,
   file: ConfigFile,
   validate: PartialConfigValidator,
 ): readonly ConfigFinding[] => {
-  const variantInputs = { command: 'plan', ...selectedBy, 'config-keys': inputs['config-keys'] ?? '' };
+  const variantInputs = { command: 'plan', ...selectingInputs, 'config-keys': inputs['config-keys'] ?? '' };
   const fileOnlyIssues = validate(variantInputs, file).filter(
     ({ position }) => position.file === file.path && position.path !== 'manifest',
   );
@@ -103,7 +103,7 @@ export const checkOtherEnvironments = (
 ): { readonly issues: readonly ConfigFinding[]; readonly warnings: readonly Finding[] } => {
   if (rawFile === null || ![ENVIRONMENTS_KEY, SERVICES_KEY].some((key) => rawFile.text.includes(key)))
     return { issues: [], warnings: [] };
-  const file = { ...rawFile, parsed: parseYaml(rawFile.path, rawFile.text, '') };
+  const file = { ...rawFile, parsedYaml: parseYaml(rawFile.path, rawFile.text, '') };
   const fileResult = parseConfigFile(file, inputs);
   const [environments, currentEnvironment] = [fileResult.environments ?? [], getRequestedEnvironment(inputs)];
   const issues: ConfigFinding[] = [];

@@ -102,7 +102,7 @@ export interface QueryUnit {
    * total. `declared` means that the metric's `unit` key sets it. `inferred` means that it follows from the query's
    * arithmetic and metric names, and `guessed` that it is only their most common interpretation.
    */
-  readonly source: 'proved' | 'declared' | 'inferred' | 'guessed';
+  readonly determinedBy: 'proved' | 'declared' | 'inferred' | 'guessed';
   /** The unit inferred from the query and the unit declared in `unit`, if they disagree. */
   readonly conflict: { readonly inferred: MetricUnit; readonly declared: MetricUnit } | null;
 }
@@ -120,19 +120,21 @@ export const inferQueryUnit = (metric: MapTree, dimension: UnitDimension): Query
       ? normalisePromql(getScalarText(metric, 'query'), 'expression')
       : `histogram_quantile(1, ${normalisePromql(histogram, 'histogram')}\n)`;
   const scale = inferQueryScale(query, dimension);
-  const inferredUnit = METRIC_UNITS.find((unit) => unit.dimension === dimension && unit.factor === scale?.factor);
+  const inferredUnit = METRIC_UNITS.find(
+    (unit) => unit.dimension === dimension && unit.factor === scale?.fullScaleValue,
+  );
   const unitText = getScalarText(metric, 'unit');
   const declaredUnit = findUnitByName(unitText)?.dimension === dimension ? findUnitByName(unitText) : undefined;
   if (inferredUnit === undefined)
-    return declaredUnit ? { unit: declaredUnit, source: 'declared', conflict: null } : null;
+    return declaredUnit ? { unit: declaredUnit, determinedBy: 'declared', conflict: null } : null;
   const conflict =
     declaredUnit !== undefined && declaredUnit !== inferredUnit
       ? { inferred: inferredUnit, declared: declaredUnit }
       : null;
   const share = dimension === 'ratio' ? parseCounterRatio(parsePromql(query)) : null;
   if (share !== null && getRatioOrPercentScale(share) === inferredUnit.factor)
-    return { unit: inferredUnit, source: 'proved', conflict };
+    return { unit: inferredUnit, determinedBy: 'proved', conflict };
   if (declaredUnit === inferredUnit || declaredUnit?.name === unitText.trim().toLowerCase())
-    return { unit: declaredUnit, source: 'declared', conflict };
-  return { unit: inferredUnit, source: scale?.isGuess ? 'guessed' : 'inferred', conflict };
+    return { unit: declaredUnit, determinedBy: 'declared', conflict };
+  return { unit: inferredUnit, determinedBy: scale?.isGuess ? 'guessed' : 'inferred', conflict };
 };

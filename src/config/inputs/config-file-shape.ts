@@ -121,9 +121,7 @@ const buildSloSchema = () => {
   const error = createNumberErrorFormatter('an SLO such as `99.9%`', describeInvalidSlo);
   return z.union(
     [z.string().meta({ pattern: PERCENTAGE_PATTERN }), z.number({ error }).gte(1, { error }).lt(100, { error })],
-    {
-      error,
-    },
+    { error },
   );
 };
 const buildPositiveNumberSchema = (expectation: string) => {

@@ -31,6 +31,6 @@ export const movePodsPresetToAnalysis = <Config extends MetricsAndAnalysis>(conf
   return {
     ...config,
     metrics: metrics.filter((metric) => !isPodsPreset(metric)),
-    analysis: { ...analysis, pods: podsPreset.dryRun ? 'dry-run' : 'decide' },
+    analysis: { ...analysis, podsMode: podsPreset.dryRun ? 'dry-run' : 'decide' },
   };
 };

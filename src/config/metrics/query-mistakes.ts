@@ -98,10 +98,10 @@ const checkFlaggerNameSuffix = (matcher: LabelMatcher, selector: SelectorExpress
 
 /** Returns the first text such as `{{deployment}}-canary` in a label value, or null if there is none. */
 const findPlaceholderWithVersionSuffix = (value: string): string | null => {
-  for (const { name, from, to } of findPlaceholders(value)) {
+  for (const { name, startOffset, endOffset } of findPlaceholders(value)) {
     if (name !== 'deployment' && name !== 'service') continue;
-    const suffix = /^-(?:primary|canary)\b/.exec(value.slice(to));
-    if (suffix !== null) return value.slice(from, to) + suffix[0];
+    const suffix = /^-(?:primary|canary)\b/.exec(value.slice(endOffset));
+    if (suffix !== null) return value.slice(startOffset, endOffset) + suffix[0];
   }
   return null;
 };

@@ -19,8 +19,8 @@ export type UnitDimension = 'ratio' | 'time' | 'bytes' | 'cores';
 
 export interface QueryScale {
   /** The value that the query returns for 100%, one second, one byte or one core. */
-  readonly factor: number;
-  /** True if the query's unit is not certain, so that `factor` is only the most common interpretation. */
+  readonly fullScaleValue: number;
+  /** True if the query's unit is not certain, so that `fullScaleValue` is only the most common interpretation. */
   readonly isGuess: boolean;
 }
 
@@ -56,7 +56,7 @@ export const inferQueryScale = (query: string, dimension: UnitDimension): QueryS
   const exactFactor = SUPPORTED_FACTORS[dimension].find(
     (factor) => computedFactor !== null && roundOffFloatError(computedFactor) === factor,
   );
-  if (exactFactor !== undefined) return { factor: exactFactor, isGuess: false };
+  if (exactFactor !== undefined) return { fullScaleValue: exactFactor, isGuess: false };
   // If the query multiplies or divides by an integer from 2 to 9, that is not taken as a unit conversion. Such
   // constants appear in the mean of two values, or in an Apdex score.
   const nearbyFactor = SUPPORTED_FACTORS[dimension].find(
@@ -68,8 +68,8 @@ export const inferQueryScale = (query: string, dimension: UnitDimension): QueryS
   return toGuessedQueryScale(guessRatioOrPercentFromDivision(expression));
 };
 
-const toGuessedQueryScale = (factor: number | null): QueryScale | null =>
-  factor === null ? null : { factor, isGuess: true };
+const toGuessedQueryScale = (fullScaleValue: number | null): QueryScale | null =>
+  fullScaleValue === null ? null : { fullScaleValue, isGuess: true };
 
 const isSmallIntegerMultiple = (ratio: number): boolean =>
   [ratio, 1 / ratio]

@@ -163,8 +163,8 @@ const findPlaceholderProblems = (query: string): readonly PromqlProblem[] => {
   const problems: PromqlProblem[] = [];
   for (const offset of findUnclosedPlaceholders(query))
     problems.push({ offset, message: describeUnclosedPlaceholder(query.slice(offset)) });
-  for (const { name, from } of findPlaceholders(query))
-    if (!isPlaceholder(name)) problems.push({ offset: from, message: describeUnknownPlaceholder(name) });
+  for (const { name, startOffset } of findPlaceholders(query))
+    if (!isPlaceholder(name)) problems.push({ offset: startOffset, message: describeUnknownPlaceholder(name) });
   return problems;
 };
 
@@ -223,7 +223,9 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
     };
   }
   if (/^\$(?:__|\{__)/.test(rest)) return { offset, message: describeGrafanaVariable(sampleQuery.slice(0, offset)) };
-  const placeholder = findPlaceholders(query).find((occurrence) => occurrence.from <= offset && offset < occurrence.to);
+  const placeholder = findPlaceholders(query).find(
+    (occurrence) => occurrence.startOffset <= offset && offset < occurrence.endOffset,
+  );
   const token =
     placeholder === undefined ? (/^\s*([A-Za-z0-9_:.]+|.)/su.exec(rest)?.[1] ?? '') : `{{${placeholder.name}}}`;
   const start = sampleQuery.slice(0, offset).search(/\b\w+$/);
@@ -246,7 +248,7 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
  */
 const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly PromqlProblem[] => {
   const problems: PromqlProblem[] = [];
-  for (const { name, from: offset } of findPlaceholders(query)) {
+  for (const { name, startOffset: offset } of findPlaceholders(query)) {
     const node = top.resolveInner(offset + 1, 0);
     const isQuoted = node.name === 'StringLiteral';
     const operator = node.parent?.getChild('MatchOp')?.firstChild?.name;

@@ -14,7 +14,7 @@ import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 
 interface ThresholdWithUnit extends ThresholdQuantity {
-  readonly key: string;
+  readonly thresholdKey: string;
   readonly text: string;
   readonly queryUnit: QueryUnit | null;
 }
@@ -22,11 +22,11 @@ interface ThresholdWithUnit extends ThresholdQuantity {
 /** Lists a metric's thresholds that were written with a unit, such as `99%` or `500ms`. */
 const listThresholdsWithUnits = ({ tree }: MetricFields, keys: readonly string[]): readonly ThresholdWithUnit[] => {
   const thresholds: ThresholdWithUnit[] = [];
-  for (const key of keys) {
-    const text = getScalarText(tree, key).trim();
+  for (const thresholdKey of keys) {
+    const text = getScalarText(tree, thresholdKey).trim();
     const quantity = parseThresholdQuantity(text);
     if (quantity !== null)
-      thresholds.push({ ...quantity, key, text, queryUnit: inferQueryUnit(tree, quantity.dimension) });
+      thresholds.push({ ...quantity, thresholdKey, text, queryUnit: inferQueryUnit(tree, quantity.dimension) });
   }
   return thresholds;
 };
@@ -37,13 +37,13 @@ const formatUnitChoices = ({ dimension }: ThresholdQuantity): string =>
     .join(', or ');
 
 const describeThresholdConversion = (threshold: ThresholdWithUnit, unit: MetricUnit): string =>
-  `${quoteUserValue(`${threshold.key}: ${threshold.text}`)} is applied as ${roundOffFloatError(threshold.value * unit.factor)}`;
+  `${quoteUserValue(`${threshold.thresholdKey}: ${threshold.text}`)} is applied as ${roundOffFloatError(threshold.value * unit.factor)}`;
 
 export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[]): void => {
   const threshold = listThresholdsWithUnits(fields, keys).find(({ queryUnit }) => queryUnit === null);
   if (threshold === undefined) return;
   fields.report(
-    { ...fields.locateKey(threshold.key), path: appendKeyPath(fields.tree.place.path, 'unit') },
+    { ...fields.locateKey(threshold.thresholdKey), path: appendKeyPath(fields.tree.place.path, 'unit') },
     `Cannot convert ${quoteUserValue(threshold.text)}, because the query's unit is unknown. Set ${formatUnitChoices(threshold)}, or use a plain number`,
   );
 };
@@ -55,13 +55,13 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
 export const warnOfSuspectUnits = (fields: MetricFields, warn: ReportWarning): void => {
   for (const threshold of listThresholdsWithUnits(fields, ['min', 'max', 'bound'])) {
     if (threshold.queryUnit === null) continue;
-    const { unit, source, conflict } = threshold.queryUnit;
+    const { unit, determinedBy, conflict } = threshold.queryUnit;
     const conversion = describeThresholdConversion(threshold, unit);
     if (conflict !== null) {
-      const verb = source === 'proved' ? 'returns' : 'appears to return';
+      const verb = determinedBy === 'proved' ? 'returns' : 'appears to return';
       const message = `${conversion}. \`unit\` is ${conflict.declared.name}, but the query ${verb} ${conflict.inferred.description}. Correct \`unit\`, or use a plain number`;
       warn('threshold-unit-conflict', message);
-    } else if (source === 'guessed') {
+    } else if (determinedBy === 'guessed') {
       const message = `${conversion}, assuming that the query returns ${unit.description}. Set ${formatUnitChoices(threshold)}`;
       warn('threshold-unit-guessed', message);
     }
@@ -78,7 +78,7 @@ export const buildThresholdConversions = (
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
   if (thresholds.length === 0) return {};
   return {
-    thresholdsWithUnits: Object.fromEntries(thresholds.map(({ key, text }) => [key, text])),
+    thresholdsWithUnits: Object.fromEntries(thresholds.map(({ thresholdKey, text }) => [thresholdKey, text])),
     suspectedMistakes: thresholds.flatMap(buildUnitSanityChecks),
   };
 };
@@ -95,8 +95,9 @@ const MAX_PLAUSIBLE_RATIO = 2;
 const UNIT_MISMATCH_FACTOR = 30;
 
 const buildUnitSanityChecks = (threshold: ThresholdWithUnit): readonly StableCheck[] => {
-  const { queryUnit, value, key } = threshold;
-  if (queryUnit === null || queryUnit.source === 'proved' || queryUnit.source === 'declared' || value <= 0) return [];
+  const { queryUnit, value, thresholdKey } = threshold;
+  if (queryUnit === null || queryUnit.determinedBy === 'proved' || queryUnit.determinedBy === 'declared' || value <= 0)
+    return [];
   const buildCheck = (
     severity: StableCheck['severity'],
     above: number,
@@ -115,7 +116,7 @@ const buildUnitSanityChecks = (threshold: ThresholdWithUnit): readonly StableChe
     case 'percent':
       // With `min: 99%`, a stable value such as 0.995 shows that the query returns a ratio and not a percentage. Stable
       // itself would fail the threshold of 99, but would meet 0.99.
-      return key === 'min' && value > 0.01 ? buildCheck('error', value, 1) : [];
+      return thresholdKey === 'min' && value > 0.01 ? buildCheck('error', value, 1) : [];
     // A suspected wrong time unit is only a warning. Stable may really be very fast, or very slow during an incident.
     case 'seconds':
       return buildCheck('warning', UNIT_MISMATCH_FACTOR * value, null);

@@ -184,7 +184,7 @@ const checkMillisecondThresholdOnSecondsQuery = (
   expression: Expression,
 ): UnreachableThreshold | null => {
   const [key, limit] = max === null ? (['min', min] as const) : (['max', max] as const);
-  if (limit === null || limit < 1 || inferQueryScale(query, 'time')?.factor !== 1) return null;
+  if (limit === null || limit < 1 || inferQueryScale(query, 'time')?.fullScaleValue !== 1) return null;
   const seconds = roundOffFloatError(limit / 1000);
   if (
     findUnitByName(unit)?.name === 'milliseconds' &&

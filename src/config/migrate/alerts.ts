@@ -30,6 +30,6 @@ export const convertAlertProvider = (field: SourceField, type: string): Row => {
       field,
       `Create the secret \`${secret}\` with ${secretDescription}. A release has one such destination, which is also notified of successful rollouts.`,
     ),
-    inputs: { [input]: toActionsExpression(`secrets.${secret}`) },
+    addedInputs: { [input]: toActionsExpression(`secrets.${secret}`) },
   };
 };

@@ -92,11 +92,11 @@ const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: Migrati
 };
 
 const buildStepInputRow = (field: SourceField, name: string, value: string): Row => {
-  const inputs = { [name]: value };
+  const addedInputs = { [name]: value };
   const isComputedByWorkflow = /\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value);
-  if (!isComputedByWorkflow) return { ...Row.converted(field, `\`${name}\``), inputs };
+  if (!isComputedByWorkflow) return { ...Row.converted(field, `\`${name}\``), addedInputs };
   const text = `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`;
-  return { ...Row.manual(field, text), inputs };
+  return { ...Row.manual(field, text), addedInputs };
 };
 
 /** k8s-deploy sets each image on the containers that use the same image repository. */
@@ -139,12 +139,12 @@ const convertWorkloadInputs = (deployStep: DeployStep, deployment: SourceObject 
       'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
     rows.push({
       ...Row.manual(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
-      inputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
+      addedInputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
     });
   } else {
     rows.push({
       ...Row.manual(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
-      inputs: { manifest: deployment.file ?? '' },
+      addedInputs: { manifest: deployment.file ?? '' },
     });
   }
   const namespace =
@@ -201,11 +201,11 @@ const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployS
     const gates =
       next === undefined ? [deployStep.step.get('uses')] : listGitHubEnvironmentsBetweenSteps(deployStep, next);
     rows.push(...gates.map((gate) => Row.changed(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
-    canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, approval: gates.length > 0 });
+    canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, needsApproval: gates.length > 0 });
   }
 
   const steps = canarySteps.filter(({ weight }, index) => weight < 100 && weight !== canarySteps[index + 1]?.weight);
-  if (strategy === 'blue-green') steps.push({ weight: 100, intervalMs: 10 * ONE_MINUTE_MS, approval: false });
+  if (strategy === 'blue-green') steps.push({ weight: 100, intervalMs: 10 * ONE_MINUTE_MS, needsApproval: false });
   return [...rows, ...convertStepsToConfigRows(field, steps)];
 };
 

@@ -111,7 +111,7 @@ const convertKruiseSteps = (stepsField: SourceField, splitsByReplicas: boolean, 
     }
 
     const duration = step.duration('pause', 'duration');
-    steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
+    steps.push({ weight, intervalMs: duration ?? 0, needsApproval: duration === null });
     rows.push(...matchRows);
     if (duration === null) rows.push(Row.changed(step.get('pause'), APPROVAL_STEP_NOTE));
     else rows.push(Row.converted(step.get('pause', 'duration'), '`interval`'));

@@ -8,7 +8,7 @@ import { applyFieldMappings, mapDurationToConfig, Row, toActionsExpression } fro
 /** The source objects and the catalogue of routers that a conversion can use. */
 export interface MigrationContext {
   readonly sources: readonly SourceObject[];
-  readonly catalogue: AdapterCatalog;
+  readonly catalog: AdapterCatalog;
 }
 
 export type SourceTool = 'Flagger' | 'Argo Rollouts' | 'OpenKruise' | 'k8s-deploy';
@@ -50,7 +50,7 @@ export const buildImageInputRow = (field: SourceField, template: SourceField | n
   const row = isKnown
     ? Row.converted(field, '`image`, tagged with the commit SHA.')
     : Row.manual(field, 'The sources do not name the image. Correct `image` in the workflow.');
-  return { ...Row.remark(row), inputs: { image } };
+  return { ...Row.remark(row), addedInputs: { image } };
 };
 
 /**
@@ -84,7 +84,7 @@ export const convertSourceNamespace = (source: SourceObject): Row => {
       field,
       'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.',
     );
-  return { ...Row.converted(field, '`namespace`'), inputs: { namespace } };
+  return { ...Row.converted(field, '`namespace`'), addedInputs: { namespace } };
 };
 
 /** Converts `progressDeadlineSeconds` to `ready-timeout`. Flagger and Argo Rollouts both default to 10 minutes. */

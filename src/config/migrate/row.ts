@@ -22,9 +22,8 @@ export interface Row {
   /** The note for the migration report, with code in backticks. It never quotes a value that could hold a secret. */
   readonly text: string;
   /** The settings that this row adds to the config file. Lists from several rows are concatenated. */
-  readonly config?: ConfigValues;
-  /** The inputs that this row adds to the workflow step. */
-  readonly inputs?: StepInputValues;
+  readonly addedConfig?: ConfigValues;
+  readonly addedInputs?: StepInputValues;
   /** True if the release needs an extra workflow that rolls back without analysis. */
   readonly needsRollbackWorkflow?: true;
   /**
@@ -38,7 +37,7 @@ type RowBuilder = (field: SourceField, text: string, config?: ConfigValues) => R
 
 const createRowBuilder =
   (status: ConversionStatus): RowBuilder =>
-  (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
+  (field, text, addedConfig = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), addedConfig });
 
 /** Builds rows. The first four functions stand for the four values of `ConversionStatus`. */
 export const Row = {

@@ -9,7 +9,7 @@ export interface ConvertedStep {
   /** The canary's traffic weight, in percent. */
   readonly weight: number;
   readonly intervalMs: Ms;
-  readonly approval: boolean;
+  readonly needsApproval: boolean;
 }
 
 export const ONE_MINUTE_MS: Ms = 60_000;
@@ -39,14 +39,14 @@ export const buildReplicaSplitRow = (field: SourceField): Row =>
   );
 
 const buildStepsConfig = (steps: readonly ConvertedStep[]): ConfigValues => {
-  const stepConfigs = steps.map(({ weight, intervalMs, approval }) => ({
+  const stepConfigs = steps.map(({ weight, intervalMs, needsApproval }) => ({
     weight,
     interval: formatDurationInput(intervalMs || ONE_MINUTE_MS),
-    ...(approval ? { approval } : {}),
+    ...(needsApproval ? { approval: needsApproval } : {}),
   }));
   const interval = stepConfigs[0]?.interval ?? '';
   const needsStepList =
-    steps.some(({ approval }) => approval) || stepConfigs.some((step) => step.interval !== interval);
+    steps.some(({ needsApproval }) => needsApproval) || stepConfigs.some((step) => step.interval !== interval);
   if (needsStepList) return { steps: stepConfigs };
   return { weights: stepConfigs.map(({ weight }) => weight).join(', '), interval };
 };
@@ -74,7 +74,7 @@ export const convertStepsToConfigRows = (
       ),
       ...convertStepsToConfigRows(field, [
         ...steps,
-        { weight: FALLBACK_WEIGHT_PERCENT, intervalMs: ONE_MINUTE_MS, approval: isGated },
+        { weight: FALLBACK_WEIGHT_PERCENT, intervalMs: ONE_MINUTE_MS, needsApproval: isGated },
       ]),
     ];
   if (steps.length === 0)
@@ -83,9 +83,7 @@ export const convertStepsToConfigRows = (
         Row.changed(
           field,
           'The source has no partial traffic step, so the default `weights` apply, for one minute each.',
-          {
-            interval: '1m',
-          },
+          { interval: '1m' },
         ),
       ),
     ];

@@ -31,7 +31,7 @@ export interface MigrationRequest {
   readonly namespace: string | null;
   /** The reference to this action for `uses:` in the generated workflows. */
   readonly actionRef: string;
-  readonly catalogue: MigrationContext['catalogue'];
+  readonly catalog: MigrationContext['catalog'];
 }
 
 export interface MigrationSources extends SourceReadResult {
@@ -118,8 +118,8 @@ const listUnusedSources = (
     const why = usedSources.has(source) ? null : explainUnusedSource(source);
     if (why === null) continue;
     unusedSources.push({
-      place: getRootField(source).formatLocation(),
-      why: `\`${formatSourceName(source)}\` ${why}`,
+      location: getRootField(source).formatLocation(),
+      reason: `\`${formatSourceName(source)}\` ${why}`,
     });
   }
   return unusedSources;
@@ -136,14 +136,14 @@ const isReleaseRequested = (release: SourceRelease, { deployment, namespace }: M
 
 /** Converts each requested release to a config file and workflows that pass this action's validation. */
 export const convertAllReleases = (migrationSources: MigrationSources, request: MigrationRequest): MigrationResult => {
-  const context = { sources: migrationSources.sources, catalogue: request.catalogue };
+  const context = { sources: migrationSources.sources, catalog: request.catalog };
   const releases = migrationSources.sources.flatMap((source) => convertSourceToReleases(source, context));
   const validatedReleases = releases
     .filter((release) => isReleaseRequested(release, request))
     .map((release) => ({
       ...release,
       name: getReleaseName(release),
-      ...mergeAndValidateConvertedSettings(release.rows, request.catalogue),
+      ...mergeAndValidateConvertedSettings(release.rows, request.catalog),
     }));
   const convertibleReleases = validatedReleases.filter(({ settings }) => settings !== null);
   const migrations = validatedReleases.map((release): ConvertedRelease => {

@@ -12,7 +12,7 @@ import type { Header } from './prometheus-headers.ts';
 /** The authentication settings implied by a managed provider's host name. */
 interface CloudHost {
   readonly cloud: Cloud;
-  readonly service?: string;
+  readonly signingService?: string;
   readonly region?: string;
   readonly resource?: string;
 }
@@ -55,9 +55,9 @@ const detectCloudFromHost = ({ protocol, host }: URL): CloudHost | null => {
   const resource =
     LOG_ANALYTICS_RESOURCE_BY_HOST.get(host) ?? /\.(prometheus\.monitor\.azure\.(?:com|us|cn))$/.exec(host)?.[1];
   if (resource !== undefined) return { cloud: 'azure', resource: `https://${resource}` };
-  for (const [service, pattern] of AWS_SERVICE_HOSTS) {
+  for (const [signingService, pattern] of AWS_SERVICE_HOSTS) {
     const [, region = '', domain = ''] = pattern.exec(host) ?? [];
-    if (getAwsEndpointDomains(region).includes(domain)) return { cloud: 'aws', service, region };
+    if (getAwsEndpointDomains(region).includes(domain)) return { cloud: 'aws', signingService, region };
   }
   return null;
 };
@@ -73,12 +73,12 @@ interface CloudAuthSettings {
 
 interface SettingFormat {
   readonly isValid: (text: string) => boolean;
-  readonly expected: string;
+  readonly expectedFormat: string;
 }
 
-const defineSettingFormat = (pattern: RegExp, expected: string): SettingFormat => ({
+const defineSettingFormat = (pattern: RegExp, expectedFormat: string): SettingFormat => ({
   isValid: (text) => pattern.test(text),
-  expected,
+  expectedFormat,
 });
 
 /** Returns true if credentials sent to this URL cannot be intercepted on the network. */
@@ -89,7 +89,7 @@ const COMMON_SETTING_FORMATS: Readonly<Record<string, SettingFormat>> = {
   audience: defineSettingFormat(/^[!-~]+$/, 'the audience that the cloud provider trusts'),
   endpoint: {
     isValid: (text) => /^\w+:\/\/[^/@?#]+\/?$/.test(text) && URL.canParse(text) && isHttpsOrLoopback(new URL(text)),
-    expected: '`https://HOST`',
+    expectedFormat: '`https://HOST`',
   },
 };
 
@@ -100,7 +100,7 @@ const SETTING_FORMATS_BY_CLOUD: Readonly<Record<Cloud, Readonly<Record<string, S
     service: defineSettingFormat(/^[a-z][a-z0-9-]{1,30}$/, 'a name such as `aps`, `monitoring` or `es`'),
     expires: {
       isValid: (text) => /^\d{4}-.*T.*(?:Z|[+-]\d\d:\d\d)$/.test(text) && !Number.isNaN(Date.parse(text)),
-      expected: 'a timestamp such as `2027-01-31T12:00:00Z`',
+      expectedFormat: 'a timestamp such as `2027-01-31T12:00:00Z`',
     },
     ...COMMON_SETTING_FORMATS,
   },
@@ -158,7 +158,7 @@ const findAuthSettingProblem = (cloud: Cloud, name: string, value: string): stri
   const format = validNames.includes(name) ? SETTING_FORMATS_BY_CLOUD[cloud][name] : undefined;
   if (format !== undefined && value === '')
     return `\`${name}\` is empty. Check that its secret or variable is available to this job`;
-  if (format !== undefined) return format.isValid(value) ? null : `\`${name}\` must be ${format.expected}`;
+  if (format !== undefined) return format.isValid(value) ? null : `\`${name}\` must be ${format.expectedFormat}`;
   if (isCredentialName(name))
     return 'This input names an identity and must not contain keys. Pass keys as environment variables of the step';
   return name === ''
@@ -201,8 +201,8 @@ const parseCloudAuthSettings = (
 };
 
 /**
- * The metrics provider to authenticate to. `service`, `region` and `resource` are defaults, used if neither the host
- * name nor the login input sets them.
+ * The metrics provider to authenticate to. `signingService`, `region` and `resource` are defaults, used if neither the
+ * host name nor the login input sets them.
  */
 export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
   /** The name of the input that holds the metrics provider's URL. */
@@ -249,7 +249,7 @@ const resolveDefaultCloudAuth = (
   if (target.cloud !== undefined) return { cloud: target.cloud, values: new Map() };
   // An Amazon OpenSearch domain gets no warning about missing authentication, because it may allow unauthenticated
   // access from its own network.
-  if (host !== null && host.service !== 'es')
+  if (host !== null && host.signingService !== 'es')
     reader.warn(
       'provider-auth-missing',
       `The provider in \`${target.urlInputName}\` requires authentication. Add \`${name}: ${host.cloud}\``,
@@ -304,12 +304,12 @@ const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly strin
   return problems;
 };
 
-const buildAuthSpec = (input: string, { cloud, values }: CloudAuthSettings, target: AuthTarget): AuthSpec => {
+const buildAuthSpec = (inputName: string, { cloud, values }: CloudAuthSettings, target: AuthTarget): AuthSpec => {
   const getSetting = (name: string): string | null => values.get(name) ?? null;
   const tokenServiceOrigin = getSetting('endpoint')?.replace(/\/$/, '') ?? null;
   const commonFields = {
-    input,
-    origin: new URL(target.url).origin,
+    inputName,
+    providerOrigin: new URL(target.url).origin,
     audience: getSetting('audience'),
     tokenServiceOrigin,
   };
@@ -328,9 +328,9 @@ const buildAuthSpec = (input: string, { cloud, values }: CloudAuthSettings, targ
   return {
     ...commonFields,
     cloud,
-    role: getSetting('role'),
+    roleArn: getSetting('role'),
     region: getSetting('region') ?? target.region ?? null,
-    service: getSetting('service') ?? target.service ?? 'aps',
+    signingService: getSetting('service') ?? target.signingService ?? 'aps',
     expiresAt: expires === null ? null : Date.parse(expires),
   };
 };

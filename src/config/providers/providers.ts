@@ -13,7 +13,7 @@ import { listScrapeWarnings, parseRouterScrapeInput, parseScrapeInput } from './
 export const readMetricSources = (reader: ConfigReader): ProvidersSpec => ({
   prometheus: readPrometheusSpec(reader),
   ...readScrapeSettings(reader),
-  scrapeRouter: readScrapeEndpointInput(reader, 'scrape-router', parseRouterScrapeInput),
+  routerScrape: readScrapeEndpointInput(reader, 'scrape-router', parseRouterScrapeInput),
   ...readWebMetricsInputs(reader),
 });
 
@@ -35,14 +35,14 @@ export const readValidMetricSources = (reader: ConfigReader): ProvidersSpec => {
   return {
     prometheus: isValid ? prometheus : null,
     ...readScrapeSettings(reader),
-    scrapeRouter: readScrapeEndpointInput(reader, 'scrape-router', parseRouterScrapeInput),
+    routerScrape: readScrapeEndpointInput(reader, 'scrape-router', parseRouterScrapeInput),
     ...readWebMetricsInputs(reader),
   };
 };
 
-const readScrapeSettings = (reader: ConfigReader): Pick<ProvidersSpec, 'scrape' | 'scrapeOff'> => {
-  const scrape = readScrapeEndpointInput(reader, 'scrape', parseScrapeInput);
-  return scrape === null && reader.getInput('scrape') !== null ? { scrape, scrapeOff: true } : { scrape };
+const readScrapeSettings = (reader: ConfigReader): Pick<ProvidersSpec, 'podScrape' | 'isPodScrapeOff'> => {
+  const podScrape = readScrapeEndpointInput(reader, 'scrape', parseScrapeInput);
+  return podScrape === null && reader.getInput('scrape') !== null ? { podScrape, isPodScrapeOff: true } : { podScrape };
 };
 
 const readScrapeEndpointInput = <Source>(

@@ -88,9 +88,9 @@ const KEYS_BY_CHECK_KIND: Readonly<Record<CheckKind, readonly string[]>> = {
 };
 
 /** Parses the `checks` input into the HTTP requests, workflows and Jobs that test the canary. */
-export const readChecksInput = (reader: ConfigReader): Pick<Spec, 'smoke' | 'workflows' | 'jobs'> => {
+export const readChecksInput = (reader: ConfigReader): Pick<Spec, 'smokeTests' | 'workflows' | 'jobChecks'> => {
   const tree = getValidInput(reader, 'checks');
-  if (tree?.kind !== 'list') return { smoke: [] };
+  if (tree?.kind !== 'list') return { smokeTests: [] };
   if (tree.items.length > MAX_CHECKS)
     reader.report(tree.place, `Too many checks (${tree.items.length}). The maximum is ${MAX_CHECKS}`);
   const checks = tree.items.filter((item) => item.kind === 'map');
@@ -98,9 +98,9 @@ export const readChecksInput = (reader: ConfigReader): Pick<Spec, 'smoke' | 'wor
   const selectChecksOfKind = (kind: CheckKind): readonly MapTree[] =>
     checks.filter((check) => (listKindKeysInCheckEntry(check).at(-1) ?? 'path') === kind);
   const workflows = readWorkflowChecks(selectChecksOfKind('workflow'), reader);
-  const jobs = readJobChecks(selectChecksOfKind('job'), reader);
-  const smoke = selectChecksOfKind('path').map((check) => readHttpCheck(check, reader));
-  return { smoke, ...(workflows.length > 0 && { workflows }), ...(jobs.length > 0 && { jobs }) };
+  const jobChecks = readJobChecks(selectChecksOfKind('job'), reader);
+  const smokeTests = selectChecksOfKind('path').map((check) => readHttpCheck(check, reader));
+  return { smokeTests, ...(workflows.length > 0 && { workflows }), ...(jobChecks.length > 0 && { jobChecks }) };
 };
 
 const listKindKeysInCheckEntry = (tree: MapTree): readonly CheckKind[] =>

@@ -22,7 +22,7 @@ const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {
 
 export const readAllowCopyAndPromoteAtInputs = (reader: ConfigReader): ClusterOptionsSpec => ({
   allow: readListInput(reader, 'allow', (part) => readAllowEntry(reader, part)),
-  copy: readListInput(reader, 'copy', (part) => parseKindInCopyInput(reader, part)),
+  copiedKinds: readListInput(reader, 'copy', (part) => parseKindInCopyInput(reader, part)),
   promoteAt: readPromoteAt(reader),
 });
 

@@ -28,7 +28,7 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
   const { steps, metrics, analysis, policy, timeoutMs } = inputs;
 
   warnOfNoMetrics(reader);
-  const readsOnlyPods = (analysis.pods ?? analysis.logs) !== undefined && metrics?.length === 0;
+  const readsOnlyPods = (analysis.podsMode ?? analysis.logs) !== undefined && metrics?.length === 0;
   if (!readsOnlyPods) {
     warnOfUnusedScraping(reader, metrics);
     rejectMetricsWithoutSource(withDefaultRule('metrics-provider-missing', reader), metrics);
@@ -93,7 +93,7 @@ const rejectMetricsIdenticalForBothVersions = (
 ): void => {
   // With `scrape`, a metric does not need to select by version, because scraping the pods directly separates canary
   // from stable anyway.
-  if (metrics === null || providers.scrape !== null || analysis.mode === 'dry-run') return;
+  if (metrics === null || providers.podScrape !== null || analysis.mode === 'dry-run') return;
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
   const [firstMetric] = decidingMetrics;
   if (firstMetric === undefined || !decidingMetrics.every(readsSameCountersForBothVersions)) return;
@@ -105,7 +105,7 @@ const rejectMetricsIdenticalForBothVersions = (
 };
 
 const readsSameCountersForBothVersions = (metric: ConfiguredMetric): boolean => {
-  if (metric.provider != null || metric.directSource != null) return false;
+  if (metric.provider != null || metric.metricEndpoint != null) return false;
   if (metric.kind === 'counted') return ![metric.requests, metric.failures].some(hasPerVersionPlaceholder);
   return metric.kind === 'latency' && !hasPerVersionPlaceholder(metric.histogram);
 };

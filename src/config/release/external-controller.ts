@@ -42,7 +42,7 @@ export const readEngineInput = (reader: ConfigReader): Pick<Spec, 'controller'> 
 export const readExternalControllerSettings = (
   reader: ConfigReader,
   manifest: Spec['manifest'],
-): Pick<Spec, 'forController'> => {
+): Pick<Spec, 'controllerSettings'> => {
   if (reader.hasExternalController !== true) return {};
   const overriddenInputs: ConfigFinding[] = [];
   const report = reportIssuesTo(overriddenInputs);
@@ -51,9 +51,9 @@ export const readExternalControllerSettings = (
       const input = reader.getInput(name);
       if (input !== null) report('input-owned-by-controller', input.tree.place, `Remove \`${name}\`. ${advice}`);
     }
-  const isKindNamed =
+  const hasExplicitKind =
     isDeploymentInputAnArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
-  return { forController: { overriddenInputs, isKindNamed, errorsWithoutController: [] } };
+  return { controllerSettings: { overriddenInputs, hasExplicitKind, errorsWithoutController: [] } };
 };
 
 /**
@@ -71,6 +71,6 @@ export const buildFlaggerOrArgoCommandSettings = (
 ): ControllerCommandSpec => ({
   ...(controller === undefined ? {} : { controller }),
   ...(reader.hasExternalController === true
-    ? { forController: { isKindNamed: isDeploymentInputAnArgoRollout(reader), timeoutMs } }
+    ? { controllerSettings: { hasExplicitKind: isDeploymentInputAnArgoRollout(reader), timeoutMs } }
     : {}),
 });

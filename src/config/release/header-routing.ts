@@ -132,7 +132,7 @@ export const withZeroWeightMatchStep = (steps: readonly StepSpec[], reader: Conf
   }
   return firstStep?.weight === 0
     ? steps.with(0, { ...firstStep, intervalMs })
-    : [{ weight: 0, intervalMs, approval: false }, ...steps];
+    : [{ weight: 0, intervalMs, needsApproval: false }, ...steps];
 };
 
 const WHOLE_PERCENTAGE = /^(\d{1,3})\s*%?$/;

@@ -105,7 +105,7 @@ export const readImageInput = (
     report(tree.place, 'The image is empty');
     return null;
   }
-  const entries = parts.map((part) => ({ part, image: readImageEntry(part, report) }));
+  const entries = parts.map((textPart) => ({ textPart, image: readImageEntry(textPart, report) }));
   const images = entries.flatMap(({ image }) => image ?? []);
   for (const warning of images.flatMap(({ image }) => findImageWarning(image) ?? []))
     warn('image-name-suspect', warning);
@@ -172,7 +172,7 @@ const warnOfSameNamedImages = (images: readonly string[], warn: ConfigReporter['
 };
 
 interface ImageEntry {
-  readonly part: TextPart;
+  readonly textPart: TextPart;
   readonly image: ImageChange | null;
 }
 
@@ -183,19 +183,19 @@ interface ImageEntry {
 const reportAmbiguousContainers = (entries: readonly ImageEntry[], report: ReportError): boolean => {
   const seenContainers = new Set<string>();
   let hasReported = false;
-  for (const { part, image } of entries) {
+  for (const { textPart, image } of entries) {
     if (image === null) continue;
     const { container } = image;
     if (container === null && entries.length > 1) {
       report(
-        part.place,
-        `${quoteUserValue(part.text)} needs a container name, because there are multiple images. Use \`container=image\`. If one image was pushed to several registries, list only the one that the cluster pulls from`,
+        textPart.place,
+        `${quoteUserValue(textPart.text)} needs a container name, because there are multiple images. Use \`container=image\`. If one image was pushed to several registries, list only the one that the cluster pulls from`,
       );
       hasReported = true;
     }
     if (container === null) continue;
     if (seenContainers.has(container)) {
-      report(part.place, `Container ${quoteUserValue(container)} has two images`);
+      report(textPart.place, `Container ${quoteUserValue(container)} has two images`);
       hasReported = true;
     }
     seenContainers.add(container);

@@ -52,7 +52,7 @@ export const resolveKnativeRoute = (
   inputs: ParsedInputs,
   command: Spec['command'],
   name: string | null,
-): Partial<Pick<Spec, 'workload' | 'route'>> => {
+): Partial<Pick<Spec, 'workloadAdapter' | 'route'>> => {
   const workloadKind = readNonDeploymentKind(reader);
   const { route } = inputs;
   const place = locateInput(reader, 'route');
@@ -76,7 +76,7 @@ export const resolveKnativeRoute = (
       `A ${workloadKind.title} splits its own traffic. Remove \`route\`, or set it to ${quoteUserValue(`${KNATIVE_SERVICE_KIND}/${name}`)}`,
     );
   return {
-    workload: workloadKind.adapterName,
+    workloadAdapter: workloadKind.adapterName,
     route: { kind: 'objects', routes: [{ kind: KNATIVE_SERVICE_KIND, name: name ?? '' }] },
   };
 };

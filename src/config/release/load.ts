@@ -72,7 +72,7 @@ const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReade
     path: path?.text.trim() ?? '/',
     ...readPortAndScheme(getScalar('port'), reader),
     body: body?.text ?? null,
-    rate: getNumber('rate') ?? defaultRate,
+    requestsPerSecond: getNumber('rate') ?? defaultRate,
     expectedStatus: readExpectedStatusCode(getScalar('status'), reader),
     timeoutMs: readCheckTimeout(getScalar('within'), MS_PER_SECOND, 30 * MS_PER_SECOND, reader) ?? 5 * MS_PER_SECOND,
     minResponseBytes: getNumber('min-size'),

@@ -22,8 +22,7 @@ export interface ManifestTarget {
   /** The target namespace, or null if it is not known until the kubeconfig is loaded. */
   readonly namespace: string | null;
   readonly images: readonly ImageChange[];
-  /** The position of the `image` input, for error messages. */
-  readonly imagePlace: SourcePosition;
+  readonly imagePosition: SourcePosition;
 }
 
 const isRolloutWithOwnTemplate = ({ kind, content }: LocatedManifestObject): boolean =>

@@ -30,7 +30,7 @@ type ReportAtPath = (path: readonly (string | number)[], message: string) => voi
 
 interface ImageOverrides {
   readonly images: readonly ImageChange[];
-  readonly imagePlace: SourcePosition;
+  readonly imagePosition: SourcePosition;
 }
 
 /**
@@ -39,7 +39,7 @@ interface ImageOverrides {
  */
 export const applyImagesAndCheckTemplate = (
   { content, locate }: LocatedManifestObject,
-  { images, imagePlace }: ImageOverrides,
+  { images, imagePosition }: ImageOverrides,
   reportError: ReportError,
 ): { readonly [member: string]: Json } => {
   const report: ReportAtPath = (path, message) => reportError(locate(path), message, 'invalid-manifest');
@@ -58,7 +58,7 @@ export const applyImagesAndCheckTemplate = (
   if (names.main.length === 0 && Object.keys(asRecord(podSpec['containers'])).length === 0)
     report(['spec', 'template', 'spec', 'containers'], 'The pod template has no containers');
   const imageByContainer = mapContainersToImages(assignImagesByRepository(images, podSpec), names, (message) =>
-    reportError(imagePlace, message, 'invalid-image'),
+    reportError(imagePosition, message, 'invalid-image'),
   );
   const lists = CONTAINER_LIST_KEYS.filter((list) => podSpec[list] != null).map((list) => [
     list,

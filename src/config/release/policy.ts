@@ -24,9 +24,7 @@ export const readRolloutPolicy = (reader: ConfigReader): RolloutPolicy => {
     until: until === null ? null : readUntilInput(until, reader.report),
     holdMs: readDurationInput(reader, 'hold'),
     onCancel: readChoiceInput(reader, 'on-cancel'),
-    ...(readChoiceInput(reader, 'on-failure') === 'hold' && {
-      onFailure: 'hold' as const,
-    }),
+    ...(readChoiceInput(reader, 'on-failure') === 'hold' && { onFailure: 'hold' as const }),
     approval: {
       approvers: approvers === null ? [] : readApproverUsernames(approvers, reader.report),
       selfApproval: readBooleanInput(reader, 'self-approval'),
@@ -51,7 +49,7 @@ export const warnOfApprovalExceedingTimeout = (
   timeoutMs: Ms,
   warn: ConfigReader['warn'],
 ): void => {
-  if (!steps.some(({ approval }) => approval) || approvalMs < timeoutMs) return;
+  if (!steps.some(({ needsApproval }) => needsApproval) || approvalMs < timeoutMs) return;
   warn(
     'approval-exceeds-timeout',
     `\`approval-timeout\` is \`${formatDurationInput(approvalMs)}\`, but \`timeout\` ends the rollout earlier, after \`${formatDurationInput(timeoutMs)}\``,

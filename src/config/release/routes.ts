@@ -14,7 +14,7 @@ export interface AdapterCatalog {
   /** Unsupported values that users write in `route`, each with advice that names the alternative. */
   readonly unsupportedRoutes: readonly UnsupportedRouteAdvice[];
   /** The values of `preset`, other than `auto`. */
-  readonly presets: readonly string[];
+  readonly presetNames: readonly string[];
   /** The metrics providers that the `store` input accepts. If this is unset, it accepts none. */
   readonly providers?: readonly ProviderKind[];
 }
@@ -31,7 +31,7 @@ export interface RouteKind {
    */
   readonly aliases: readonly string[];
   /** The name of the router adapter. All routes of one rollout must use the same adapter. */
-  readonly router: string;
+  readonly routerName: string;
 }
 
 export interface UnsupportedRouteAdvice {
@@ -44,7 +44,7 @@ interface ParsedRoute {
   readonly kind: string;
   readonly name: string;
   readonly namespace?: string;
-  readonly router: string;
+  readonly routerName: string;
 }
 
 /** The short names of route kinds, as listed by `kubectl api-resources`. */
@@ -75,7 +75,7 @@ const getPrimaryKindAlias = ({ aliases, kind }: RouteKind): string => aliases[0]
 const resemblesRouteKind = (word: string, { routeKinds, unsupportedRoutes }: AdapterCatalog): boolean =>
   unsupportedRoutes.some(({ aliases }) => aliases.includes(word)) ||
   findClosestName(word, [...routeKinds.flatMap(({ aliases }) => aliases), ...NAMELESS_ROUTERS]) !== null ||
-  findRouteKindsByName(word, { routeKinds, unsupportedRoutes, presets: [] }).length > 0;
+  findRouteKindsByName(word, { routeKinds, unsupportedRoutes, presetNames: [] }).length > 0;
 
 const describeUnknownRouteKind = (word: string, { routeKinds }: AdapterCatalog): string => {
   const words = [...routeKinds.map(getPrimaryKindAlias), ...NAMELESS_ROUTERS];
@@ -112,7 +112,7 @@ const resolveRouteKind = (
   // If several routers use the same kind, such as Ingress, the router is determined later from the object's class in
   // the cluster.
   const genericKind = kind.kind.toLowerCase();
-  return ok({ ...kind, aliases: [genericKind], router: genericKind });
+  return ok({ ...kind, aliases: [genericKind], routerName: genericKind });
 };
 
 /** Rewrites kubectl's `httproute web` and the YAML style `httproute: web` as `httproute/web`. */
@@ -123,7 +123,7 @@ const normaliseKindNameSeparator = (text: string, catalog: AdapterCatalog): stri
 
 /** Builds the error for a `route` that names only a kind or a router, and shows the expected `KIND/NAME` form. */
 const describeMissingRouteName = (word: string, { routeKinds }: AdapterCatalog): string => {
-  const routerKinds = routeKinds.filter(({ router }) => router === word);
+  const routerKinds = routeKinds.filter(({ routerName }) => routerName === word);
   const forms = (routerKinds.length > 0 ? routerKinds : routeKinds.filter(({ aliases }) => aliases.includes(word))).map(
     (kind) => `${getPrimaryKindAlias(kind)}/NAME`,
   );
@@ -153,13 +153,13 @@ const readCrossNamespaceRoute = (
     );
   const nameError = findObjectNameProblem(namespace, 'label') ?? findObjectNameProblem(name, 'subdomain');
   if (nameError !== null) return reject(nameError);
-  return { kind: getPrimaryKindAlias(kind.value), name, namespace, router: kind.value.router };
+  return { kind: getPrimaryKindAlias(kind.value), name, namespace, routerName: kind.value.routerName };
 };
 
 /** Builds the error for a `route` entry without a `/`, which may be a kind, a router or the name of a route. */
 const describeRouteInputWithoutSlash = (text: string, word: string, catalog: AdapterCatalog): string => {
   const kind = resolveRouteKind(word, undefined, catalog);
-  if (kind.ok || catalog.routeKinds.some(({ router }) => router === word))
+  if (kind.ok || catalog.routeKinds.some(({ routerName }) => routerName === word))
     return describeMissingRouteName(word, catalog);
   // A word that does not resemble any route kind is assumed to be the route's name.
   const isName = findObjectNameProblem(text, 'subdomain') === null && !resemblesRouteKind(word, catalog);
@@ -188,7 +188,7 @@ const readRouteEntry = (part: TextPart, catalog: AdapterCatalog, report: ReportE
   if (nameError !== null) report(part.place, nameError);
   return !kind.ok || nameError !== null
     ? null
-    : { kind: getPrimaryKindAlias(kind.value), name, router: kind.value.router };
+    : { kind: getPrimaryKindAlias(kind.value), name, routerName: kind.value.routerName };
 };
 
 /**
@@ -211,15 +211,15 @@ export const readRouteInputEntries = (tree: Tree, catalog: AdapterCatalog, repor
     const isDuplicate = routes.some(
       (other) => other.kind === route.kind && other.name === route.name && other.namespace === route.namespace,
     );
-    const usesOtherRouter = firstRoute !== undefined && firstRoute.router !== route.router;
+    const usesOtherRouter = firstRoute !== undefined && firstRoute.routerName !== route.routerName;
     if (isDuplicate) report(part.place, `Route ${quoteUserValue(part.text)} is listed twice`);
     else if (usesOtherRouter)
       report(
         part.place,
-        `${quoteUserValue(part.text)} uses \`${route.router}\`, but an earlier route uses \`${firstRoute.router}\`. All routes in a rollout must use the same router`,
+        `${quoteUserValue(part.text)} uses \`${route.routerName}\`, but an earlier route uses \`${firstRoute.routerName}\`. All routes in a rollout must use the same router`,
       );
     else routes.push(route);
   }
   if (routes.length !== parts.length) return null;
-  return { kind: 'objects', routes: routes.map(({ router: _router, ...route }) => route) };
+  return { kind: 'objects', routes: routes.map(({ routerName: _router, ...route }) => route) };
 };

@@ -41,5 +41,5 @@ export const withoutAnalysisInputs = (reader: ConfigReader): ConfigReader => ({
 export const buildSkipAnalysisStep = (isInPlace: boolean): StepSpec => ({
   weight: isInPlace ? ALL_TRAFFIC / 2 : ALL_TRAFFIC,
   intervalMs: MS_PER_SECOND,
-  approval: false,
+  needsApproval: false,
 });

@@ -167,10 +167,10 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
   else weights = readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
   if (weights === null) return null;
 
-  const steps = weights.map((weight) => ({ weight, intervalMs, approval: false }));
+  const steps = weights.map((weight) => ({ weight, intervalMs, needsApproval: false }));
   if (!isBlueGreen) return steps;
   const partialSteps = steps.filter(({ weight }) => weight < ALL_TRAFFIC);
-  return [...partialSteps, { weight: ALL_TRAFFIC, intervalMs: keepMs, approval: false }];
+  return [...partialSteps, { weight: ALL_TRAFFIC, intervalMs: keepMs, needsApproval: false }];
 };
 
 /**
@@ -215,7 +215,7 @@ const findRepeatedWeightProblem = (steps: readonly StepSpec[]): string | null =>
   const mergedSteps = [...repeatedWeights].map((weight) => {
     const sameWeightSteps = steps.filter((step) => step.weight === weight);
     const interval = formatDurationInput(sameWeightSteps.reduce((sum, step) => sum + step.intervalMs, 0));
-    const approval = sameWeightSteps.some((step) => step.approval) ? ', approval: true' : '';
+    const approval = sameWeightSteps.some((step) => step.needsApproval) ? ', approval: true' : '';
     return quoteUserValue(`{ weight: ${formatWeightInput(weight)}, interval: ${interval}${approval} }`);
   });
   return `Weights must increase, but are ${quoteUserValue(weights.map(formatWeightInput).join(', '))}. Merge repeated weights into one longer step: ${mergedSteps.join(', ')}`;
@@ -234,7 +234,7 @@ const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => 
   return {
     weight: weight.value,
     intervalMs: interval?.value ?? getDefaultDuration('interval'),
-    approval: getScalar('approval')?.value === true,
+    needsApproval: getScalar('approval')?.value === true,
   };
 };
 

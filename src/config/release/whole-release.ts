@@ -29,12 +29,12 @@ export const readHelmApplyAndRelatedInputs = (
     wholeRelease: {
       // `helm` is never taken from the config file, because a pull request can change that file and Helm can run other
       // programs.
-      helm: reader.getInput('helm')?.source === 'input' ? readTextInput(reader, 'helm') : null,
-      apply: readStringListInput(reader, 'apply'),
+      helmArguments: reader.getInput('helm')?.source === 'input' ? readTextInput(reader, 'helm') : null,
+      applyPaths: readStringListInput(reader, 'apply'),
       images: (images ?? []).map(({ image }) => image),
       followers: readFollowersInput(reader),
       migrations: readStringListInput(reader, 'migrations'),
-      prune: readTextInput(reader, 'prune'),
+      pruneSelector: readTextInput(reader, 'prune'),
       ...(reader.getInput('namespace') !== null && { isNamespaceGiven: true }),
     },
   };

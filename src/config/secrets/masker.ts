@@ -13,10 +13,10 @@ import {
 } from './patterns.ts';
 
 interface HelmArguments {
-  readonly release: string;
+  readonly releaseName: string;
   readonly namespace: string | null;
   readonly flags: readonly { readonly name: string; readonly value: string | null }[];
-  readonly variables: Readonly<Record<string, string>>;
+  readonly expandedVariables: Readonly<Record<string, string>>;
 }
 
 export interface SecretMasker {
@@ -97,10 +97,10 @@ export const createSecretMasker = (): SecretMasker => {
     for (const word of [name, ...name.split(/[^A-Za-z0-9]+/)]) publicNames.add(word);
   };
 
-  const addCommand: SecretMasker['addCommand'] = ({ release, namespace, flags, variables }) => {
-    addPublicName(release);
+  const addCommand: SecretMasker['addCommand'] = ({ releaseName, namespace, flags, expandedVariables }) => {
+    addPublicName(releaseName);
     addPublicName(namespace ?? '');
-    for (const [name, value] of Object.entries(variables)) addSetting(name, value, isSecretArgument);
+    for (const [name, value] of Object.entries(expandedVariables)) addSetting(name, value, isSecretArgument);
     for (const { name, value } of flags) {
       if (value === null) continue;
       if (name === '--password') addSetting('password', value, isSecretArgument);

@@ -30,7 +30,6 @@ export interface ConfigReporter {
    * for `command: rollback`.
    */
   readonly reportIneffectiveGate: ReportIssue;
-  /** Returns true if a type error was already reported at this key path. */
   readonly hasTypeError: (path: string) => boolean;
 }
 

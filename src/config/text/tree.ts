@@ -192,10 +192,10 @@ export interface ParsedYaml {
 interface YamlParseContext {
   readonly file: string;
   readonly text: string;
-  readonly lines: LineCounter;
+  readonly lineCounter: LineCounter;
   readonly document: Document;
   readonly issues: ConfigFinding[];
-  readonly count: { nodes: number };
+  readonly nodeCounter: { nodes: number };
 }
 
 /**
@@ -221,13 +221,13 @@ export const parseYaml = (file: string, rawText: string, root: string): ParsedYa
     issues: [createConfigFinding('invalid-yaml', start, message)],
   });
   if (text.length > MAX_YAML_LENGTH) return rejectYaml('The YAML is larger than 512 KiB');
-  const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
-  const context: YamlParseContext = { file, text, lines, document, issues: [], count: { nodes: 0 } };
+  const lineCounter = new LineCounter();
+  const document = parseDocument(text, { lineCounter: lineCounter, prettyErrors: false, uniqueKeys: false });
+  const context: YamlParseContext = { file, text, lineCounter, document, issues: [], nodeCounter: { nodes: 0 } };
   // One typo causes parser errors in all the YAML after it, so only the first error is reported.
   const [firstError] = document.errors;
   if (firstError !== undefined) {
-    const message = describeYamlTypo(text, firstError, lines.linePos(firstError.pos[0]).line);
+    const message = describeYamlTypo(text, firstError, lineCounter.linePos(firstError.pos[0]).line);
     return {
       tree: null,
       issues: [createConfigFinding('invalid-yaml', getPositionAtOffset(context, firstError.pos[0], root), message)],
@@ -288,7 +288,7 @@ const formatYamlSyntaxError = (
 };
 
 const getPositionAtOffset = (context: YamlParseContext, offset: number, path: string): SourcePosition => {
-  const { line, col } = context.lines.linePos(offset);
+  const { line, col } = context.lineCounter.linePos(offset);
   return { file: context.file, line: Math.max(1, line), column: Math.max(1, col), path };
 };
 
@@ -296,11 +296,11 @@ const getNodeStartOffset = (node: Node | null): number => node?.range?.[0] ?? 0;
 
 const buildYamlTreeWithPositions = (context: YamlParseContext, node: Node, path: string, depth: number): Tree => {
   const place = getPositionAtOffset(context, getNodeStartOffset(node), path);
-  context.count.nodes += 1;
-  if (depth > MAX_YAML_DEPTH || context.count.nodes > MAX_YAML_NODES) {
-    if (context.count.nodes <= MAX_YAML_NODES + 1)
+  context.nodeCounter.nodes += 1;
+  if (depth > MAX_YAML_DEPTH || context.nodeCounter.nodes > MAX_YAML_NODES) {
+    if (context.nodeCounter.nodes <= MAX_YAML_NODES + 1)
       context.issues.push(createConfigFinding('invalid-yaml', place, 'The YAML is too large or nested too deeply'));
-    context.count.nodes = MAX_YAML_NODES + 1;
+    context.nodeCounter.nodes = MAX_YAML_NODES + 1;
     return createNullNode(place);
   }
   if (isAlias(node)) {
@@ -388,13 +388,7 @@ const listMergeKeyEntries = (tree: Tree): readonly YamlMapEntry[] => {
 const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourcePosition): Tree => {
   const { value } = node;
   if (typeof value === 'string')
-    return {
-      kind: 'scalar',
-      value,
-      text: value,
-      place,
-      locateOffset: createOffsetMapper(context, node, value, place),
-    };
+    return { kind: 'scalar', value, text: value, place, locateOffset: createOffsetMapper(context, node, value, place) };
   if (value === null) return createNullNode(place);
   const text = typeof value === 'number' ? (node.source ?? String(value)) : String(value);
   const scalarValue = typeof value === 'number' || typeof value === 'boolean' ? value : text;

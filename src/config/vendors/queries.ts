@@ -51,11 +51,11 @@ const findVendorQueryProblems = (kind: ProviderKind, query: ProviderQuery): read
   for (const offset of findUnclosedQueryPlaceholders(kind.language, text))
     problems.push([offset, 'The placeholder has no closing `}}`']);
   for (const placeholder of placeholders) {
-    const { name, from } = placeholder;
+    const { name, startOffset } = placeholder;
     const message = validPlaceholders.includes(name)
       ? findPlaceholderError(kind.language, text, placeholder)
       : `Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, validPlaceholders)}`;
-    if (message !== null) problems.push([from, message]);
+    if (message !== null) problems.push([startOffset, message]);
   }
   const vendorProblem = kind.findQueryError?.({ ...query, text: text.trim() }) ?? null;
   if (vendorProblem !== null) problems.push([0, vendorProblem]);

@@ -62,7 +62,7 @@ const reportOutcome = async (
     ...reporting.clusterLabel,
     commentUrl: commentUrl(),
     reportPath: reportPath(),
-    earlyFindings: reporting.earlyWarnings.logged,
+    earlyFindings: reporting.earlyWarnings.loggedWarnings,
   };
   tryWriteRunnerFile(run.log, 'outputs', () => writeOutputs(buildActionOutputs(outcome, outputOptions)));
   run.log.headline(formatCommitStatusDescription(outcome, systemClock.now(), reporting.clusterLabel.cluster));
@@ -118,8 +118,8 @@ const resendFinalReports = async (run: WorkflowStep, getUnsent: () => UnsentRepo
     const reports = getUnsent();
     if (reports === null) return;
     const token = readConfigForPostStep(run).settings.githubToken;
-    const { context, log, cancelled } = run;
-    if (token !== null) await resendUnsentReports(reports, { token, context, log, cancelled });
+    const { context, log, cancelSignal } = run;
+    if (token !== null) await resendUnsentReports(reports, { token, context, log, cancelSignal });
   } catch (error) {
     run.log.warning(`Could not send the final report: ${getErrorMessage(error)}`);
   }
@@ -183,7 +183,7 @@ const createWorkflowStep = (run: ActionProcess): WorkflowStep => {
     saveRun: saveRunForPostStep,
     saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.tempFolder),
   };
-  const step = withMaskedLog({ ...run, secrets: createSecretMasker(), mask: registerSecrets, postStepState });
+  const step = withMaskedLog({ ...run, secrets: createSecretMasker(), maskSecrets: registerSecrets, postStepState });
   // A block is a rendered report, whose text is already masked. Masking it again could change a Role or a query.
   return { ...step, log: { ...step.log, block: run.log.block } };
 };

@@ -11,11 +11,11 @@ import { onCancelSignal } from './runner/signals.ts';
 
 /** The running action: its environment, inputs, log and cancel signal. */
 export interface ActionProcess {
-  readonly environment: EnvironmentVariables;
+  readonly env: EnvironmentVariables;
   readonly context: RunContext;
   readonly inputs: InvocationInputs;
   readonly log: ActionLog;
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   /** True if this process is the post step, which the runner starts at the end of the job. */
   readonly isPost: boolean;
 }
@@ -37,16 +37,13 @@ const describeCancelEffect = ({ values }: InvocationInputs): string =>
  */
 export const startActionProcess = (): ActionProcess => {
   ignoreStreamErrors([process.stdout, process.stderr]);
-  const environment = process.env;
+  const env = process.env;
   const inputs = readInputsFromEnvironment(
-    environment,
+    env,
     INPUTS.map(({ name }) => name),
   );
   // Some users put the kubeconfig's contents into the KUBECONFIG variable instead of a path, so it is masked too.
-  const secrets = [
-    ...listInputSecrets(inputs.values),
-    ...listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }),
-  ];
+  const secrets = [...listInputSecrets(inputs.values), ...listInputSecrets({ kubeconfig: env['KUBECONFIG'] ?? '' })];
   maskSecrets(secrets, printLine);
   const cancelController = new AbortController();
   const log = createActionLog(printLine, createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets)));
@@ -57,12 +54,5 @@ export const startActionProcess = (): ActionProcess => {
   });
   const isPostStep = isPostStepScript(process.argv[1] ?? '');
   if (!isPostStep) log.headline('canary-rollout: Reading the configuration');
-  return {
-    environment,
-    context: readRunContext(environment),
-    inputs,
-    log,
-    cancelled: cancelController.signal,
-    isPost: isPostStep,
-  };
+  return { env, context: readRunContext(env), inputs, log, cancelSignal: cancelController.signal, isPost: isPostStep };
 };

@@ -25,13 +25,13 @@ export type WorkflowStep = ActionProcess & Invocation;
  * Reads the keys under this step's `with:` from the workflow file. `GITHUB_WORKFLOW_REF` is
  * `owner/name/.github/workflows/FILE@REF`.
  */
-const readStepInputNamesFromWorkflow = ({ environment, context }: Invocation): readonly string[] => {
-  const path = /\/(\.github\/workflows\/[^/@]+)@/.exec(environment['GITHUB_WORKFLOW_REF'] ?? '')?.[1];
+const readStepInputNamesFromWorkflow = ({ env, context }: Invocation): readonly string[] => {
+  const path = /\/(\.github\/workflows\/[^/@]+)@/.exec(env['GITHUB_WORKFLOW_REF'] ?? '')?.[1];
   const workflowFile = path === undefined ? null : readWorkspaceFile(context.workspace ?? process.cwd(), path);
   return listStepInputKeys({
     workflowText: workflowFile?.kind === 'read' ? workflowFile.text : '',
-    job: environment['GITHUB_JOB'] ?? '',
-    actionRepository: environment['GITHUB_ACTION_REPOSITORY'] ?? '',
+    job: env['GITHUB_JOB'] ?? '',
+    actionRepository: env['GITHUB_ACTION_REPOSITORY'] ?? '',
   });
 };
 

@@ -46,9 +46,9 @@ import { createInputRedactor, type ReportingContext, reportOtherJobsRolloutToGit
 /** The spec fields that releases and control commands, such as `abort`, have in common. */
 type CommonSpec = Pick<
   Spec | ControlSpec,
-  'wholeRelease' | 'command' | 'namespace' | 'deployment' | 'group' | 'podLogs' | 'providers'
+  'wholeRelease' | 'command' | 'namespace' | 'deployment' | 'groupDeployments' | 'podLogs' | 'providers'
 > &
-  Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
+  Partial<Pick<Spec, 'watchdog' | 'workloadAdapter' | 'jobChecks' | 'load'>>;
 
 export const generateRandomToken = (): string => randomBytes(12).toString('hex');
 
@@ -57,15 +57,15 @@ export const connectToCluster = (
   { settings, earlyWarnings }: Pick<ReportingContext, 'settings' | 'earlyWarnings'>,
   holder: string,
 ): ReturnType<typeof createClusterClient> => {
-  const { environment, log } = run;
-  const connection = (run.connect ?? createClusterClient)({
+  const { env, log } = run;
+  const connection = (run.connectToCluster ?? createClusterClient)({
     kubeconfig: settings.kubeconfig,
-    context: settings.context,
-    environment,
+    contextName: settings.kubeContext,
+    env,
     // The User-Agent includes a hash of the lock holder's id, to distinguish runs in the API server's audit log. The id
     // itself stays secret, because it proves ownership of the lock.
     userAgent: `canary-rollout/${computeShortHash(holder)}`,
-    findProxy: (url) => findProxyForUrl(url, environment),
+    findProxy: (url) => findProxyForUrl(url, env),
   });
   // The connection error is redacted because it quotes the `context` input, which may hold a misplaced secret.
   if (!connection.ok)
@@ -103,22 +103,22 @@ export const createCommandHost = (
       warning: run.log.warning,
     },
     reporters: {
-      progress: (rollout) => reporting.reporterGroup.report(rollout, reporting.journal.entries()),
+      reportProgress: (rollout) => reporting.reporterGroup.report(rollout, reporting.journal.entries()),
       reportForeignRollout: (rollout) =>
         reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
       notifier: reporting.notifier,
-      ...(run.onRolloutUpdate && { watch: run.onRolloutUpdate }),
+      ...(run.onRolloutUpdate && { onRolloutUpdate: run.onRolloutUpdate }),
     },
   };
   return {
     ...withMaskedArguments(exits, run.secrets),
-    cancelled: run.cancelled,
+    cancelSignal: run.cancelSignal,
     files: {
       readForController: () => getParsedSpec(loadConfigurationForControllerMode(run, 'controller')),
       saveRun: (savedRun) => run.postStepState?.saveRun(savedRun),
     },
     identity: {
-      run: { ...toSavedWorkflowRunInfo(run.context), ...reporting.fleet.savedSettings },
+      run: { ...toSavedWorkflowRunInfo(run.context), ...reporting.fleetReporting.savedSettings },
       holder: { id: ids.holder, runUrl: run.context.runUrl },
       rolloutId: ids.rolloutId,
     },
@@ -135,7 +135,7 @@ export const createCommandAdapters = (
   routers,
   unsupportedRouters: UNSUPPORTED_ROUTERS,
   clusterChecks: CLUSTER_CHECKS,
-  workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
+  workload: WORKLOADS.find(({ name }) => name === spec.workloadAdapter) ?? deploymentWorkload,
   workloads: WORKLOADS,
   controllers: EXTERNAL_CONTROLLERS,
   files: createHelmOrApplyAdapter(run, spec, cluster),
@@ -156,11 +156,8 @@ const createDeploymentAdapters = (
   // The watchdog Job's settings come from the inputs, and never from the rollout's saved state. People who cannot
   // change the workflow may still be able to write that state.
   watchdog: createJobWatchdog(spec.watchdog ?? null),
-  jobChecks: spec.jobs ?? [],
-  loadSender: createLoadSender(spec.load ?? null, {
-    cluster,
-    http: createHttpClient({ environment: run.environment }),
-  }),
+  jobChecks: spec.jobChecks ?? [],
+  loadSender: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ env: run.env }) }),
   provider: createMetricsSource(run, spec, cluster),
   readsLogs: spec.podLogs !== 'off',
 });
@@ -180,18 +177,18 @@ export const describeMetricSourceNeeds = (
 /** The settings are cached, because a metrics provider keeps what pre-flight has learned about the service. */
 const createMemberSettingsLookup = (
   run: Invocation,
-  { command, group, deployment: firstDeployment }: CommonSpec,
+  { command, groupDeployments, deployment: firstDeployment }: CommonSpec,
   cluster: ConnectedCluster,
 ): ((deployment: string) => MemberSettings | null) => {
   const settingsByName = new Map<string, MemberSettings>();
   return (deployment) => {
     const cached = settingsByName.get(deployment);
     if (cached !== undefined) return cached;
-    const isAddedByRollback = command === 'rollback' && !(group ?? [firstDeployment]).includes(deployment);
+    const isAddedByRollback = command === 'rollback' && !(groupDeployments ?? [firstDeployment]).includes(deployment);
     const spec = getParsedSpec(loadMemberConfiguration(run, deployment, isAddedByRollback));
     if (spec === null) return null;
     const settings = {
-      spec: { ...spec, ...(group && { group }) },
+      spec: { ...spec, ...(groupDeployments && { groupDeployments }) },
       adapters: createDeploymentAdapters(run, spec, cluster),
       ...describeMetricSourceNeeds(spec, cluster),
     };
@@ -201,7 +198,7 @@ const createMemberSettingsLookup = (
 };
 
 export const createHelmOrApplyAdapter = (
-  { context, environment, explicitPaths = [], log, secrets }: Invocation,
+  { context, env, commandLinePaths = [], log, secrets }: Invocation,
   spec: CommonSpec,
   cluster: ConnectedCluster,
 ): WholeRelease =>
@@ -210,57 +207,57 @@ export const createHelmOrApplyAdapter = (
     clock: systemClock,
     spec: spec.wholeRelease,
     secrets,
-    context: cluster.context,
+    contextName: cluster.contextName,
     tools: createLocalTools({
       workspace: context.workspace ?? process.cwd(),
       tempFolder: context.tempFolder,
-      environment,
-      commandLinePaths: explicitPaths,
+      env,
+      commandLinePaths: commandLinePaths,
       exportKubeconfig: cluster.exportKubeconfig,
     }),
-    // Errors passed to `logOnly` go only to the job log. They bypass the rollout's event journal, whose entries are
-    // repeated in reports.
-    logOnly: (text) => log.entry({ at: systemClock.now(), group: 'Application', level: 'error', text }),
+    // Errors passed to `writeToJobLog` go only to the job log. They bypass the rollout's event journal, whose entries
+    // are repeated in reports.
+    writeToJobLog: (text) => log.entry({ at: systemClock.now(), group: 'Application', level: 'error', text }),
   });
 
 const createWorkflowDependencies = (
-  { context, environment }: Invocation,
+  { context, env }: Invocation,
   { github }: ReportingContext,
 ): Pick<JobDependencies, 'workflowClient'> => {
   const { apiUrl, repository } = context;
   if (github === null || repository === null) return {};
-  const serverUrl = environment['GITHUB_SERVER_URL'] ?? 'https://github.com';
-  const ref = readDispatchableRef(environment);
+  const serverUrl = env['GITHUB_SERVER_URL'] ?? 'https://github.com';
+  const gitRef = readDispatchableRef(env);
   return {
     workflowClient: createWorkflowsClient({
       client: github,
       apiUrl,
       serverUrl,
       repository,
-      ref,
-      parse: parseWorkflowFile,
+      gitRef,
+      parseWorkflow: parseWorkflowFile,
     }),
   };
 };
 
 const createMetricsSource = (
-  { environment, mask }: Invocation,
+  { env, maskSecrets }: Invocation,
   { providers }: CommonSpec,
   cluster: Cluster,
 ): JobDependencies['provider'] => {
   const { listCredentialExpiries, ...authenticators } = createAuthenticators({
-    http: createHttpClient({ environment }),
+    http: createHttpClient({ env }),
     clock: systemClock,
-    environment,
+    env,
     readFile: readCredentialFile,
-    mask,
+    maskSecrets,
   });
   const source = createMetricsProvider(providers, { ...authenticators, cluster, clock: systemClock });
   const scrapingSource = source && withDirectScrape(source, providers, { cluster, clock: systemClock });
   return {
     ...withWebAndExternalMetrics(scrapingSource, {
       ...authenticators,
-      web: providers.web,
+      web: providers.webEndpoint,
       cluster,
       clock: systemClock,
     }),

@@ -28,7 +28,7 @@ export const toWorkspaceRelativePath = (path: string, workspace: string): string
 const loadConfigFile = ({
   inputs,
   context,
-  explicitPaths = [],
+  commandLinePaths = [],
 }: Invocation): Pick<RawConfigText, 'file' | 'shadowedFile'> & { readonly issue: ConfigFinding | null } => {
   const configInput = inputs.values['config'];
   const workspace = context.workspace ?? process.cwd();
@@ -45,7 +45,7 @@ const loadConfigFile = ({
     file: null,
     issue: createConfigFinding('invalid-config-file', buildWholeInputPosition('config'), message),
   });
-  const isUserNamedPath = explicitPaths.includes(path);
+  const isUserNamedPath = commandLinePaths.includes(path);
   const pathError = isUserNamedPath ? null : findWorkspacePathProblem(path);
   if (pathError !== null) return reject(pathError);
 
@@ -63,12 +63,12 @@ const loadConfigFile = ({
 const MAX_MANIFEST_KIB = 1_024;
 
 export const ADAPTER_CATALOG: AdapterCatalog = {
-  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, router, group: getApiGroup(kind) })),
+  routeKinds: routeKinds.map(({ router, kind }) => ({ ...kind, routerName: router, group: getApiGroup(kind) })),
   unsupportedRoutes: [
-    ...UNSUPPORTED_ROUTERS.map(({ aliases, why, advice }) => ({ aliases, advice: `${why}; ${advice}` })),
+    ...UNSUPPORTED_ROUTERS.map(({ aliases, reason, advice }) => ({ aliases, advice: `${reason}; ${advice}` })),
     ...MISTAKEN_ROUTE_KINDS,
   ],
-  presets: PRESET_NAMES,
+  presetNames: PRESET_NAMES,
   providers: METRICS_VENDORS,
 };
 
@@ -105,7 +105,7 @@ const loadConfigText = (run: Invocation): RawConfigText => {
   const { issue, ...files } = loadConfigFile(run);
   // Credentials do not belong in the config file, and any that are committed there have already leaked. They are still
   // masked in the log.
-  run.mask(findCredentialsInText(files.file?.text ?? ''));
+  run.maskSecrets(findCredentialsInText(files.file?.text ?? ''));
   const { values, unknown } = run.inputs;
   const workspace = run.context.workspace ?? process.cwd();
   const { tempFolder } = run.context;
@@ -113,7 +113,7 @@ const loadConfigText = (run: Invocation): RawConfigText => {
   // https://github.com/Azure/k8s-bake/pull/289
   const isTemporary = (path: string): boolean => tempFolder !== null && path.startsWith(`${tempFolder}${sep}`);
   const isAllowedOutsideFile = (path: string): boolean =>
-    isTemporary(path) || run.explicitPaths?.includes(path) === true;
+    isTemporary(path) || run.commandLinePaths?.includes(path) === true;
   const readInputFile = (path: string) => {
     if (!isAllowedOutsideFile(path)) return readWorkspaceFile(workspace, path, MAX_MANIFEST_KIB);
     const root = isTemporary(path) ? (tempFolder ?? '') : dirname(path);

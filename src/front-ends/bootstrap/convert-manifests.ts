@@ -20,14 +20,9 @@ export const loadConfigurationWithConversions = async (
   // A command such as `abort` does not need the manifest, and must not wait for kubectl or Helm.
   if (unparsedManifests.size === 0 || config.kind === 'control') return { run, config };
 
-  const { context, environment } = run;
+  const { context, env } = run;
   const workspace = context.workspace ?? process.cwd();
-  const tools = createLocalTools({
-    workspace,
-    tempFolder: context.tempFolder,
-    environment,
-    exportKubeconfig: () => '',
-  });
+  const tools = createLocalTools({ workspace, tempFolder: context.tempFolder, env, exportKubeconfig: () => '' });
   const conversions = new Map<string, Conversions>();
   for (const text of unparsedManifests) conversions.set(text, await convertUnparsedYaml(tools, text));
   const runWithConversions: Invocation = { ...run, findConversions: (text) => conversions.get(text) };

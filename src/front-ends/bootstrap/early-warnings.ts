@@ -8,18 +8,18 @@ import type { Invocation } from './invocation.ts';
 export interface EarlyWarningLog {
   readonly warn: (findings: readonly Finding[]) => void;
   /** The warnings logged so far, to be included in the `result` output. */
-  readonly logged: readonly Finding[];
+  readonly loggedWarnings: readonly Finding[];
 }
 
 export const createEarlyWarningLog = ({ log }: Invocation, allow: readonly string[] = []): EarlyWarningLog => {
-  const logged: Finding[] = [];
+  const loggedWarnings: Finding[] = [];
   const warn = (findings: readonly Finding[]): void => {
     for (const warning of withoutAllowedWarnings(findings, allow)) {
-      logged.push(warning);
+      loggedWarnings.push(warning);
       const text = warning.position === undefined ? formatWarningText(warning) : formatFindingWithPosition(warning);
       if (warning.severity === 'note') log.headline(text);
       else log.warning(text);
     }
   };
-  return { warn, logged };
+  return { warn, loggedWarnings };
 };

@@ -87,8 +87,8 @@ const authoriseAndRunRelease = async (
   if (!cluster.ok) {
     // Configuration errors that do not apply under Flagger or Argo Rollouts were deferred until the cluster is read.
     // The connection failed, so they are reported now.
-    if (spec.forController?.isKindNamed === false)
-      return toJobResult(rejectInvalidConfig(spec.forController.errorsWithoutController));
+    if (spec.controllerSettings?.hasExplicitKind === false)
+      return toJobResult(rejectInvalidConfig(spec.controllerSettings.errorsWithoutController));
     return toJobResult(buildKubeconfigRejection(cluster.problem));
   }
 
@@ -142,7 +142,7 @@ const runControlCommandAndReply = async (
     await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.acknowledge()),
   );
   await reporting.timeouts.withShortTimeouts(() => thread.conclude(result.outcome));
-  return { ...result, outcome: await reporting.fleet.writeStatusPage(spec, result.outcome) };
+  return { ...result, outcome: await reporting.fleetReporting.writeStatusPage(spec, result.outcome) };
 };
 
 const authoriseAndRunControlCommand = async (
@@ -152,7 +152,7 @@ const authoriseAndRunControlCommand = async (
   ids: RunIds,
   onAuthorised: () => void,
 ): Promise<JobResult> => {
-  const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelled, run.log.headline);
+  const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelSignal, run.log.headline);
   const actor = await authorizeCommandActor(run.context, github, spec.command);
   if (!actor.ok) return toJobResult(toRejectedOutcome(actor.problem.code, actor.problem.text));
   onAuthorised();

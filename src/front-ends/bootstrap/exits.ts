@@ -20,16 +20,16 @@ export const withMaskedArguments = <Exit extends object>(exit: Exit, secrets: Se
 
 /** Registers the secrets in a front end's inputs, and those that it is later asked to mask, and masks its log. */
 export const withMaskedLog = <Run extends Invocation>(run: Run): Run => {
-  const { secrets, inputs, environment } = run;
+  const { secrets, inputs, env } = run;
   const register = (values: readonly string[]): void =>
     secrets.addCredentials(selectSecretsForSubstringMasking(values));
   register(listInputSecrets(inputs.values));
-  register(listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }));
-  const mask: Invocation['mask'] = (values) => {
+  register(listInputSecrets({ kubeconfig: env['KUBECONFIG'] ?? '' }));
+  const maskSecrets: Invocation['maskSecrets'] = (values) => {
     register(values);
-    run.mask(values);
+    run.maskSecrets(values);
   };
-  return { ...run, mask, log: withMaskedArguments(run.log, secrets) };
+  return { ...run, maskSecrets, log: withMaskedArguments(run.log, secrets) };
 };
 
 /** A later job without the release's files prints the saved texts, and cannot know their secrets. */

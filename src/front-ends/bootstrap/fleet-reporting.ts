@@ -33,7 +33,7 @@ interface FleetReportingOptions {
   readonly log: FrontEndLog;
   readonly client: GitHubClient | null;
   readonly settings: Settings;
-  readonly workload: Spec['workload'];
+  readonly workload: Spec['workloadAdapter'];
   readonly now: () => Ms;
 }
 

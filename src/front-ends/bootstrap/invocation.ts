@@ -24,15 +24,15 @@ export interface FrontEndLog extends Log {
 }
 
 export interface Invocation {
-  readonly environment: EnvironmentVariables;
+  readonly env: EnvironmentVariables;
   readonly context: RunContext;
   readonly inputs: InvocationInputs;
   readonly log: FrontEndLog;
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   /** The secrets of this process, which `exits.ts` hides. */
   readonly secrets: SecretMasker;
   /** Masks secrets that are obtained at run time, such as exchanged OIDC tokens, in all further output. */
-  readonly mask: (secrets: readonly string[]) => void;
+  readonly maskSecrets: (secrets: readonly string[]) => void;
   /**
    * Saves the state that the action's post step needs if this process is killed. Unset in the CLI, which has no post
    * step.
@@ -42,13 +42,13 @@ export interface Invocation {
     readonly saveUnsent: (unsent: UnsentReports | null) => void;
   };
   /** The absolute paths that the user passed explicitly on the command line. They may be outside the workspace. */
-  readonly explicitPaths?: readonly string[];
+  readonly commandLinePaths?: readonly string[];
   /**
    * Looks up the result of converting a manifest with kubectl or Helm, for a manifest that the built-in parser rejects.
    */
   readonly findConversions?: FindConversions;
   /** Replaces the default way to connect to the cluster, so that the CLI can apply kubectl's flags. */
-  readonly connect?: typeof createClusterClient;
+  readonly connectToCluster?: typeof createClusterClient;
   /** If true, the job summary, pull request comment and commit status are skipped without a warning. */
   readonly skipsGitHub?: boolean;
   /** Called with every state update of a rollout that this process runs. */

@@ -73,7 +73,7 @@ const readMigrationSourcesFromFiles = (
   const readSourceFile = (path: string): SourceReadResult => {
     const fileResult = readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB);
     if (fileResult.kind === 'read') return readSourcesFromFile({ path, text: fileResult.text });
-    return { sources: [], skipped: fileResult.kind === 'refused' ? [{ place: path, why: fileResult.why }] : [] };
+    return { sources: [], skipped: fileResult.kind === 'refused' ? [{ location: path, reason: fileResult.why }] : [] };
   };
   return ok(mergeSourceReadResults([...files].map(readSourceFile)));
 };
@@ -90,7 +90,7 @@ const connectAndReadMigrationSources = async (
     cluster.value,
     searchNamespace,
     routeKinds.map(({ kind }) => kind),
-    run.cancelled,
+    run.cancelSignal,
   );
   if (sources.kind === 'ok') return ok(sources.value);
   if (sources.kind !== 'forbidden') return problem(toRejectedOutcome('cluster-unreachable', sources.message));
@@ -101,8 +101,8 @@ const connectAndReadMigrationSources = async (
 /**
  * Returns this action's `OWNER/REPO@REF` as the running workflow references it, or a placeholder if that is unknown.
  */
-const getActionReference = ({ environment }: Invocation): string => {
-  const reference = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
+const getActionReference = ({ env }: Invocation): string => {
+  const reference = `${env['GITHUB_ACTION_REPOSITORY'] ?? ''}@${env['GITHUB_ACTION_REF'] ?? ''}`;
   return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(reference) ? reference : 'OWNER/canary-rollout@v1';
 };
 
@@ -127,7 +127,7 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
     deployment,
     namespace: namespace === '*' ? null : namespace,
     actionRef: getActionReference(run),
-    catalogue: ADAPTER_CATALOG,
+    catalog: ADAPTER_CATALOG,
   };
   const translation = convertAllReleases(sources.value, options);
   if (translation.migrations.length > 0) return ok(translation);
@@ -144,7 +144,7 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
   return problem(
     rejectInvalidConfig([
       notFoundFinding,
-      ...translation.skipped.map(({ place, why }) => buildSourceNotFoundFinding(`\`${place}\`: ${why}`)),
+      ...translation.skipped.map(({ location, reason }) => buildSourceNotFoundFinding(`\`${location}\`: ${reason}`)),
     ]),
   );
 };

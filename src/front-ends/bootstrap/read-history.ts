@@ -31,7 +31,7 @@ export const readReleaseHistory = async (invocation: Invocation): Promise<Result
   const deployment = spec.deployment ?? '';
   const namespace = spec.namespace ?? (await createHelmOrApplyAdapter(run, spec, cluster).findNamespace(deployment));
   const searchScope = buildSearchScope(cluster, { ...spec, namespace });
-  const signal = AbortSignal.any([run.cancelled, AbortSignal.timeout(READ_TIMEOUT_MS)]);
+  const signal = AbortSignal.any([run.cancelSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
   const releases = await listReleaseRecords(cluster, searchScope.namespace, searchScope.deployments, signal);
   if (releases.kind === 'ok') return ok({ searchScope, releases: run.secrets.hide(releases.value) });
   const finding = run.secrets.hide(toApiErrorFinding(releases, 'the release history', cluster.server));

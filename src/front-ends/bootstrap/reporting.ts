@@ -46,7 +46,7 @@ export interface ReportingContext {
   readonly settings: Settings;
   /** Passes the cluster connection to the reporters that read from the cluster. */
   readonly onConnected: (cluster: Cluster) => void;
-  readonly fleet: FleetReporting;
+  readonly fleetReporting: FleetReporting;
   /** The cluster's name in reports, or an empty object if `cluster-name` is unset. */
   readonly clusterLabel: ClusterLabel;
 }
@@ -75,7 +75,7 @@ const buildReportSettings = (
     },
     clusters: settings.clusters,
     services: settings.services,
-    commentMode: settings.comment,
+    commentMode: settings.commentMode,
     commitStatusMode: settings.commitStatus,
     podLogs: spec?.podLogs ?? 'off',
     isControlCommand: spec !== null && !isReleaseSpec(spec),
@@ -115,23 +115,24 @@ export const createReportingContext = (
     warn,
     clusterHash: outbox.clusterHash,
   });
-  const workload = spec !== null && isReleaseSpec(spec) ? spec.workload : undefined;
-  const fleet = createMultiClusterReporting({ context, log, client: github, settings, workload, now: systemClock.now });
-  const notifier = createRunNotifier(run, settings, fleet.savedSettings);
+  const workload = spec !== null && isReleaseSpec(spec) ? spec.workloadAdapter : undefined;
+  const { now } = systemClock;
+  const fleetReporting = createMultiClusterReporting({ context, log, client: github, settings, workload, now });
+  const notifier = createRunNotifier(run, settings, fleetReporting.savedSettings);
   let connectedCluster: Cluster | null = null;
   const history = createHistoryReporter({
     getCluster: () => connectedCluster,
     currentRun: toSavedWorkflowRunInfo(context),
-    group: spec?.group,
-    cancelled: run.cancelled,
+    groupDeployments: spec?.groupDeployments,
+    cancelSignal: run.cancelSignal,
   });
-  const allReporters = [outbox.reporter, ...reporters.all, fleet.deploymentReporter, history];
+  const allReporters = [outbox.reporter, ...reporters.all, fleetReporting.deploymentReporter, history];
   if (notifier !== null) allReporters.push(notifier);
   const reporterGroup = createReporterGroup(allReporters, warn);
   const onConnected = (cluster: Cluster): void => {
     connectedCluster = cluster;
     clusterId.setCluster(cluster);
-    fleet.onConnected(cluster);
+    fleetReporting.onConnected(cluster);
   };
   return {
     earlyWarnings: createEarlyWarningLog(run, allow),
@@ -145,21 +146,21 @@ export const createReportingContext = (
     settings,
     onConnected,
     clusterLabel,
-    fleet,
+    fleetReporting,
   };
 };
 
 const createRunNotifier = (
-  { environment, context, cancelled, log }: Invocation,
+  { env, context, cancelSignal, log }: Invocation,
   { notifiers }: Settings,
   clusterLabel: ClusterLabel,
 ) =>
   createNotificationReporter({
     ...(notifiers ?? { values: {}, headers: {} }),
-    environment,
-    cancelled,
+    env,
+    cancelSignal,
     run: { ...toSavedWorkflowRunInfo(context), ...clusterLabel },
-    http: createHttpClient({ environment }),
+    http: createHttpClient({ env }),
     clock: systemClock,
     warn: (text) => log.warning(text),
   });
@@ -182,13 +183,13 @@ export const reportOtherJobsRolloutToGitHub = async (
   };
   // These extra reporters only write to GitHub, so OpenTelemetry is disabled for them. A warning about its environment
   // variables would otherwise count as a failed GitHub report.
-  const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
-  const reporting = createReportingContext({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
+  const env = { ...run.env, OTEL_SDK_DISABLED: 'true' };
+  const reporting = createReportingContext({ ...run, env, log: { ...run.log, warning } }, settings, spec);
   reporting.onConnected(cluster);
   const outcome = { kind: 'finished', rollout } as const;
   const sendReport = (reporter: Reporter): Promise<void> =>
     rollout.record.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
-  const reporters = [...reporting.reporters.all, reporting.fleet.deploymentReporter].filter(
+  const reporters = [...reporting.reporters.all, reporting.fleetReporting.deploymentReporter].filter(
     ({ name }) => name !== 'summary',
   );
   await createReporterGroup(

@@ -135,7 +135,7 @@ const readFlagOrVariable = (
 export interface FlagInputs {
   readonly values: Readonly<Record<string, string>>;
   /** The absolute paths of existing files and folders outside the workspace that the flags name. */
-  readonly explicitPaths: readonly string[];
+  readonly commandLinePaths: readonly string[];
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -191,17 +191,17 @@ export const readInputsFromFlags = (
 ): FlagInputs => {
   const values: Record<string, string> = {};
   const errors: string[] = [];
-  const explicitPaths: string[] = [];
+  const commandLinePaths: string[] = [];
   for (const input of FLAG_INPUTS) {
     const inputValue = readFlagOrVariable(input, options, environment);
     if (!inputValue.ok) errors.push(inputValue.problem);
     const text = inputValue.ok ? inputValue.value.trim() : '';
     if (text === '') continue;
     const paths = resolveInputPaths(input, text, workspace);
-    explicitPaths.push(...(paths ?? []).filter((path) => isAbsolute(path) && existsSync(path)));
+    commandLinePaths.push(...(paths ?? []).filter((path) => isAbsolute(path) && existsSync(path)));
     values[input.name] = paths?.join('\n') ?? text;
   }
   if (options['as'] === undefined && (options['asGroup'] ?? options['asUid']) !== undefined)
     errors.push('--as-group and --as-uid require --as');
-  return { values, explicitPaths, errors, warnings: listFlagWarnings(options, environment) };
+  return { values, commandLinePaths, errors, warnings: listFlagWarnings(options, environment) };
 };

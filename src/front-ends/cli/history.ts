@@ -52,9 +52,9 @@ export const runHistorySubcommand = async (cli: CliContext): Promise<number> => 
     return EXIT_CODES.rejected;
   }
   const { releases, searchScope } = history.value;
-  if (isJsonOutput(cli)) cli.terminal.out(toLogSafeJson({ releases }, 2));
-  else if (releases.length > 0) cli.terminal.out(formatReleaseHistory(releases));
+  if (isJsonOutput(cli)) cli.terminal.writeStdout(toLogSafeJson({ releases }, 2));
+  else if (releases.length > 0) cli.terminal.writeStdout(formatReleaseHistory(releases));
   if (releases.length === 0)
-    cli.terminal.err(`No release is recorded. ${toPlainText(describeSearchScope(searchScope))}`);
+    cli.terminal.writeStderr(`No release is recorded. ${toPlainText(describeSearchScope(searchScope))}`);
   return EXIT_CODES.ok;
 };

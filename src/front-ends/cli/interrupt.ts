@@ -8,7 +8,7 @@ import type { Terminal } from './terminal.ts';
 const DUPLICATE_SIGINT_WINDOW_MS = 1_000;
 
 export interface Interrupts {
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   readonly interrupt: () => void;
 }
 
@@ -23,8 +23,8 @@ export const listenForInterrupts = (terminal: Terminal, name: string): Interrupt
     firstInterruptAt ??= Date.now();
     cancelController.abort();
     if (!terminal.isInteractive || Date.now() - firstInterruptAt < DUPLICATE_SIGINT_WINDOW_MS) return;
-    terminal.draw(null);
-    terminal.err(
+    terminal.drawLiveView(null);
+    terminal.writeStderr(
       `Exited without cleaning up. To finish the cleanup, run \`${name} sweep\` with the same target`,
       'red',
     );
@@ -32,5 +32,5 @@ export const listenForInterrupts = (terminal: Terminal, name: string): Interrupt
   };
   process.on('SIGINT', interrupt);
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => cancelController.abort());
-  return { cancelled: cancelController.signal, interrupt };
+  return { cancelSignal: cancelController.signal, interrupt };
 };

@@ -30,16 +30,17 @@ const STYLES_BY_LOG_LEVEL: Partial<Record<JournalEntry['level'], TerminalStyle>>
  * Creates the CLI's log, which prints each warning and one-line notice only once. They would otherwise repeat, because
  * `run` also reads the configuration for its plan, and `status --watch` reads it on every poll.
  */
-const createTerminalLog = ({ err }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
+const createTerminalLog = ({ writeStderr }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
   const printedTexts = new Set<string>();
   const printOnce = (text: string, style: TerminalStyle): void => {
-    if (!printedTexts.has(text)) err(rewordMessageForCli(text, name), style);
+    if (!printedTexts.has(text)) writeStderr(rewordMessageForCli(text, name), style);
     printedTexts.add(text);
   };
   return {
     entry: (entry) => {
-      if (entry.level !== 'debug' || isVerbose)
-        err(rewordMessageForCli(formatJournalEntryLines(entry).join('\n'), name), STYLES_BY_LOG_LEVEL[entry.level]);
+      if (entry.level === 'debug' && !isVerbose) return;
+      const text = rewordMessageForCli(formatJournalEntryLines(entry).join('\n'), name);
+      writeStderr(text, STYLES_BY_LOG_LEVEL[entry.level]);
     },
     warning: (text) => printOnce(`Warning: ${text}`, 'yellow'),
     headline: (text) => printOnce(text, 'dim'),
@@ -103,25 +104,25 @@ interface InvocationOptions {
   readonly parsedOptions: ParsedOptions;
   readonly flags: FlagInputs;
   readonly workspace: string;
-  readonly environment: EnvironmentVariables;
+  readonly env: EnvironmentVariables;
   readonly terminal: Terminal;
   readonly secrets: Invocation['secrets'];
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
 }
 
 export const createCliInvocation = (options: InvocationOptions): Invocation => {
-  const { command, parsedOptions, flags, workspace, environment, terminal, secrets, cancelled } = options;
-  const { values, explicitPaths } = flags;
+  const { command, parsedOptions, flags, workspace, env, terminal, secrets, cancelSignal } = options;
+  const { values, commandLinePaths } = flags;
   return withMaskedLog({
-    environment,
-    context: buildCliRunContext(environment, workspace),
+    env,
+    context: buildCliRunContext(env, workspace),
     inputs: { values: { ...values, command }, unknown: [] },
     log: createTerminalLog(terminal, options.programName, parsedOptions['verbose'] === true),
-    cancelled,
+    cancelSignal,
     secrets,
-    mask: terminal.mask,
-    explicitPaths,
-    connect: createCachedClusterConnector(parsedOptions, terminal.isInteractive),
+    maskSecrets: terminal.maskSecrets,
+    commandLinePaths,
+    connectToCluster: createCachedClusterConnector(parsedOptions, terminal.isInteractive),
     skipsGitHub: !('github-token' in values) && values['comment'] !== 'true' && values['commit-status'] !== 'true',
   });
 };

@@ -26,7 +26,7 @@ export const captureKeyboardInput = ({ terminal, interrupt }: CliContext): (() =
 };
 
 const formatCtrlCHint = (cli: CliContext, { promotion, plan }: Rollout): string => {
-  if (cli.run.cancelled.aborted) return 'Stopping safely. Ctrl-C again exits without cleaning up';
+  if (cli.run.cancelSignal.aborted) return 'Stopping safely. Ctrl-C again exits without cleaning up';
   if (promotion.committedAt !== null) return 'Stable is being updated. Automatic rollback is no longer available';
   return plan.policy.onCancel === 'keep'
     ? 'Ctrl-C pauses the rollout and exits'
@@ -44,14 +44,14 @@ export interface LiveView {
  * the event log.
  */
 export const createLiveView = (cli: CliContext): LiveView => {
-  const { draw, paint, isLive } = cli.terminal;
+  const { drawLiveView, colorize, isLive } = cli.terminal;
   const rollouts = new Map<string, Rollout>();
   let stop: (() => void) | null = null;
   const redraw = (): void => {
     const activeRollouts = [...rollouts.values()];
-    const views = activeRollouts.map((rollout) => renderRolloutView(rollout, systemClock.now(), paint));
-    const hints = activeRollouts.slice(-1).map((rollout) => paint('dim', formatCtrlCHint(cli, rollout)));
-    draw(rewordMessageForCli(`\n${[...views, ...hints].join('\n\n')}`, cli.programName));
+    const views = activeRollouts.map((rollout) => renderRolloutView(rollout, systemClock.now(), colorize));
+    const hints = activeRollouts.slice(-1).map((rollout) => colorize('dim', formatCtrlCHint(cli, rollout)));
+    drawLiveView(rewordMessageForCli(`\n${[...views, ...hints].join('\n\n')}`, cli.programName));
   };
   const startRedrawing = (): (() => void) => {
     const releaseKeyboard = captureKeyboardInput(cli);
@@ -65,7 +65,7 @@ export const createLiveView = (cli: CliContext): LiveView => {
     }, REDRAW_INTERVAL_MS);
     return () => {
       clearInterval(timer);
-      draw(null);
+      drawLiveView(null);
       releaseKeyboard();
     };
   };

@@ -9,7 +9,7 @@ export const runMigrateSubcommand = async (cli: CliContext): Promise<number> => 
   const translation = await runMigrateCommand(cli.run);
   const outcome = toMigrationOutcome(translation);
   if (translation.ok) {
-    const print = isJsonOutput(cli) ? cli.terminal.err : cli.terminal.out;
+    const print = isJsonOutput(cli) ? cli.terminal.writeStderr : cli.terminal.writeStdout;
     print(markdownToPlainText(renderMigrationLog(translation.value)));
   }
   if (!translation.ok || isJsonOutput(cli)) printOutcome(cli, { outcome, failedPods: [] });

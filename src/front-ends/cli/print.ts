@@ -21,7 +21,7 @@ const MANUAL_BASE_URL = 'https://github.com/OWNER/canary-rollout/blob/v1';
 export const isJsonOutput = ({ options }: CliContext): boolean => options['output'] === 'json';
 
 export const buildResultJson = ({ outcome }: JobResult, reporting?: ReportingContext): ResultJson =>
-  buildResultOutput(outcome, reporting?.clusterLabel.cluster, reporting?.earlyWarnings.logged);
+  buildResultOutput(outcome, reporting?.clusterLabel.cluster, reporting?.earlyWarnings.loggedWarnings);
 
 /** In the CLI, an error in an input is attributed to the input's flag, such as `--weights`. */
 const withCliFlagNamesInFindings = (outcome: RunOutcome): RunOutcome => {
@@ -94,13 +94,13 @@ export const saveFullReport = async (
       journal: reporting.journal.entries(),
     }),
   );
-  if (file.path() !== null) cli.terminal.err(`\nFull report: ${file.path()}`, 'dim');
+  if (file.path() !== null) cli.terminal.writeStderr(`\nFull report: ${file.path()}`, 'dim');
 };
 
 /** Prints the outcome to stdout. The text report of a rejection is an error message, so it goes to stderr. */
 export const printOutcome = (cli: CliContext, runResult: JobResult, reporting?: ReportingContext): void => {
-  const { out, err } = cli.terminal;
-  if (isJsonOutput(cli)) out(toLogSafeJson(buildResultJson(runResult, reporting), 2));
-  else if (runResult.outcome.kind === 'rejected') err(formatTerminalReport(cli, runResult, reporting));
-  else out(formatTerminalReport(cli, runResult, reporting));
+  const { writeStdout, writeStderr } = cli.terminal;
+  if (isJsonOutput(cli)) writeStdout(toLogSafeJson(buildResultJson(runResult, reporting), 2));
+  else if (runResult.outcome.kind === 'rejected') writeStderr(formatTerminalReport(cli, runResult, reporting));
+  else writeStdout(formatTerminalReport(cli, runResult, reporting));
 };

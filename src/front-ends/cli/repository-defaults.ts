@@ -78,13 +78,13 @@ const findSharedInput = (steps: readonly ReleaseStep[], name: string): string | 
 };
 
 /** Returns null for an invalid kubeconfig, which the command reports itself. */
-const connectQuietly = ({ connect, inputs, environment }: Invocation): ConnectedCluster | null => {
-  const connection = connect?.({
+const connectQuietly = ({ connectToCluster, inputs, env }: Invocation): ConnectedCluster | null => {
+  const connection = connectToCluster?.({
     kubeconfig: inputs.values['kubeconfig'] ?? null,
-    context: inputs.values['context'] ?? null,
-    environment,
+    contextName: inputs.values['context'] ?? null,
+    env,
     userAgent: `canary-rollout/${randomBytes(4).toString('hex')}`,
-    findProxy: (url) => findProxyForUrl(url, environment),
+    findProxy: (url) => findProxyForUrl(url, env),
   });
   return connection?.ok ? connection.value : null;
 };
@@ -117,7 +117,7 @@ const findNamespaceDefault = async (
   const [name = steps[0]?.deployments[0]] = listConfiguredDeployments(workspace, run.inputs.values);
   // Only a Deployment can be looked up here. A name such as `ksvc/web` is another kind.
   if (name === undefined || !/^[a-z0-9][a-z0-9.-]*$/.test(name)) return undefined;
-  const read = (where: string) => cluster.read(createObjectRef(DEPLOYMENT, where, name), run.cancelled);
+  const read = (where: string) => cluster.read(createObjectRef(DEPLOYMENT, where, name), run.cancelSignal);
   const [inContext, inWorkflow] = await Promise.all([read(cluster.defaultNamespace), read(namespace)]);
   if (inContext.kind === 'missing' || inContext.kind === 'forbidden')
     return inWorkflow.kind === 'missing' ? undefined : namespace;
@@ -133,8 +133,10 @@ const warnIfContextDiffers = (run: Invocation, steps: readonly ReleaseStep[]): v
   const cluster = connectQuietly(run);
   if (cluster === null) return;
   const [context, namespace] = [findSharedInput(steps, 'context'), findSharedInput(steps, 'namespace')];
-  if (context !== undefined && context !== cluster.context)
-    run.log.warning(`The workflow's settings are for the context ${context}, but this command uses ${cluster.context}`);
+  if (context !== undefined && context !== cluster.contextName)
+    run.log.warning(
+      `The workflow's settings are for the context ${context}, but this command uses ${cluster.contextName}`,
+    );
   const isNamespaceFromWorkflow = namespace !== undefined && !('namespace' in run.inputs.values);
   if (isNamespaceFromWorkflow && !['default', namespace].includes(cluster.defaultNamespace))
     run.log.warning(`Using the workflow's namespace ${namespace}, and not the context's ${cluster.defaultNamespace}`);
@@ -144,7 +146,7 @@ const warnIfContextDiffers = (run: Invocation, steps: readonly ReleaseStep[]): v
 const wasReleasedByHelm = async (run: Invocation, namespace: string | undefined, name: string): Promise<boolean> => {
   const cluster = connectQuietly(run);
   const ref = createObjectRef(DEPLOYMENT, namespace ?? cluster?.defaultNamespace ?? '', name);
-  const stable = await cluster?.read(ref, run.cancelled);
+  const stable = await cluster?.read(ref, run.cancelSignal);
   const { readReleaseRecord } = await import('../../releases/whole-release/record.ts');
   return stable?.kind === 'ok' && readReleaseRecord(stable.value)?.via === 'helm';
 };
@@ -200,7 +202,7 @@ export const withRepositoryDefaults = async (cli: CommandContext): Promise<Resul
   const { values } = run.inputs;
   const command = values['command'] ?? '';
   const tag = asString(options['tag']);
-  const ciVariable = findCiVariable(run.environment);
+  const ciVariable = findCiVariable(run.env);
   const versionInput = [...FILE_INPUTS, 'image'].find((name) => name in values);
 
   if (tag !== null) {

@@ -18,32 +18,32 @@ const readInputsAndRun = async (
   terminal: Terminal,
   secrets: SecretMasker,
 ): Promise<number> => {
-  const environment = process.env;
+  const env = process.env;
   const workspace = findWorkspaceRoot(process.cwd());
-  const flags = readInputsFromFlags(parsedOptions, environment, workspace);
-  terminal.mask([
+  const flags = readInputsFromFlags(parsedOptions, env, workspace);
+  terminal.maskSecrets([
     ...listInputSecrets(flags.values),
-    ...listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }),
+    ...listInputSecrets({ kubeconfig: env['KUBECONFIG'] ?? '' }),
   ]);
-  for (const error of flags.errors) terminal.err(`Error: ${error}`, 'red');
+  for (const error of flags.errors) terminal.writeStderr(`Error: ${error}`, 'red');
   if (flags.errors.length > 0) return EXIT_CODES.rejected;
-  const { cancelled, interrupt } = listenForInterrupts(terminal, programName);
+  const { cancelSignal, interrupt } = listenForInterrupts(terminal, programName);
   const run = createCliInvocation({
     programName,
     command: subcommand.name,
     parsedOptions,
     flags,
     workspace,
-    environment,
+    env,
     terminal,
     secrets,
-    cancelled,
+    cancelSignal,
   });
   for (const warning of flags.warnings) run.log.warning(warning);
   const cli = { programName, run, workspace, options: parsedOptions, terminal, interrupt };
   const runWithDefaults = await withRepositoryDefaults(cli);
   if (runWithDefaults.ok) return subcommand.run({ ...cli, run: runWithDefaults.value });
-  terminal.err(`Error: ${runWithDefaults.problem}`, 'red');
+  terminal.writeStderr(`Error: ${runWithDefaults.problem}`, 'red');
   return EXIT_CODES.rejected;
 };
 
@@ -58,9 +58,10 @@ export const runSubcommand = async (
   try {
     return await readInputsAndRun(name, subcommand, parsedOptions, terminal, secrets);
   } catch (error) {
-    terminal.draw(null);
-    terminal.err(`Internal error: ${secrets.hide(getErrorMessage(error))}. Please report this bug`, 'red');
-    if (error instanceof Error && parsedOptions['verbose'] === true) terminal.err(secrets.hide(error.stack ?? ''));
+    terminal.drawLiveView(null);
+    terminal.writeStderr(`Internal error: ${secrets.hide(getErrorMessage(error))}. Please report this bug`, 'red');
+    if (error instanceof Error && parsedOptions['verbose'] === true)
+      terminal.writeStderr(secrets.hide(error.stack ?? ''));
     return EXIT_CODES.needsAttention;
   }
 };

@@ -40,7 +40,7 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
     stop,
   );
   const hasRun = reporting.journal.entries().length > 0;
-  if (hasRun) cli.terminal.err('');
+  if (hasRun) cli.terminal.writeStderr('');
   const sharesScreenWithLog = cli.terminal.isLive && !isJsonOutput(cli);
   printOutcome(
     cli,
@@ -59,7 +59,7 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
   const { run, terminal, programName } = cli;
   if (cli.options['yes'] === true) return runRolloutSubcommand(cli);
   if (!terminal.isInteractive) {
-    terminal.err(
+    terminal.writeStderr(
       `Error: There is no terminal to confirm the release. Add --yes, or use \`${programName} plan\``,
       'red',
     );
@@ -73,14 +73,14 @@ export const confirmAndRunRelease = async (cli: CliContext): Promise<number> => 
     printOutcome(cli, result, reporting);
     return getCliExitCode(result.outcome, true);
   }
-  terminal.err(formatTerminalReport(cli, result, reporting));
+  terminal.writeStderr(formatTerminalReport(cli, result, reporting));
   const confirmation = await confirm({
     message: 'Start the rollout?',
     initialValue: false,
     output: process.stderr,
-    signal: run.cancelled,
+    signal: run.cancelSignal,
   });
   if (confirmation === true) return runRolloutSubcommand(withoutPlanWarningsInLog(cli, result.outcome), ids);
-  terminal.err('Nothing was changed');
+  terminal.writeStderr('Nothing was changed');
   return confirmation === false ? EXIT_CODES.rejected : EXIT_CODES.interrupted;
 };

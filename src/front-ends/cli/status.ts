@@ -45,14 +45,14 @@ const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly 
 const createStatusPrinter = (
   cli: CliContext,
 ): ((pollResult: ExecutionResult, entries: readonly RolloutEntry[]) => void) => {
-  const { out, draw, paint, isLive } = cli.terminal;
+  const { writeStdout, drawLiveView, colorize, isLive } = cli.terminal;
   let printedLines: readonly string[] = [];
   let previousEntries: readonly RolloutEntry[] = [];
   return ({ result, reporting }, entries) => {
     const now = systemClock.now();
     if (isJsonOutput(cli)) {
       const json = toLogSafeJson(buildResultJson(result, reporting));
-      if (!printedLines.includes(json)) out(json);
+      if (!printedLines.includes(json)) writeStdout(json);
       printedLines = [json];
       return;
     }
@@ -62,7 +62,7 @@ const createStatusPrinter = (
     for (const entry of previousEntries) {
       if (openNames.includes(formatRolloutName(entry))) continue;
       const lastTitle = rewordMessageForCli(formatStatusEntryTitle(entry, now), cli.programName);
-      out(
+      writeStdout(
         `${formatClockTime(now)}  ${formatRolloutName(entry)} has ended. Last seen: ${lastTitle}. \`${cli.programName} history\` shows the outcome`,
       );
     }
@@ -72,12 +72,12 @@ const createStatusPrinter = (
       const views =
         entries.length === 0
           ? [describeNoRollout(result.outcome)]
-          : entries.map((entry) => renderStatusEntry(entry, now, paint));
-      draw(`\n${[...views, paint('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
+          : entries.map((entry) => renderStatusEntry(entry, now, colorize));
+      drawLiveView(`\n${[...views, colorize('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
       return;
     }
     const lines = entries.length === 0 ? [describeNoRollout(result.outcome)] : formatStatusLines(entries, now);
-    for (const line of lines) if (!printedLines.includes(line)) out(`${formatClockTime(now)}  ${line}`);
+    for (const line of lines) if (!printedLines.includes(line)) writeStdout(`${formatClockTime(now)}  ${line}`);
     printedLines = lines;
   };
 };
@@ -91,22 +91,22 @@ const watchRollouts = async (
   firstResult: ExecutionResult,
   poll: () => Promise<ExecutionResult>,
 ): Promise<number> => {
-  const { cancelled } = cli.run;
+  const { cancelSignal } = cli.run;
   const printStatus = createStatusPrinter(cli);
   const releaseKeyboard = cli.terminal.isLive ? captureKeyboardInput(cli) : () => undefined;
-  const cancellation = new Promise<null>((resolve) => cancelled.addEventListener('abort', () => resolve(null)));
+  const cancellation = new Promise<null>((resolve) => cancelSignal.addEventListener('abort', () => resolve(null)));
   let wasClusterReachable = true;
   let pollResult: ExecutionResult | null = firstResult;
-  while (pollResult !== null && !cancelled.aborted) {
+  while (pollResult !== null && !cancelSignal.aborted) {
     const entries = getListedRollouts(pollResult);
     if (entries !== null) printStatus(pollResult, entries);
     else if (wasClusterReachable) {
-      cli.terminal.draw(null);
-      cli.terminal.err(`Warning: ${getOutcomeReason(pollResult.result.outcome).text}. Retrying`, 'yellow');
+      cli.terminal.drawLiveView(null);
+      cli.terminal.writeStderr(`Warning: ${getOutcomeReason(pollResult.result.outcome).text}. Retrying`, 'yellow');
     }
     wasClusterReachable = entries !== null;
-    await systemClock.sleepUntil(systemClock.now() + POLL_INTERVAL_MS, cancelled).catch(() => undefined);
-    pollResult = cancelled.aborted ? null : await Promise.race([poll(), cancellation]);
+    await systemClock.sleepUntil(systemClock.now() + POLL_INTERVAL_MS, cancelSignal).catch(() => undefined);
+    pollResult = cancelSignal.aborted ? null : await Promise.race([poll(), cancellation]);
   }
   releaseKeyboard();
   return EXIT_CODES.ok;
@@ -122,10 +122,10 @@ export const runStatusSubcommand = async (cli: CliContext): Promise<number> => {
   // Several rollouts are printed as the report's table, in which they are easier to compare.
   if (firstEntry === undefined || others.length > 0 || isJsonOutput(cli))
     printOutcome(cli, firstResult.result, firstResult.reporting);
-  else cli.terminal.out(renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text));
+  else cli.terminal.writeStdout(renderStatusEntry(firstEntry, systemClock.now(), (_, text) => text));
   if (firstEntry !== undefined && !isJsonOutput(cli) && cli.run.inputs.values['namespace'] === '*') {
     const target = others.length === 0 ? `${firstEntry.deployment} -n ${firstEntry.namespace}` : 'NAME -n NAMESPACE';
-    cli.terminal.err(`\nTo stop a rollout: ${cli.programName} abort ${target}`, 'dim');
+    cli.terminal.writeStderr(`\nTo stop a rollout: ${cli.programName} abort ${target}`, 'dim');
   }
   return getCliExitCode(firstResult.result.outcome, true);
 };

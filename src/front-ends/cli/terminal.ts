@@ -18,17 +18,16 @@ export interface Terminal {
   /** True if stdout and stderr are terminals that can redraw the live view, and the `CI` variable is not set. */
   readonly isLive: boolean;
   /** Writes a line to stdout, without secrets, control characters or workflow commands. */
-  readonly out: (text: string, style?: TerminalStyle) => void;
+  readonly writeStdout: (text: string, style?: TerminalStyle) => void;
   /** Writes a sanitised line to stderr, above the live view. */
-  readonly err: (text: string, style?: TerminalStyle) => void;
+  readonly writeStderr: (text: string, style?: TerminalStyle) => void;
   /**
    * Draws the live view on stderr, or removes it if `frame` is null. Secrets are masked, but control characters are not
    * escaped.
    */
-  readonly draw: (frame: string | null) => void;
-  /** Colours text for the live view. */
-  readonly paint: Colorize;
-  readonly mask: (secrets: readonly string[]) => void;
+  readonly drawLiveView: (frame: string | null) => void;
+  readonly colorize: Colorize;
+  readonly maskSecrets: (secrets: readonly string[]) => void;
 }
 
 /** Any non-empty value of NO_COLOR disables colour: https://no-color.org */
@@ -54,7 +53,7 @@ export const createTerminal = (environment: EnvironmentVariables): Terminal => {
   const secrets = new Set<string>();
   let redact = createSecretRedactor([]);
   let currentFrame: string | null = null;
-  const createLineWriter = (stream: NodeJS.WriteStream): Terminal['out'] => {
+  const createLineWriter = (stream: NodeJS.WriteStream): Terminal['writeStdout'] => {
     const paint = createColorizer(stream, environment);
     return (text, style) => {
       const safeText = escapeWorkflowCommands(revealInvisibleCharacters(redact(text)));
@@ -66,17 +65,17 @@ export const createTerminal = (environment: EnvironmentVariables): Terminal => {
   return {
     isInteractive: stdin.isTTY === true && stderr.isTTY === true,
     isLive: stdout.isTTY === true && stderr.isTTY === true && environment['TERM'] !== 'dumb' && !environment['CI'],
-    out: createLineWriter(stdout),
-    err: createLineWriter(stderr),
-    draw: (frame) => {
+    writeStdout: createLineWriter(stdout),
+    writeStderr: createLineWriter(stderr),
+    drawLiveView: (frame) => {
       if (frame === null && currentFrame !== null) view?.clear();
       currentFrame = frame === null ? null : redact(frame);
       if (currentFrame === null) return;
       view ??= createLogUpdate(stderr, { showCursor: true });
       view(currentFrame);
     },
-    paint: createColorizer(stderr, environment),
-    mask: (newSecrets) => {
+    colorize: createColorizer(stderr, environment),
+    maskSecrets: (newSecrets) => {
       const previousCount = secrets.size;
       for (const secret of newSecrets) if (secret.trim() !== '') secrets.add(secret.trim());
       if (secrets.size > previousCount) redact = createSecretRedactor([...secrets]);

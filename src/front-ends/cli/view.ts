@@ -84,7 +84,7 @@ const formatMetricName = ({ plan, analysis }: Rollout, name: string): string => 
   const spec = plan.metrics.find((candidate) => candidate.name === name);
   const shortName = toSafeSingleLine(name, MAX_NAME_LENGTH);
   if (spec?.kind !== 'latency') return toSafeSingleLine(shortName);
-  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
+  const bound = analysis.metrics.find((candidate) => candidate.name === name)?.streams[0]?.latencyBound ?? null;
   const boundText = bound === null ? '(mean)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
   return toSafeSingleLine(`${shortName} ${boundText}`);
 };

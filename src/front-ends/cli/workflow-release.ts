@@ -26,7 +26,9 @@ type CommandContext = Pick<CliContext, 'run' | 'workspace' | 'options'>;
 
 const IMAGE_TAG = /^\w[\w.-]{0,127}(?:@sha256:[0-9a-f]{64})?$/;
 const VERSION_INPUTS = ['image', 'helm', 'apply', 'manifest'];
-/** A terminal has its own cluster and credentials, and does not report to GitHub or send the workflow's notifications. */
+/**
+ * A terminal has its own cluster and credentials, and does not report to GitHub or send the workflow's notifications.
+ */
 const WORKFLOW_ONLY_INPUTS: readonly string[] = [
   'command',
   'kubeconfig',
@@ -80,10 +82,10 @@ const withStepInputs = (
     }
     defaults[name] = value;
   }
-  const helm = parseHelmCommand(defaults['helm'] ?? '', run.environment, run.environment['HELM_KUBECONTEXT']);
+  const helm = parseHelmCommand(defaults['helm'] ?? '', run.env, run.env['HELM_KUBECONTEXT']);
   if (helm.ok && helm.value.flags.some(({ name }) => name === '--post-renderer'))
     return problem(`\`helm\` in ${path} runs a post-renderer. To run that program here, pass the command with --helm`);
-  run.mask(listInputSecrets(defaults));
+  run.maskSecrets(listInputSecrets(defaults));
   if (Object.keys(defaults).length > 0) run.log.headline(describeTakenInputs(path, defaults));
   return ok(withInputValues(run, defaults));
 };
@@ -118,7 +120,7 @@ export const withWorkflowRelease = (
   const config = loadConfiguration(withInputValues(stepRun.value, { command: 'plan' }));
   // The command reports an invalid configuration itself.
   if (config.kind !== 'release') return stepRun;
-  const paths = config.spec.wholeRelease?.apply ?? [];
+  const paths = config.spec.wholeRelease?.applyPaths ?? [];
   const edits = parseImageEdits(step.earlierScripts);
   if (paths.length === 0 || edits.length === 0)
     return problem(
@@ -126,8 +128,8 @@ export const withWorkflowRelease = (
     );
   const copies = writeManifestsWithTag(workspace, paths, edits, tag);
   if (!copies.ok) return copies;
-  const explicitPaths = [...(run.explicitPaths ?? []), ...copies.value];
-  return ok({ ...withInputValues(stepRun.value, { apply: copies.value.join('\n') }), explicitPaths });
+  const commandLinePaths = [...(run.commandLinePaths ?? []), ...copies.value];
+  return ok({ ...withInputValues(stepRun.value, { apply: copies.value.join('\n') }), commandLinePaths });
 };
 
 /** Handles `plan`, `run` and `rbac` without a flag for the version. */

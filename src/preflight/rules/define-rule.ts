@@ -16,7 +16,7 @@ export interface ListedKind {
   /** The purpose of the `list` permission, shown in the generated Role and in the RBAC reference. */
   readonly why: string;
   /** If set, the kind is listed only when this returns true. The generated Role grants `list` either way. */
-  readonly when?: (context: CheckContext) => boolean;
+  readonly isNeeded?: (context: CheckContext) => boolean;
 }
 
 interface ClusterCheckDefinition extends Pick<ClusterCheck, 'name' | 'appliesToAllWorkloads' | 'isRouteIndependent'> {
@@ -54,11 +54,11 @@ export const defineRule = ({
   permissions: [...lists.map(({ kind, why }) => buildOptionalListPermission(kind, why)), ...extraPermissions],
   listReads: (ruleContext, cache) => {
     const context = { ...ruleContext, cache };
-    const neededLists = lists.filter(({ when }) => when === undefined || when(context));
+    const neededLists = lists.filter(({ isNeeded }) => isNeeded === undefined || isNeeded(context));
     return [...neededLists.map(({ kind }) => createListRef(kind, context.target.namespace)), ...extraReads(context)];
   },
   listOptionalReads: (ruleContext, cache) => optionalReads({ ...ruleContext, cache }),
-  find: (ruleContext, cache) => {
+  findProblems: (ruleContext, cache) => {
     const context = { ...ruleContext, cache };
     const objectLists = lists.map(({ kind }) => findListedObjects(context, kind));
     return collectFindings((report) => check(context, report, ...objectLists));

@@ -29,12 +29,12 @@ export const retryDuringApiOutage = async <Value>(
   operation: (isFirstAttempt: boolean) => Promise<Value>,
   findOutageError: (result: Value) => Finding | null,
 ): Promise<Value> => {
-  const { clock, cancelled, spec } = input;
+  const { clock, cancelSignal, spec } = input;
   let giveUpAt: Ms | null = null;
   for (;;) {
     const result = await operation(giveUpAt === null);
     const outageError = findOutageError(result);
-    if (outageError === null || spec.command === 'plan' || cancelled.aborted) return result;
+    if (outageError === null || spec.command === 'plan' || cancelSignal.aborted) return result;
     if (giveUpAt === null) {
       const text = `${outageError.message}. Retrying for up to ${API_OUTAGE_TIMEOUT_MS / 1000}s`;
       input.log({ at: clock.now(), group: 'Prepare', level: 'info', text });
@@ -42,6 +42,6 @@ export const retryDuringApiOutage = async <Value>(
     } else if (clock.now() >= giveUpAt) {
       return result;
     }
-    await clock.sleepUntil(clock.now() + API_RETRY_INTERVAL_MS, cancelled).catch(() => undefined);
+    await clock.sleepUntil(clock.now() + API_RETRY_INTERVAL_MS, cancelSignal).catch(() => undefined);
   }
 };

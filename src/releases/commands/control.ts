@@ -140,7 +140,7 @@ export const sendRolloutCommand = async (
  */
 const wasReleaseAlreadyPromoted = async ({ input, name, run, target }: CommandContext): Promise<boolean> => {
   if (name !== 'resume' && name !== 'promote') return false;
-  const refs = (input.spec.group ?? [target.deployment]).flatMap((deployment) =>
+  const refs = (input.spec.groupDeployments ?? [target.deployment]).flatMap((deployment) =>
     input.workloads.map((workload) => workload.getStableRef(target.namespace, deployment)),
   );
   const records = await Promise.all(refs.map((ref) => readLastRelease(input.cluster, ref)));
@@ -148,11 +148,7 @@ const wasReleaseAlreadyPromoted = async ({ input, name, run, target }: CommandCo
 };
 
 const buildAlreadyPromotedResult = ({ input }: CommandContext): JobResult => {
-  const reason = {
-    code: 'already-running',
-    text: "This run's release is already promoted",
-    metric: null,
-  } as const;
+  const reason = { code: 'already-running', text: "This run's release is already promoted", metric: null } as const;
   return toJobResult({ kind: 'unchanged', reason, subject: buildCommandTargetForReport(input), findings: [] });
 };
 
@@ -251,7 +247,7 @@ const describeInputsMissingForTakeover = (
 const isAbortOfHaltedRollback = ({ phase, control, promotion }: Rollout, name: CommandName): boolean =>
   name === 'abort' &&
   ['halted', 'rolled-back'].includes(phase) &&
-  (control.reopensAs === 'rolling-back' || promotion.isUndoing);
+  (control.phaseOnReopen === 'rolling-back' || promotion.isUndoing);
 
 /**
  * True if an earlier attempt of this step already sent the command. The command is sent again only if the rollout has
@@ -298,7 +294,7 @@ const passCommandToLockHolder = async (commandContext: CommandContext): Promise<
     return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext));
   if (handOverResult.kind !== 'ok') return rejectCommandForApiError(input, handOverResult, 'the command');
   const giveUpAt = input.clock.now() + COMMAND_TIMEOUT_MS;
-  while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
+  while (input.clock.now() < giveUpAt && !input.cancelSignal.aborted) {
     const response = await waitForLockHolderResponse(commandContext, input.clock.now() + HOLDER_RESPONSE_TIMEOUT_MS);
     if (response !== null) return response;
     const takeoverResult = await takeOverAndApplyCommand(commandContext, true);
@@ -318,7 +314,7 @@ const passCommandToLockHolder = async (commandContext: CommandContext): Promise<
  */
 const waitForLockHolderResponse = async (commandContext: CommandContext, until: Ms): Promise<JobResult | null> => {
   const { input, sender, store, target } = commandContext;
-  while (input.clock.now() < until && !input.cancelled.aborted) {
+  while (input.clock.now() < until && !input.cancelSignal.aborted) {
     const state = await store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
     // A rollback is fast, so the rollout may already have ended and deleted its state.
     if (state.kind === 'none')
@@ -334,7 +330,9 @@ const waitForLockHolderResponse = async (commandContext: CommandContext, until: 
         return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.rejection));
       return buildCommandAcceptedResult(commandContext, rollout, APPLIED_COMMAND_TEXTS[commandContext.name]);
     }
-    await input.clock.sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
+    await input.clock
+      .sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelSignal)
+      .catch(() => undefined);
   }
   return null;
 };

@@ -39,7 +39,10 @@ import { loadHelmChartOrManifests } from './whole-release.ts';
  * provider and the state store.
  */
 export interface Adapters
-  extends Omit<JobDependencies, 'holder' | 'cancelled' | 'log' | 'onLocked' | 'onMilestone' | 'watch' | 'notifier'>,
+  extends Omit<
+      JobDependencies,
+      'holder' | 'cancelSignal' | 'log' | 'onLocked' | 'onMilestone' | 'onRolloutUpdate' | 'notifier'
+    >,
     Pick<ControlInput, 'openStateStore' | 'listOpen'>,
     Pick<ReleaseInput, 'files'> {
   readonly controllers: readonly ExternalController[];
@@ -52,7 +55,7 @@ export interface Adapters
 const CONTROLLER_RELEASE_HOLDER = 'follows';
 
 const buildCommandDependencies = (
-  { log, cancelled, files, identity, reporters }: Host,
+  { log, cancelSignal, files, identity, reporters }: Host,
   adapters: Adapters,
 ): Adapters & JobDependencies & ControllerContext => ({
   ...adapters,
@@ -60,7 +63,7 @@ const buildCommandDependencies = (
   hideSecrets: adapters.files.secrets.hide,
   holder: identity.holder,
   run: identity.run,
-  cancelled,
+  cancelSignal,
   log: (entry) => log.entry(entry),
   onLocked: (target) =>
     files.saveRun({ target, holder: identity.holder.id, rolloutId: identity.rolloutId, finished: false }),
@@ -71,8 +74,8 @@ const buildCommandDependencies = (
       holder: CONTROLLER_RELEASE_HOLDER,
       finished: false,
     }),
-  onMilestone: reporters.progress,
-  watch: reporters.watch,
+  onMilestone: reporters.reportProgress,
+  onRolloutUpdate: reporters.onRolloutUpdate,
   reportOtherRelease: reporters.reportForeignRollout,
   notifier: reporters.notifier,
 });
@@ -111,9 +114,9 @@ const runReleaseInNamespace = async (
   configured: ReleaseCommandInput,
   namespace: string,
 ): Promise<JobResult> => {
-  const { forController } = configured.spec;
-  if (forController !== undefined)
-    return runReleaseRequiringFlaggerOrArgo(host, configured, namespace, forController.errorsWithoutController);
+  const { controllerSettings } = configured.spec;
+  if (controllerSettings !== undefined)
+    return runReleaseRequiringFlaggerOrArgo(host, configured, namespace, controllerSettings.errorsWithoutController);
 
   const groupSpec = await addGroupOfLastRelease(configured, namespace);
   if (!groupSpec.ok) return groupSpec.problem;
@@ -140,7 +143,7 @@ const runReleaseInNamespace = async (
   }
 
   // Otherwise pin stable to the digest that it runs, and run the built-in canary rollout.
-  const pinRejection = await pinStableToRunningDigest(resolved, tags.value.pins);
+  const pinRejection = await pinStableToRunningDigest(resolved, tags.value.stablePins);
   if (pinRejection !== null) return withPermissionAdvice(requested, namespace, unread, pinRejection);
   const result = withPinnedStableWarning(tags.value, await runCanaryRelease(input, recovery));
   return withPermissionAdvice(requested, namespace, unread, withoutMovingTagWarning(tags.value, result));

@@ -45,14 +45,14 @@ interface StablePin {
   readonly digest: string;
 }
 
-type TagInput = Pick<ReleaseInput, 'spec' | 'cluster' | 'clock' | 'cancelled' | 'log' | 'rolloutId'>;
+type TagInput = Pick<ReleaseInput, 'spec' | 'cluster' | 'clock' | 'cancelSignal' | 'log' | 'rolloutId'>;
 
 export interface ResolvedTags {
   /** The spec, with digests in place of the moving tags. */
   readonly spec: Spec;
   /** Notices about the tags that `command: plan` could not resolve. */
   readonly planNotes: readonly Finding[];
-  readonly pins: readonly StablePin[];
+  readonly stablePins: readonly StablePin[];
   /** The tags that still point to the build that stable runs. They are left unchanged in the spec. */
   readonly unchangedTags: readonly string[];
 }
@@ -82,7 +82,7 @@ const logTagResolution = ({ log, clock }: TagInput, text: string): void =>
  */
 const buildRejectedResult = (input: TagInput, findings: readonly Finding[]): JobResult => {
   const subject = buildReleaseSubject(input);
-  if (!input.cancelled.aborted) return toJobResult(rejectWithFindings(findings, subject));
+  if (!input.cancelSignal.aborted) return toJobResult(rejectWithFindings(findings, subject));
   const text = 'The workflow run was cancelled before the canary was created';
   return toJobResult(toRejectedOutcome('cancelled', text, subject));
 };
@@ -181,8 +181,8 @@ const resolveMovingTag = async (
   if (!pin.ok) return pin;
   if (pin.value === null && isUnpinned)
     return ok({ ...resolvedSoFar, unchangedTags: [...resolvedSoFar.unchangedTags, tag.image] });
-  const pins = pin.value === null ? resolvedSoFar.pins : [...resolvedSoFar.pins, pin.value];
-  return ok({ ...resolvedSoFar, spec: withDigest(digest.value), pins });
+  const stablePins = pin.value === null ? resolvedSoFar.stablePins : [...resolvedSoFar.stablePins, pin.value];
+  return ok({ ...resolvedSoFar, spec: withDigest(digest.value), stablePins });
 };
 
 /**
@@ -190,12 +190,13 @@ const resolveMovingTag = async (
  * digest shows whether they are the same.
  */
 export const resolveMovingTags = async (input: TagInput): Promise<Result<ResolvedTags, JobResult>> => {
-  const { spec, cluster, clock, cancelled, rolloutId } = input;
-  let resolved: ResolvedTags = { spec, planNotes: [], pins: [], unchangedTags: [] };
-  if (spec.command === 'rollback' || spec.workload !== undefined || !listRequestedImages(spec).some(hasMovingTag))
+  const { spec, cluster, clock, cancelSignal, rolloutId } = input;
+  let resolved: ResolvedTags = { spec, planNotes: [], stablePins: [], unchangedTags: [] };
+  const isDeployment = spec.workloadAdapter === undefined;
+  if (spec.command === 'rollback' || !isDeployment || !listRequestedImages(spec).some(hasMovingTag))
     return ok(resolved);
   const ref = buildStableDeploymentRef(input);
-  const stableResult = await cluster.read(ref, cancelled);
+  const stableResult = await cluster.read(ref, cancelSignal);
   // The pre-flight checks report a missing or forbidden Deployment, with a list of existing names or the required Role.
   if (stableResult.kind === 'missing' || stableResult.kind === 'forbidden') return ok(resolved);
   if (stableResult.kind !== 'ok')
@@ -204,11 +205,11 @@ export const resolveMovingTags = async (input: TagInput): Promise<Result<Resolve
   const tags = findMutableTagsToResolve(stable, spec);
   if (tags.length === 0) return ok(resolved);
   const { namespace } = ref;
-  const pods = await cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(stable.selector)), cancelled);
+  const pods = await cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(stable.selector)), cancelSignal);
   if (pods.kind === 'forbidden') return ok(resolved);
   if (pods.kind !== 'ok')
     return problem(buildRejectedResult(input, [toApiErrorFinding(pods, `pods in ${namespace}`, cluster.server)]));
-  const pullContext = { cluster, clock, cancelled, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
+  const pullContext = { cluster, clock, cancelSignal, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
   for (const tag of tags) {
     const tagResult = await resolveMovingTag(input, resolved, pullContext, tag, pods.value);
     if (!tagResult.ok) return problem(buildRejectedResult(input, [tagResult.problem]));
@@ -243,7 +244,7 @@ const pinStableImagesAndWaitForUpdate = async (
   pins: readonly StablePin[],
   stable: KubeObject,
 ): Promise<Finding | null> => {
-  const { cluster, clock, cancelled, spec } = input;
+  const { cluster, clock, cancelSignal, spec } = input;
   const ref = buildStableDeploymentRef(input);
   logTagResolution(
     input,
@@ -260,10 +261,10 @@ const pinStableImagesAndWaitForUpdate = async (
   await updateManagedFields(cluster, ref, (live) => giveFieldsToOwners(live, owners), createRequestTimeout());
   const timeoutMs = spec.readyTimeoutMs * Math.max(1, parseDeployment(stable).replicas);
   const giveUpAt = clock.now() + timeoutMs;
-  while (!cancelled.aborted && clock.now() < giveUpAt) {
+  while (!cancelSignal.aborted && clock.now() < giveUpAt) {
     const stableResult = await cluster.read(ref, createRequestTimeout());
     if (stableResult.kind === 'ok' && isDeploymentRolledOut(parseDeployment(stableResult.value))) return null;
-    await clock.sleepUntil(clock.now() + 1_000, cancelled).catch(() => undefined);
+    await clock.sleepUntil(clock.now() + 1_000, cancelSignal).catch(() => undefined);
   }
   return createFinding('image-stable-not-pinned', {
     where: formatObjectRef(ref),
@@ -281,11 +282,11 @@ export const pinStableToRunningDigest = async (
   pins: readonly StablePin[],
 ): Promise<JobResult | null> => {
   if (pins.length === 0) return null;
-  const { store, cluster, cancelled } = input;
+  const { store, cluster, cancelSignal } = input;
   const ref = buildStableDeploymentRef(input);
   const preflightResult = await runPreflight(toPreflightInput(input, ref.namespace));
   if (preflightResult.kind === 'rejected') return buildRejectedResult(input, preflightResult.findings);
-  if (cancelled.aborted) return buildRejectedResult(input, []);
+  if (cancelSignal.aborted) return buildRejectedResult(input, []);
 
   const stable = preflightResult.kind === 'ready' ? preflightResult.cache.get(ref) : null;
   // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
@@ -316,9 +317,9 @@ export const pinStableToRunningDigest = async (
 };
 
 /** Adds a warning to a rollback that the pin stays, because stable then differs from the user's files. */
-export const withPinnedStableWarning = ({ spec, pins }: ResolvedTags, result: JobResult): JobResult => {
+export const withPinnedStableWarning = ({ spec, stablePins }: ResolvedTags, result: JobResult): JobResult => {
   const { outcome } = result;
-  if (pins.length === 0 || outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return result;
+  if (stablePins.length === 0 || outcome.kind !== 'finished' || outcome.rollout.phase !== 'rolled-back') return result;
   const warning = `Deployment ${spec.deployment} stays pinned to the digest that it ran, because its tag now points to another build`;
   const rollout = withWarnings(outcome.rollout, warning);
   return { ...result, outcome: { ...outcome, rollout } };

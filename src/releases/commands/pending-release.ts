@@ -43,7 +43,8 @@ const isPendingHelmRevisionFromThisTool = async (
 ): Promise<boolean> => {
   // The killed run may have released this Deployment together with another, which then has the annotation.
   const { state } = await loadReleaseState(store);
-  const group = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout.plan.target.group : [];
+  const group =
+    state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout.plan.target.groupDeployments : [];
   for (const name of new Set([...listNamedDeployments(spec), ...(group ?? [])])) {
     const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, name), createApiTimeout());
     if (isOwnRevision(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
@@ -60,18 +61,18 @@ const waitForHelmRevisionRecovery = async (
   namespace: string,
   pendingRevision: HelmRevision,
 ): Promise<RevisionRecovery> => {
-  const { files, clock, cancelled } = input;
-  const { release, timeoutMs } = helm.command;
+  const { files, clock, cancelSignal } = input;
+  const { releaseName, timeoutMs } = helm.command;
   const logInfo = (text: string): void => input.log({ at: clock.now(), group: 'Application', level: 'info', text });
   const tryRecoverRevision = (): Promise<RevisionRecovery> =>
-    recoverPendingRevision(files, { namespace, release, revision: pendingRevision.number }, () => true, {
+    recoverPendingRevision(files, { namespace, releaseName, revision: pendingRevision.number }, () => true, {
       timeoutMs,
       log: logInfo,
     });
   let recovery = await tryRecoverRevision();
   if (recovery.kind === 'waiting')
     logInfo(`Waiting for ${recovery.why}. The Helm of an interrupted run may still be running`);
-  while (recovery.kind === 'waiting' && !cancelled.aborted) {
+  while (recovery.kind === 'waiting' && !cancelSignal.aborted) {
     await sleepUncancelled(clock, POLL_INTERVAL_MS);
     recovery = await tryRecoverRevision();
   }
@@ -107,7 +108,7 @@ export const recoverPendingHelmRelease = async (
       );
       const turn = await waitForRelatedRollouts(input, otherDeployments);
       if (!turn.ok) return toJobResult(toRejectedOutcome('lock-held', turn.problem, subject));
-      if (clock.now() >= lockUntil || input.cancelled.aborted) handledRevisionNumber = latestRevision.number;
+      if (clock.now() >= lockUntil || input.cancelSignal.aborted) handledRevisionNumber = latestRevision.number;
       else await sleepUncancelled(clock, POLL_INTERVAL_MS);
       continue;
     }
@@ -119,7 +120,7 @@ export const recoverPendingHelmRelease = async (
         rejectWithFindings([toApiErrorFinding(lockResult.problem, 'the lock', cluster.server)], subject),
       );
     if (lockResult.kind === 'held') {
-      if (clock.now() >= lockUntil || input.cancelled.aborted)
+      if (clock.now() >= lockUntil || input.cancelSignal.aborted)
         return toJobResult(buildLockHeldRejection(lockResult, subject));
       await sleepUncancelled(clock, POLL_INTERVAL_MS);
       continue;

@@ -69,14 +69,14 @@ const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject)
   for (;;) {
     const result = await tryRecoverOpenRollout(input, subject);
     if (result.kind !== 'held') return result;
-    if (input.clock.now() >= giveUpAt || input.cancelled.aborted)
+    if (input.clock.now() >= giveUpAt || input.cancelSignal.aborted)
       return buildFinalResult(buildLockHeldRejection(result.held, subject));
-    const logState = { holder: `${result.held.holder} ${result.held.step}`, at: input.clock.now() };
+    const logState = { holder: `${result.held.holder} ${result.held.holderStep}`, at: input.clock.now() };
     if (logState.holder !== lastLogged.holder || logState.at - lastLogged.at >= HEARTBEAT_INTERVAL_MS) {
       logWaitingForLock(input, result.held, giveUpAt);
       lastLogged = logState;
     }
-    await input.clock.sleepUntil(input.clock.now() + LOCK_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
+    await input.clock.sleepUntil(input.clock.now() + LOCK_POLL_INTERVAL_MS, input.cancelSignal).catch(() => undefined);
   }
 };
 
@@ -103,10 +103,7 @@ const explainRollbackRejection = (rollout: Rollout): string =>
     ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
     : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
-const buildFinalResult = (outcome: RunOutcome): RecoveryResult => ({
-  kind: 'ended',
-  result: toJobResult(outcome),
-});
+const buildFinalResult = (outcome: RunOutcome): RecoveryResult => ({ kind: 'ended', result: toJobResult(outcome) });
 
 const tryRecoverOpenRollout = async (
   ownInput: RecoveryInput,
@@ -232,16 +229,16 @@ export const isRolloutOfSameRelease = (
   {
     wholeRelease,
     command,
-    group = [],
+    groupDeployments = [],
     images,
     manifest,
-    workload,
-  }: Pick<Spec, 'wholeRelease' | 'command' | 'group' | 'images' | 'manifest' | 'workload'>,
+    workloadAdapter,
+  }: Pick<Spec, 'wholeRelease' | 'command' | 'groupDeployments' | 'images' | 'manifest' | 'workloadAdapter'>,
   { plan }: Pick<Rollout, 'plan'>,
 ): boolean => {
   const { target } = plan;
-  if (workload !== target.revisions?.workload) return false;
-  if (group.some((name) => !target.group?.includes(name))) return false;
+  if (workloadAdapter !== target.revisions?.workloadAdapter) return false;
+  if (groupDeployments.some((name) => !target.groupDeployments?.includes(name))) return false;
   if (target.wholeRelease !== undefined || wholeRelease?.digest !== undefined) {
     if (command === 'rollback') return isRollbackRelease(target);
     return hasSameReleaseDigest(wholeRelease ?? {}, target.wholeRelease?.digest);
@@ -267,7 +264,7 @@ export const isRolloutOfSameRelease = (
  * needs manual action.
  */
 const shouldRunEndAfterTakeover = (input: RecoveryInput, takenRollout: Rollout, { outcome }: JobResult): boolean => {
-  if (outcome.kind !== 'finished' || input.cancelled.aborted) return true;
+  if (outcome.kind !== 'finished' || input.cancelSignal.aborted) return true;
   const { phase } = outcome.rollout;
   if ((phase === 'halted' && !hasHaltedAfterCleanup(outcome.rollout)) || phase === 'left') return true;
   return (
@@ -284,10 +281,10 @@ const logLeaseTakeoverWait = (input: RecoveryInput, { runUrl, holder }: LockHeld
     `Another rollout holds the lock (${runUrl ?? holder}). This run takes over if the Lease is not renewed for 30s`,
   );
 
-const logWaitingForLock = (input: RecoveryInput, { runUrl, holder, step }: LockHeldResult, giveUpAt: Ms): void =>
+const logWaitingForLock = (input: RecoveryInput, { runUrl, holder, holderStep }: LockHeldResult, giveUpAt: Ms): void =>
   logLockMessage(
     input,
-    `Waiting up to ${Math.max(0, Math.round((giveUpAt - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? holder}${step === null ? '' : `, ${step}`})`,
+    `Waiting up to ${Math.max(0, Math.round((giveUpAt - input.clock.now()) / 1000))}s for another rollout (${runUrl ?? holder}${holderStep === null ? '' : `, ${holderStep}`})`,
   );
 
 /**
@@ -295,7 +292,7 @@ const logWaitingForLock = (input: RecoveryInput, { runUrl, holder, step }: LockH
  */
 export const buildLockHeldRejection = (lockInfo: Omit<LockHeldResult, 'kind'>, subject: ReleaseSubject): RunOutcome => {
   const run = lockInfo.runUrl ?? lockInfo.holder;
-  const since = lockInfo.since === null ? '' : ` since ${lockInfo.since}`;
-  const step = lockInfo.step === null ? '' : `, ${lockInfo.step}`;
+  const since = lockInfo.heldSince === null ? '' : ` since ${lockInfo.heldSince}`;
+  const step = lockInfo.holderStep === null ? '' : `, ${lockInfo.holderStep}`;
   return toRejectedOutcome('lock-held', `Another rollout has held the lock${since} (${run}${step})`, subject);
 };

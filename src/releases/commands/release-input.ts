@@ -27,5 +27,5 @@ export const toPreflightInput = (input: ReleaseInput, namespace: string): Releas
   ...input,
   namespace,
   now: input.clock.now(),
-  signal: input.cancelled,
+  signal: input.cancelSignal,
 });

@@ -75,7 +75,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   const otherDeployments = await findOtherDeployments(input, namespace);
   const turn = await waitForRelatedRollouts(input, otherDeployments);
   if (!turn.ok) {
-    const code = input.cancelled.aborted ? 'cancelled' : 'lock-held';
+    const code = input.cancelSignal.aborted ? 'cancelled' : 'lock-held';
     return toJobResult(toRejectedOutcome(code, turn.problem, subject));
   }
   if (turn.value.hasWaited) {
@@ -88,7 +88,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   const preflight = await runReleasePreflight(input, namespace, (checkInput) =>
     runDeploymentPreflight(checkInput, namespace),
   );
-  if (input.cancelled.aborted) {
+  if (input.cancelSignal.aborted) {
     const text = 'The workflow run was cancelled before anything was changed';
     return toJobResult(toRejectedOutcome('cancelled', text, subject));
   }
@@ -115,7 +115,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   if (preflight.kind === 'first') return runFirstRelease(input, preflight, subject);
   if (preflight.kind === 'direct')
     return runReleaseWithoutCanary(input, preflight, namespace, startedAt, recovery.warning);
-  const reservationProblem = await reserveDeployments(input, input.spec.group ?? []);
+  const reservationProblem = await reserveDeployments(input, input.spec.groupDeployments ?? []);
   if (reservationProblem !== null) {
     await releaseLock(input, 'delete');
     return toJobResult(toRejectedOutcome('lock-held', reservationProblem, subject));
@@ -172,7 +172,7 @@ const buildPlanOutcome = async (
       watchdog,
       provider,
       now: input.clock.now(),
-      signal: input.cancelled,
+      signal: input.cancelSignal,
     });
   });
   return { kind: 'planned', reason, details: combinePlanDetails(members) };
@@ -215,7 +215,7 @@ const acquireReleaseLock = async (
   const subject = buildReleaseSubject(input, namespace);
   const lock = await input.store.acquire(input.holder, AbortSignal.timeout(60_000));
   if (lock.kind === 'held') {
-    if (input.spec.lockWaitMs > 0 && !input.cancelled.aborted) return { kind: 'start-over' };
+    if (input.spec.lockWaitMs > 0 && !input.cancelSignal.aborted) return { kind: 'start-over' };
     return { kind: 'rejected', rejection: buildLockHeldRejection(lock, subject) };
   }
   if (lock.kind === 'failed') {

@@ -9,7 +9,7 @@ import type { JobDependencies } from '../../core/rollout/run.ts';
 import { isStableDeployedByUser } from '../../core/rollout/status.ts';
 import { buildWorkloadRequest, resolvePodTemplateByDryRun } from '../../preflight/workload-request.ts';
 
-interface RevertInput extends Pick<JobDependencies, 'cluster' | 'workload' | 'cancelled'> {
+interface RevertInput extends Pick<JobDependencies, 'cluster' | 'workload' | 'cancelSignal'> {
   readonly spec: Spec;
   readonly run: RunInfo;
 }
@@ -19,16 +19,16 @@ interface RevertInput extends Pick<JobDependencies, 'cluster' | 'workload' | 'ca
  * deploy step. Returns false if stable cannot be read, and the release is then treated like any other.
  */
 export const isRevertToStableVersion = async (
-  { cluster, workload, cancelled, spec, run }: RevertInput,
+  { cluster, workload, cancelSignal, spec, run }: RevertInput,
   openRollout: Rollout,
 ): Promise<boolean> => {
   if (!isStableDeployedByUser(openRollout) || workload.runsVersion === undefined) return false;
   const { namespace, rolloutId } = openRollout.plan.target;
   const workloadRequest = buildWorkloadRequest({ spec, namespace, rolloutId, run });
-  const readResult = await readObjects(cluster, workload.discoveryReads(workloadRequest), cancelled);
+  const readResult = await readObjects(cluster, workload.discoveryReads(workloadRequest), cancelSignal);
   if (readResult.kind === 'failed') return false;
   const { request } = await resolvePodTemplateByDryRun(
-    { cluster, workload, signal: cancelled },
+    { cluster, workload, signal: cancelSignal },
     workloadRequest,
     readResult.cache,
   );

@@ -13,14 +13,14 @@ import type { ReleaseInput } from './release-input.ts';
 
 /** Reads a Deployment. Returns null after a lasting error, such as a missing permission, which pre-flight explains. */
 const readDeployment = async (
-  { cluster, cancelled }: ReleaseInput,
+  { cluster, cancelSignal }: ReleaseInput,
   namespace: string,
   name: string,
 ): Promise<Result<KubeObject | null, Finding>> => {
   const ref = createObjectRef(DEPLOYMENT, namespace, name);
-  const result = await cluster.read(ref, cancelled);
+  const result = await cluster.read(ref, cancelSignal);
   if (result.kind === 'ok') return ok(result.value);
-  const isOutage = !cancelled.aborted && (result.kind === 'unreachable' || result.kind === 'throttled');
+  const isOutage = !cancelSignal.aborted && (result.kind === 'unreachable' || result.kind === 'throttled');
   return isOutage ? problem(toApiErrorFinding(result, formatObjectRef(ref), cluster.server)) : ok(null);
 };
 
@@ -36,7 +36,7 @@ const readGroupOfLastRelease = async (input: ReleaseInput, namespace: string): P
     if (!live.ok) return live;
     if (live.value !== null) others.push(name);
   }
-  return ok(others.length === 0 ? spec : { ...spec, group: [...named, ...others] });
+  return ok(others.length === 0 ? spec : { ...spec, groupDeployments: [...named, ...others] });
 };
 
 /**

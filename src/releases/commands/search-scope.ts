@@ -14,11 +14,11 @@ const NOTHING_FOUND_CODES: readonly ReasonCode[] = [
 
 export const buildSearchScope = (
   cluster: Cluster,
-  { namespace, deployment, group }: Pick<ControlSpec, 'namespace' | 'deployment' | 'group'>,
+  { namespace, deployment, groupDeployments }: Pick<ControlSpec, 'namespace' | 'deployment' | 'groupDeployments'>,
 ): SearchScope => ({
   server: cluster.server,
   namespace: namespace ?? cluster.defaultNamespace,
-  deployments: group ?? (deployment === null ? [] : [deployment]),
+  deployments: groupDeployments ?? (deployment === null ? [] : [deployment]),
 });
 
 export const withScopeIfNothingFound = (result: JobResult, searchScope: SearchScope): JobResult => {

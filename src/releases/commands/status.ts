@@ -31,7 +31,7 @@ export const listTargetRollouts = async (input: ControlInput): Promise<Result<re
   const { deployment } = input.spec;
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   if (deployment !== null) {
-    const owners = await mapInBatches(input.spec.group ?? [deployment], async (name) => {
+    const owners = await mapInBatches(input.spec.groupDeployments ?? [deployment], async (name) => {
       const { ownerDeployment } = await loadReleaseState(input.openStateStore({ namespace, deployment: name }));
       return ownerDeployment ?? name;
     });
@@ -62,8 +62,8 @@ export const loadRolloutEntry = async (input: ControlInput, target: OpenRollout)
     runUrl: entryWithLock.runUrl ?? saved.rollout.plan.run.url,
   };
   // A sweep watches the Lease itself, and so needs no guess.
-  if (state.unrenewedMs === undefined || input.spec.command !== 'status') return openEntry;
-  const note = `Its run has not renewed the lock for ${formatDuration(state.unrenewedMs)}, and was probably lost. \`abort\` or \`sweep\` takes over, which takes about 30s`;
+  if (state.leaseUnrenewedMs === undefined || input.spec.command !== 'status') return openEntry;
+  const note = `Its run has not renewed the lock for ${formatDuration(state.leaseUnrenewedMs)}, and was probably lost. \`abort\` or \`sweep\` takes over, which takes about 30s`;
   return { ...openEntry, note, isLockStale: true };
 };
 

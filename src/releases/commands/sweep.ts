@@ -77,7 +77,7 @@ const summarizeSweep = (entries: readonly RolloutEntry[]): Reason => {
 };
 
 const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout): Promise<RolloutEntry | null> => {
-  if (target.lockOnly === true) return removeLockIfStale(input, target);
+  if (target.hasOnlyLease === true) return removeLockIfStale(input, target);
   const initialEntry = await loadRolloutEntry(input, target);
   if (initialEntry?.rollout == null) return initialEntry;
   const log = createRolloutPrefixedLog(input, initialEntry.rollout);

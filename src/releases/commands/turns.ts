@@ -16,7 +16,7 @@ import { type Ms, ok, problem, type Result } from '../../base/util/units.ts';
 import type { JobDependencies } from '../../core/rollout/run.ts';
 import { getFailedCanaryExpiry } from '../../core/rollout/status.ts';
 
-export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | 'cancelled' | 'log'> {
+export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | 'cancelSignal' | 'log'> {
   readonly spec: Pick<Spec, 'deployment' | 'lockWaitMs' | 'timeoutMs'>;
   readonly openStateStore: (target: OpenRollout) => StateStore;
 }
@@ -111,7 +111,7 @@ export const waitForRelatedRollouts = async (
   input: TurnInput,
   otherDeployments: readonly ObjectRef[],
 ): Promise<Result<Turn, string>> => {
-  const { clock, cancelled, spec } = input;
+  const { clock, cancelSignal, spec } = input;
   const startedAt = clock.now();
   const deadLeases = new Set<string>();
   let renewal = { leaseVersion: '', at: startedAt };
@@ -135,7 +135,7 @@ export const waitForRelatedRollouts = async (
     const { name } = blocker.deployment;
     const subject = `Deployment ${name} is part of this release, and its rollout`;
     const limitMs = isLive ? Math.max(spec.lockWaitMs, spec.timeoutMs) : spec.lockWaitMs;
-    if (cancelled.aborted || now - startedAt >= limitMs) {
+    if (cancelSignal.aborted || now - startedAt >= limitMs) {
       if (isLive) return problem(`${subject} is still running`);
       return problem(
         `${subject} is unfinished. Finish it, or end it with \`command: abort\` and \`deployment: ${name}\``,
@@ -145,7 +145,7 @@ export const waitForRelatedRollouts = async (
       input.log({ at: now, group: 'Lock', level: 'info', text: `${subject} is open. Waiting for it to end` });
       loggedAt = now;
     }
-    await clock.sleepUntil(now + POLL_INTERVAL_MS, cancelled).catch(() => undefined);
+    await clock.sleepUntil(now + POLL_INTERVAL_MS, cancelSignal).catch(() => undefined);
   }
 };
 
@@ -165,11 +165,11 @@ export const areRelatedRolloutsUnchanged = async (
  * order of the Deployment's name, so that the runs do not collide again.
  */
 export const backOffAfterLockCollision = async (
-  { clock, cancelled, spec }: TurnInput,
+  { clock, cancelSignal, spec }: TurnInput,
   { otherDeployments }: Turn,
   namespace: string,
 ): Promise<void> => {
   const ownKey = toCacheKey(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
   const rank = otherDeployments.filter((ref) => toCacheKey(ref) < ownKey).length;
-  await clock.sleepUntil(clock.now() + rank * POLL_INTERVAL_MS, cancelled).catch(() => undefined);
+  await clock.sleepUntil(clock.now() + rank * POLL_INTERVAL_MS, cancelSignal).catch(() => undefined);
 };

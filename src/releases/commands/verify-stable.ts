@@ -22,7 +22,7 @@ const isOtherVersion = (planned: string, actual: string): boolean => {
 
 const verifyDeployment = async (
   { cluster, clock }: Pick<JobDependencies, 'cluster' | 'clock'>,
-  { ref, live, item }: NamedDeployment,
+  { ref, live, plannedObject }: NamedDeployment,
 ): Promise<Reason | null> => {
   const name = formatObjectRef(ref);
   const read = await retryUntilOk(clock, RETRIES, async () => {
@@ -35,7 +35,7 @@ const verifyDeployment = async (
   if (read.value === null) return { code: 'stable-not-updated', text: `${name} does not exist`, metric: null };
 
   const images = listWorkloadImages(read.value);
-  for (const planned of listWorkloadImages(item?.afterRelease ?? live)) {
+  for (const planned of listWorkloadImages(plannedObject?.afterRelease ?? live)) {
     const image = images.find(({ container }) => container === planned.container)?.image;
     if (image !== undefined && !isOtherVersion(planned.image, image)) continue;
     const text = `${name} was changed during the release. It runs ${image ?? 'no such container'} instead of ${planned.image}`;

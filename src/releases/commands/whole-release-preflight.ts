@@ -52,7 +52,7 @@ const readPlanningContext = async (
   input: ReleaseInput,
   namespace: string,
 ): Promise<ResultOrFindings<PlanningContext>> => {
-  const { spec, cluster, rolloutId, files, cancelled: signal } = input;
+  const { spec, cluster, rolloutId, files, cancelSignal: signal } = input;
   const names = listNamedDeployments(spec);
   const stables: KubeObject[] = [];
   for (const ref of names.map((name) => createObjectRef(DEPLOYMENT, namespace, name))) {
@@ -83,13 +83,13 @@ export const selectMemberInput = <Input extends Pick<ReleaseInput, 'spec' | 'fin
   deployment: string,
 ): Input => {
   const { spec } = input;
-  if (spec.group === undefined) return input;
+  if (spec.groupDeployments === undefined) return input;
   const settings = input.findMemberSettings?.(deployment);
   if (settings == null) throw new Error(`the configuration of ${deployment} changed during the run`);
   const { adapters, providerPermissions, providerNotes } = settings;
   const memberSpec = {
     ...settings.spec,
-    group: spec.group,
+    groupDeployments: spec.groupDeployments,
     namespace: spec.namespace,
     wholeRelease: spec.wholeRelease,
   };
@@ -162,8 +162,9 @@ export const runReleasePreflight = async (
     const result = await runPreflight(input);
     return result.kind === 'ready' ? { kind: 'ready', members: [result] } : result;
   };
-  const isOnlyDeployment = spec.wholeRelease === undefined && spec.group === undefined;
-  if (isOnlyDeployment && (spec.command !== 'rollback' || spec.workload !== undefined)) return checkOnlyDeployment();
+  const isOnlyDeployment = spec.wholeRelease === undefined && spec.groupDeployments === undefined;
+  if (isOnlyDeployment && (spec.command !== 'rollback' || spec.workloadAdapter !== undefined))
+    return checkOnlyDeployment();
   const planning = await readPlanningContext(input, namespace);
   if (!planning.ok) return isOnlyDeployment ? checkOnlyDeployment() : { kind: 'rejected', findings: planning.problem };
   if (planning.value.stable === null && spec.images.length > 0) return checkOnlyDeployment();

@@ -91,7 +91,7 @@ export const findOtherDeployments = async (
   namespace: string,
 ): Promise<readonly ObjectRef[]> => {
   const helm = files.getHelmClient(namespace);
-  if (spec.command === 'plan' || (helm === null && !spec.wholeRelease?.apply.length)) return [];
+  if (spec.command === 'plan' || (helm === null && !spec.wholeRelease?.applyPaths.length)) return [];
   if (spec.command !== 'rollback' || !helm?.ok) {
     const source = await files.loadSource(namespace);
     return source.ok ? listOtherDeployments(source.value.objects, namespace, spec.deployment) : [];
@@ -158,7 +158,9 @@ const buildOutcomeOfReleaseWithoutCanary = (
   namespace: string,
   { status, reason, times, findings, role }: Pick<FirstRelease, 'status' | 'reason' | 'times' | 'findings' | 'role'>,
 ): RunOutcome => {
-  const releasedImages = namedDeployments.flatMap(({ item }) => listWorkloadImages(item?.afterRelease ?? null));
+  const releasedImages = namedDeployments.flatMap(({ plannedObject }) =>
+    listWorkloadImages(plannedObject?.afterRelease ?? null),
+  );
   const images = [...new Set([...spec.images, ...releasedImages].map(({ image }) => image))];
   const subject = { namespace, deployment: spec.deployment, images };
   return { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role, wholeRelease: plan };
@@ -189,7 +191,7 @@ export const runReleaseWithoutCanary = async (
   startedAt: Ms,
   olderRunWarning: Finding | null,
 ): Promise<JobResult> => {
-  const { spec, clock, cancelled } = input;
+  const { spec, clock, cancelSignal } = input;
   const { planned } = release;
   const context = buildTaskContextWithoutCanary(input, release, namespace);
   const logWarning = createWholeReleaseLogger(input, 'warning');
@@ -212,7 +214,7 @@ export const runReleaseWithoutCanary = async (
     logWarning(note);
   };
   const failure = await runWhileHoldingLease(input, (checkLockLoss) =>
-    applyWithoutCanary(context, { cancelled, checkLockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
+    applyWithoutCanary(context, { cancelSignal, checkLockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
 
   const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {

@@ -117,7 +117,7 @@ const followReleaseAfterCommand = async (
   name: CommandName,
 ): Promise<JobResult> => {
   const { note } = release;
-  const endsAt = input.clock.now() + (input.spec.forController ?? note.timings).timeoutMs;
+  const endsAt = input.clock.now() + (input.spec.controllerSettings ?? note.timings).timeoutMs;
   const shouldKeepFollowing = name === 'abort' || name === 'promote';
   if (note.lastWatchedAt !== null && name !== 'pause') {
     const adoptedRelease = { ...release, note: { ...note, lastWatchedAt: null } };
@@ -173,7 +173,7 @@ export const sendCommandToController = async (
     input,
     snapshots,
     subject.deployment,
-    spec.forController?.isKindNamed,
+    spec.controllerSettings?.hasExplicitKind,
   );
   if (controllerObject === null) return null;
   const rbacFindings = await checkRbacPermissions(

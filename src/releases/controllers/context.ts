@@ -14,10 +14,10 @@ export interface ControllerContext
     | 'workload'
     | 'presets'
     | 'clock'
-    | 'cancelled'
+    | 'cancelSignal'
     | 'log'
     | 'onMilestone'
-    | 'watch'
+    | 'onRolloutUpdate'
     | 'notifier'
     | 'readsLogs'
   > {
@@ -41,7 +41,7 @@ export interface ControllerContext
 export interface ControllerPoll extends ControllerSnapshot {
   readonly controller: ExternalController;
   /** The time at which the controller's object and its related objects were last read in full. */
-  readonly at: Ms;
+  readonly polledAt: Ms;
 }
 
 /** This job's current view of a release that Flagger or Argo Rollouts runs. */
@@ -61,8 +61,8 @@ export const createApiCallTimeout = (): AbortSignal => AbortSignal.timeout(API_C
  * Creates a timeout signal that also aborts when the run is cancelled. Calls made after the cancellation get only the
  * timeout, so that cleanup can still run.
  */
-export const createJobTimeout = ({ cancelled }: Pick<ControllerContext, 'cancelled'>): AbortSignal =>
-  cancelled.aborted ? createApiCallTimeout() : AbortSignal.any([cancelled, createApiCallTimeout()]);
+export const createJobTimeout = ({ cancelSignal }: Pick<ControllerContext, 'cancelSignal'>): AbortSignal =>
+  cancelSignal.aborted ? createApiCallTimeout() : AbortSignal.any([cancelSignal, createApiCallTimeout()]);
 
 export const sleepUnlessCancelled = (input: ControllerContext, ms: Ms): Promise<void> =>
   input.clock.sleepUntil(input.clock.now() + ms, createJobTimeout(input)).catch(() => undefined);

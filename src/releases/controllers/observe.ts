@@ -18,7 +18,7 @@ import { buildRegexFromPodNames } from '../../core/workloads/pods.ts';
 import { listPodTemplateImages } from './adapters/shared.ts';
 import { type ControllerContext, type ControllerPoll, createApiCallTimeout, createJobTimeout } from './context.ts';
 
-type PollContext = Pick<ControllerContext, 'controllers' | 'cluster' | 'clock' | 'cancelled'>;
+type PollContext = Pick<ControllerContext, 'controllers' | 'cluster' | 'clock' | 'cancelSignal'>;
 
 /** Creates a snapshot that holds only the controller's object, without its related objects. */
 const createInitialSnapshot = (controller: ExternalController, object: KubeObject): ControllerPoll => {
@@ -28,7 +28,7 @@ const createInitialSnapshot = (controller: ExternalController, object: KubeObjec
     ref,
     object,
     cache: new ObjectCache({ objects: new Map([[toCacheKey(ref), object]]), lists: new Map() }),
-    at: 0,
+    polledAt: 0,
   };
 };
 
@@ -142,16 +142,16 @@ export const pollController = async (
   input: PollContext,
   previous: ControllerPoll,
 ): Promise<CallResult<ControllerPoll>> => {
-  const at = input.clock.now();
+  const polledAt = input.clock.now();
   const response = await input.cluster.read(previous.ref, createJobTimeout(input));
   if (response.kind !== 'ok') return response;
   const isUnchanged = response.value.metadata.resourceVersion === previous.object.metadata.resourceVersion;
-  if (isUnchanged && at - previous.at < FULL_READ_INTERVAL_MS) return { kind: 'ok', value: previous };
-  return readRelatedObjects(input, { ...createInitialSnapshot(previous.controller, response.value), at });
+  if (isUnchanged && polledAt - previous.polledAt < FULL_READ_INTERVAL_MS) return { kind: 'ok', value: previous };
+  return readRelatedObjects(input, { ...createInitialSnapshot(previous.controller, response.value), polledAt });
 };
 
 /** Marks the snapshot as stale, so that the next poll re-reads all related objects. */
-export const markSnapshotStale = (snapshot: ControllerPoll): ControllerPoll => ({ ...snapshot, at: 0 });
+export const markSnapshotStale = (snapshot: ControllerPoll): ControllerPoll => ({ ...snapshot, polledAt: 0 });
 
 const VERSION_ROLES: readonly VersionRole[] = ['stable', 'canary'];
 
@@ -205,7 +205,7 @@ const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): Ver
  * the controller manages the route and this action does not read it.
  */
 export const summariseControllerPods = (snapshot: ControllerPoll): Observation => ({
-  at: snapshot.at,
+  polledAt: snapshot.polledAt,
   desiredTraffic: toTrafficSplit(0),
   observedTraffic: null,
   trafficProblem: null,
@@ -216,7 +216,7 @@ export const summariseControllerPods = (snapshot: ControllerPoll): Observation =
   isRouteRestored: false,
   stable: buildVersionStatus(snapshot, 'stable'),
   canary: buildVersionStatus(snapshot, 'canary'),
-  health: {
+  podHealth: {
     stable: readPodHealth(listControllerVersionPods(snapshot, 'stable')),
     canary: readPodHealth(listControllerVersionPods(snapshot, 'canary')),
   },

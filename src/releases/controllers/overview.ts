@@ -150,7 +150,8 @@ export const withControllerReleases = async (
     );
   let matchingSnapshots = snapshots;
   if (spec.deployment !== null) {
-    const match = await findControllerObjectByName(input, snapshots, spec.deployment, spec.forController?.isKindNamed);
+    const hasExplicitKind = spec.controllerSettings?.hasExplicitKind;
+    const match = await findControllerObjectByName(input, snapshots, spec.deployment, hasExplicitKind);
     matchingSnapshots = match === null ? [] : [match];
   }
   if (matchingSnapshots.length === 0) return nativeResult;

@@ -59,17 +59,17 @@ export const findManagingController = async (
   input: ControllerReleaseInput,
   namespace: string,
 ): Promise<{ readonly owner: ControllerPoll | null; readonly unread: ControllerListing['unlistedKinds'] }> => {
-  const { controller, workload, deployment, forController } = input.spec;
-  if (controller === 'none' || workload !== undefined) return { owner: null, unread: [] };
+  const { controller, workloadAdapter, deployment, controllerSettings } = input.spec;
+  if (controller === 'none' || workloadAdapter !== undefined) return { owner: null, unread: [] };
   // Cancelling the workflow run aborts the search for Flagger and Argo Rollouts objects, so that the job ends
   // immediately. The search continues if the inputs are meant for one of those controllers.
   const signal =
-    forController === undefined
-      ? () => AbortSignal.any([input.cancelled, createApiCallTimeout()])
+    controllerSettings === undefined
+      ? () => AbortSignal.any([input.cancelSignal, createApiCallTimeout()])
       : createApiCallTimeout;
   const { snapshots, unlistedKinds } = await listControllerObjects(input, namespace, signal);
-  const snapshot = await findControllerObjectByName(input, snapshots, deployment, forController?.isKindNamed);
-  if (snapshot !== null && forController === undefined && (await isDeploymentUnmanaged(input, snapshot)))
+  const snapshot = await findControllerObjectByName(input, snapshots, deployment, controllerSettings?.hasExplicitKind);
+  if (snapshot !== null && controllerSettings === undefined && (await isDeploymentUnmanaged(input, snapshot)))
     return { owner: null, unread: unlistedKinds };
   return { owner: snapshot, unread: unlistedKinds };
 };

@@ -31,6 +31,6 @@ export const finishControllerRelease = async (
   }
   const release = restoreTrackedRelease(input, snapshot, note);
   const limits = { ...note.policy, until: null, endsAt: giveUpAt - REPORT_RESERVE_MS };
-  const result = await followControllerRelease({ ...input, cancelled: AbortSignal.abort() }, release, limits);
+  const result = await followControllerRelease({ ...input, cancelSignal: AbortSignal.abort() }, release, limits);
   return { kind: 'finished', result };
 };

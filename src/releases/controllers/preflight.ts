@@ -54,7 +54,7 @@ export type ControllerPreflightResult =
 const checkControllerCompatibility = (
   { spec }: ControllerReleaseInput,
   snapshot: ControllerPoll,
-  { templateHolder, images }: ReleaseVersion,
+  { templateWorkload, images }: ReleaseVersion,
   report: ReportFinding,
 ): void => {
   const where = formatObjectRef(snapshot.ref);
@@ -64,7 +64,7 @@ const checkControllerCompatibility = (
     report('controller-until-weight', { where: 'until', message: untilProblem, advice });
   }
 
-  if (spec.analysis.pods !== undefined) {
+  if (spec.analysis.podsMode !== undefined) {
     const message = `${snapshot.controller.title} already monitors the pods of ${where}, so \`preset: pods\` is not supported`;
     report('controller-pods-preset', { where: 'metrics', message, advice: 'Remove `preset: pods`' });
   }
@@ -79,7 +79,8 @@ const checkControllerCompatibility = (
   // or another tool is never lifted, so it blocks the new release.
   const isPausedByAction = previousNote !== null && listActiveCommands(previousNote).includes('pause');
   const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
-  if (isPaused && !isPausedByAction && !podTemplateMatchesRevision(templateHolder, { images, annotationValue: null })) {
+  const isPausedByUser = isPaused && !isPausedByAction;
+  if (isPausedByUser && !podTemplateMatchesRevision(templateWorkload, { images, annotationValue: null })) {
     const message = `${where} is paused or suspended, so nothing would be released`;
     report('controller-paused', { where, message, advice: 'Resume it, then re-run the job' });
   }
@@ -96,10 +97,10 @@ const dryRunTemplateWrite = async (
   report: ReportFinding,
 ): Promise<Pick<ControllerPreflight, 'isTemplateApplied'> & Pick<ReleaseNote, 'configChanges'>> => {
   const { cluster, spec } = input;
-  const { templateHolder, images, gitOpsTool, template } = version;
-  const liveTemplate = parseDeployment(templateHolder).template;
+  const { templateWorkload, images, gitOpsTool, template } = version;
+  const liveTemplate = parseDeployment(templateWorkload).template;
   if (gitOpsTool !== null) {
-    const isTemplateApplied = podTemplateMatchesRevision(templateHolder, { images, annotationValue: null });
+    const isTemplateApplied = podTemplateMatchesRevision(templateWorkload, { images, annotationValue: null });
     const isAlreadyStable =
       isTemplateApplied &&
       podTemplateMatchesRevision(findVersionPodOwner(snapshot, 'stable'), { images, annotationValue: null });
@@ -114,7 +115,7 @@ const dryRunTemplateWrite = async (
     }
     return { isTemplateApplied };
   }
-  const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(templateHolder));
+  const write = buildPodTemplatePatch(snapshot, version, getRevisionAnnotation(templateWorkload));
   const response = await cluster.send(write, { dryRun: true, signal: createApiCallTimeout() });
   if (response.kind !== 'ok') {
     const rejection = toApiErrorFinding(response, formatObjectRef(write.ref), cluster.server);
@@ -264,7 +265,7 @@ export const buildControllerPlanOutcome = ({
       writtenObjects: version.gitOpsTool === null ? [templateChange, noteChange] : [noteChange],
       rbacRoleYaml: formatRoleYaml(permissions, snapshot.ref.namespace),
       watchdogRbacYaml: null,
-      peak: null,
+      peakResources: null,
       forecast: null,
     },
   };

@@ -111,7 +111,7 @@ export const prepareMetricAnalysis = async (
     ...preset,
     variants: preset.variants.filter(({ requests }) => canQuerySeparateVersions(requests, target)),
   }));
-  const { provider, clock, log, cancelled: signal } = input;
+  const { provider, clock, log, cancelSignal: signal } = input;
   const workload = createWorkloadFromControllerPods(input.workload, snapshot);
   const metricsResult = await validateMetrics(
     { spec, provider, presets, workload, clock, log, now: clock.now(), signal },
@@ -124,7 +124,7 @@ export const prepareMetricAnalysis = async (
     settleMs: 0,
     revertWaitMs: 0,
     readsPerPoll: 1,
-    smoke: [],
+    smokeTests: [],
   });
   if (!planResult.ok) return { note, findings: [planResult.problem] };
   const { metrics, analysis, timings, policy, directScrape } = planResult.value.plan;

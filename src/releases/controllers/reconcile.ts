@@ -78,7 +78,7 @@ const sampleReleaseMetrics = async (
   const { rollout } = release;
   const queriedAt = input.clock.now();
   const sampleRequest = buildDueSampleRequest(rollout, queriedAt, isFinalSample);
-  if (sampleRequest === null || input.provider === null || input.cancelled.aborted) return release;
+  if (sampleRequest === null || input.provider === null || input.cancelSignal.aborted) return release;
   const metrics = rollout.plan.metrics.filter(({ name }) => sampleRequest.metrics.includes(name));
   const target = withControllerObjectNames(rollout.plan.target, snapshot);
   const samplingContext = { rollout, now: queriedAt, hasJoinedLate: release.note.revision.wasAlreadyApplied };
@@ -87,10 +87,7 @@ const sampleReleaseMetrics = async (
     createWorkloadFromControllerPods(input.workload, snapshot),
     snapshot.cache,
     target,
-    {
-      ...sampleRequest,
-      samplingContext,
-    },
+    { ...sampleRequest, samplingContext },
   );
   const samples = await input.provider.sample(queries, sampleRequest.from, queriedAt, createJobTimeout(input));
   const now = input.clock.now();
@@ -121,7 +118,7 @@ const handleCommandsAndMetrics = async (
   release = await sendPendingAbort(input, release);
   release = await sampleReleaseMetrics(input, release, polledRelease.snapshot);
   if (release.note.abortReason !== null) return release;
-  const isCancelled = input.cancelled.aborted && limits.onCancel === 'rollback';
+  const isCancelled = input.cancelSignal.aborted && limits.onCancel === 'rollback';
   const abortReason = isCancelled ? CANCELLED_REASON : findAbortReason(release.rollout, input.clock.now());
   return abortReason === null ? release : abortControllerRelease(input, release, abortReason);
 };
@@ -135,13 +132,13 @@ const findReasonToStopFollowing = (
   release: TrackedRelease,
   { until, endsAt, onCancel }: WatchLimits,
 ): string | null => {
-  const { phase, step } = getControllerStatus(release);
-  if (input.cancelled.aborted && onCancel === 'keep') return 'The workflow run was cancelled';
+  const { phase, stepIndex } = getControllerStatus(release);
+  if (input.cancelSignal.aborted && onCancel === 'keep') return 'The workflow run was cancelled';
   if (input.clock.now() >= endsAt) return 'The job reached its `timeout`';
   // After `abort` or `promote`, the job does not stop at `until`. It must keep resending the abort until the controller
   // acts, or undo the spec change made by `promote` when the release ends.
   if (until === null || release.rollout.phase === 'rolling-back' || release.rollout.control.skipsSteps) return null;
-  const weight = release.rollout.plan.steps[step]?.weight ?? -1;
+  const weight = release.rollout.plan.steps[stepIndex]?.weight ?? -1;
   const isUntilReached = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
   if (!isUntilReached) return null;
   return `The job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`;
@@ -180,14 +177,14 @@ export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason
  */
 const describeOverdueStep = (release: TrackedRelease, unchangedMs: Ms): string | null => {
   const { snapshot, rollout } = release;
-  const { phase, step, wait, activity } = getControllerStatus(release);
+  const { phase, stepIndex, wait, activity } = getControllerStatus(release);
   const dueMs =
-    (rollout.plan.steps[step]?.intervalMs ?? 0) +
+    (rollout.plan.steps[stepIndex]?.intervalMs ?? 0) +
     2 * snapshot.controller.minPollIntervalMs(snapshot) +
     rollout.plan.timings.readyTimeoutMs;
   const isOverdue = phase === 'stepping' && wait === null && activity === null && unchangedMs > dueMs;
   if (!isOverdue) return null;
-  return `${snapshot.controller.title} has been at step ${step + 1} much longer than planned. Check that the controller is running`;
+  return `${snapshot.controller.title} has been at step ${stepIndex + 1} much longer than planned. Check that the controller is running`;
 };
 
 const explainPollFailure = (
@@ -269,7 +266,7 @@ const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
 const createProgressReporter = ({
   log,
   onMilestone,
-  watch,
+  onRolloutUpdate,
   clock,
 }: ControllerContext): ((rollout: Rollout) => void) => {
   let previousRollout: Rollout | null = null;
@@ -283,7 +280,7 @@ const createProgressReporter = ({
     for (const entry of entries) log(entry);
     lastEntry = entries.at(-1) ?? lastEntry;
     previousRollout = rollout;
-    watch?.(rollout);
+    onRolloutUpdate?.(rollout);
     const verdicts = rollout.record.steps.at(-1)?.metrics.map(({ verdict }) => verdict);
     const details = JSON.stringify([rollout.controllerState?.status.activity, verdicts, rollout.record.warnings]);
     const currentReport = { turn: getReleaseStatusKey(rollout), details, at: now };
@@ -301,7 +298,7 @@ const readCanaryPodFailureDetails = async (
   snapshot: ControllerPoll,
   { phase, reason }: Rollout,
 ): Promise<readonly PodNote[]> => {
-  if (phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted) return [];
+  if (phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelSignal.aborted) return [];
   return readFailedPodStatesAndLogs(input, listControllerVersionPods(snapshot, 'canary'), AbortSignal.timeout(5_000));
 };
 
@@ -313,7 +310,7 @@ const startPodDiagnostics = (
   snapshot: ControllerPoll,
   rollout: Rollout,
 ): Promise<PodDiagnostics> | null => {
-  if (input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)) return null;
+  if (input.cancelSignal.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)) return null;
   const workload = createWorkloadFromControllerPods(input.workload, snapshot);
   return readPodDiagnostics({ ...input, workload }, rollout, snapshot.cache, createJobTimeout(input));
 };
@@ -354,7 +351,7 @@ export const followControllerRelease = async (
     const pollResponse = await pollController(input, release.snapshot);
     if (pollResponse.kind === 'ok')
       release = await handleCommandsAndMetrics(input, updateTrackedRelease(input, release, pollResponse.value), limits);
-    else if (!input.cancelled.aborted)
+    else if (!input.cancelSignal.aborted)
       release = withReleaseWarnings(
         release,
         `Some reads of ${formatObjectRef(release.snapshot.ref)} failed (${pollResponse.kind})`,

@@ -22,7 +22,7 @@ import type { ControllerPoll } from './context.ts';
 /** The version to release, together with the object that holds its pod template. */
 export interface ReleaseVersion {
   readonly images: readonly ContainerImage[];
-  readonly templateHolder: KubeObject;
+  readonly templateWorkload: KubeObject;
   readonly template: UnknownRecord;
   /** The GitOps tool that would revert the pod template, or null if the action may write it. */
   readonly gitOpsTool: ManagingTool | null;
@@ -44,19 +44,19 @@ const withContainerImages = (template: UnknownRecord, images: readonly Container
 export const resolveReleaseVersion = (
   spec: Spec,
   snapshot: ControllerPoll,
-  templateHolder: KubeObject,
+  templateWorkload: KubeObject,
   report: ReportFinding,
 ): ReleaseVersion => {
   const { manifest } = spec;
-  const liveState = parseDeployment(templateHolder);
+  const liveState = parseDeployment(templateWorkload);
   const ref = snapshot.controller.getTemplateOwner(snapshot);
-  const managingTool = findManagingTool(templateHolder, [['spec', 'template']]);
+  const managingTool = findManagingTool(templateWorkload, [['spec', 'template']]);
   // Helm on its own does not count as a GitOps tool that owns the pod template, because it does not revert changes
   // until its next upgrade.
   const gitOpsTool = managingTool?.tool === 'helm' ? null : managingTool;
   if (manifest === null) {
     const images = assignImagesToContainers({ ...liveState, title: ref.kind }, spec.images, report);
-    return { images, templateHolder, gitOpsTool, template: withContainerImages(liveState.template, images) };
+    return { images, templateWorkload, gitOpsTool, template: withContainerImages(liveState.template, images) };
   }
   const template = withStableRestartMarkers(getManifestPodTemplate(manifest), liveState);
   if (manifest.deployment['kind'] === ref.kind) {
@@ -69,10 +69,10 @@ export const resolveReleaseVersion = (
     });
   }
   return {
-    templateHolder,
+    templateWorkload,
     gitOpsTool,
     template,
-    images: listPodTemplateImages({ ...templateHolder, spec: { template } }),
+    images: listPodTemplateImages({ ...templateWorkload, spec: { template } }),
   };
 };
 
@@ -82,7 +82,7 @@ export const resolveReleaseVersion = (
  */
 export const buildPodTemplatePatch = (
   snapshot: ControllerPoll,
-  { templateHolder, template }: ReleaseVersion,
+  { templateWorkload, template }: ReleaseVersion,
   revisionAnnotation: string | null,
 ): WriteRequest => {
   const metadata = asRecord(template['metadata']);
@@ -91,7 +91,7 @@ export const buildPodTemplatePatch = (
     revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION_ANNOTATION]: revisionAnnotation };
   const annotations = Object.keys(allAnnotations).length === 0 ? undefined : allAnnotations;
   return JsonPatch.request(snapshot.controller.getTemplateOwner(snapshot), [
-    JsonPatch.test('/spec/template', toJson(parseDeployment(templateHolder).template)),
+    JsonPatch.test('/spec/template', toJson(parseDeployment(templateWorkload).template)),
     JsonPatch.add('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
   ]);
 };

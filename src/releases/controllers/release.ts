@@ -12,10 +12,10 @@ import { CONTROLLER_POLL_MS, followControllerRelease } from './reconcile.ts';
 import { startOrJoinRelease } from './start.ts';
 
 const listUnsupportedInputIssues = (
-  { forController }: Spec,
+  { controllerSettings }: Spec,
   { controller, ref }: ControllerPoll,
 ): readonly ConfigFinding[] =>
-  (forController?.overriddenInputs ?? []).map((issue) => ({
+  (controllerSettings?.overriddenInputs ?? []).map((issue) => ({
     ...issue,
     message: `${controller.title} manages this workload through ${formatObjectRef(ref)}. ${issue.message}`,
   }));
@@ -38,7 +38,7 @@ const runPreflightAfterControllerCatchesUp: typeof runControllerPreflight = asyn
     snapshot.controller.minPollIntervalMs(snapshot) + 2 * CONTROLLER_POLL_MS,
     input.spec.timeoutMs,
   );
-  await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelled).catch(() => undefined);
+  await input.clock.sleepUntil(input.clock.now() + waitMs, input.cancelSignal).catch(() => undefined);
   return runControllerPreflight(input, initialSnapshot);
 };
 
@@ -64,7 +64,7 @@ export const runControllerRelease = async (
     `${initialSnapshot.controller.title} manages ${spec.deployment}, using the steps and analysis of ${formatObjectRef(initialSnapshot.ref)}`,
   );
   const preflightResult = await runPreflightAfterControllerCatchesUp(input, initialSnapshot);
-  if (input.cancelled.aborted)
+  if (input.cancelSignal.aborted)
     return toJobResult(
       toRejectedOutcome('cancelled', 'The workflow run was cancelled before anything was changed', subject),
     );

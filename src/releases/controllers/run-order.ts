@@ -82,7 +82,7 @@ export const isRerunAwaitingApprovalAtUntilWeight = (
   release: TrackedRelease,
   until: Until | null,
 ): boolean => {
-  const { step, wait } = getControllerStatus(release);
-  const weight = release.rollout.plan.steps[step]?.weight ?? -1;
+  const { stepIndex, wait } = getControllerStatus(release);
+  const weight = release.rollout.plan.steps[stepIndex]?.weight ?? -1;
   return isWorkflowRerun(run) && wait === 'approval' && until?.kind === 'weight' && weight >= until.weight;
 };

@@ -59,8 +59,7 @@ const describeStartBlocker = (
 
 interface StartSnapshots {
   readonly snapshot: ControllerPoll;
-  /** The snapshot from the poll before `snapshot`. */
-  readonly before: ControllerPoll;
+  readonly previousSnapshot: ControllerPoll;
 }
 
 const waitUntilReleaseCanStart = async (
@@ -69,15 +68,15 @@ const waitUntilReleaseCanStart = async (
 ): Promise<Result<StartSnapshots, Finding>> => {
   const { releaseAnnotation } = preflight;
   const where = formatObjectRef(preflight.snapshot.ref);
-  let before = preflight.snapshot;
+  let previousSnapshot = preflight.snapshot;
   let lastMessage = '';
-  while (!input.cancelled.aborted) {
-    const pollResponse = await pollController(input, markSnapshotStale(before));
+  while (!input.cancelSignal.aborted) {
+    const pollResponse = await pollController(input, markSnapshotStale(previousSnapshot));
     if (pollResponse.kind === 'missing') return problem(toApiErrorFinding(pollResponse, where, input.cluster.server));
     const blocker = pollResponse.kind === 'ok' ? describeStartBlocker(preflight, pollResponse.value) : 'the API server';
-    if (pollResponse.kind === 'ok' && blocker === null && !input.cancelled.aborted)
-      return ok({ snapshot: pollResponse.value, before });
-    if (pollResponse.kind === 'ok') before = pollResponse.value;
+    if (pollResponse.kind === 'ok' && blocker === null && !input.cancelSignal.aborted)
+      return ok({ snapshot: pollResponse.value, previousSnapshot });
+    if (pollResponse.kind === 'ok') previousSnapshot = pollResponse.value;
     if (input.clock.now() - releaseAnnotation.startedAt >= releaseAnnotation.timings.timeoutMs)
       return problem(
         createFinding('controller-start-timeout', {
@@ -85,14 +84,14 @@ const waitUntilReleaseCanStart = async (
           message: `Timed out after ${formatDuration(releaseAnnotation.timings.timeoutMs)} waiting for ${blocker}`,
         }),
       );
-    if (input.cancelled.aborted) break;
+    if (input.cancelSignal.aborted) break;
 
     const message = `Waiting for ${blocker}`;
     if (message !== lastMessage) {
       lastMessage = message;
       logForController(input, message);
       const waitingState = { status: { ...UNNOTICED_STATUS, activity: message }, availableCommands: [] };
-      const { rollout } = restoreTrackedRelease(input, before, releaseAnnotation);
+      const { rollout } = restoreTrackedRelease(input, previousSnapshot, releaseAnnotation);
       input.onMilestone(applyControllerStatus(rollout, waitingState, releaseAnnotation, input.clock.now()));
     }
     await sleepUnlessCancelled(input, START_POLL_MS);
@@ -111,12 +110,12 @@ const waitUntilReleaseCanStart = async (
 const chooseRevisionToFollow = (
   input: ControllerReleaseInput,
   preflight: ControllerPreflight,
-  { snapshot, before }: StartSnapshots,
+  { snapshot, previousSnapshot }: StartSnapshots,
 ): { readonly revision: ControllerRevision; readonly shouldWrite: boolean } => {
   const { images, gitOpsTool } = preflight.version;
   const { controller } = snapshot;
   if (gitOpsTool !== null) {
-    const initialStatus = controller.readBaseline(before);
+    const initialStatus = controller.readBaseline(previousSnapshot);
     return {
       revision: { images, annotationValue: null, initialStatus, wasAlreadyApplied: preflight.isTemplateApplied },
       shouldWrite: false,
@@ -227,7 +226,7 @@ export const startOrJoinRelease = async (
 ): Promise<Result<TrackedRelease, Finding>> => {
   const waitResult = await waitUntilReleaseCanStart(input, preflight);
   if (!waitResult.ok) return waitResult;
-  const { snapshot, before } = waitResult.value;
+  const { snapshot, previousSnapshot } = waitResult.value;
   // If a GitOps tool writes the pod template, the order of commits determines which version is released last. The check
   // that an older workflow run does not overwrite a newer release is then skipped.
   const orderProblem = preflight.version.gitOpsTool === null ? checkControllerRunOrder(input, snapshot) : null;
@@ -244,9 +243,9 @@ export const startOrJoinRelease = async (
     ...preflight.releaseAnnotation,
     startedAt: input.clock.now(),
   };
-  const fromImages = (joinedNote?.fromImages ?? listPodTemplateImages(findVersionPodOwner(before, 'stable'))).filter(
-    ({ container }) => revision.images.some((image) => image.container === container),
-  );
+  const fromImages = (
+    joinedNote?.fromImages ?? listPodTemplateImages(findVersionPodOwner(previousSnapshot, 'stable'))
+  ).filter(({ container }) => revision.images.some((image) => image.container === container));
   const note = {
     ...preflight.releaseAnnotation,
     ...pickNotifierState(joinedNote),
@@ -278,7 +277,7 @@ export const startOrJoinRelease = async (
     : [];
   if (previousNote !== null) {
     const repoll = await pollController(input, markSnapshotStale(snapshot));
-    const snapshots = [before];
+    const snapshots = [previousSnapshot];
     if (repoll.kind === 'ok') snapshots.push(repoll.value);
     await reportPreviousRelease(input, previousNote, snapshots);
   }

@@ -74,7 +74,7 @@ export const createControllerReleaseNoteFromCluster = (snapshot: ControllerPoll,
   run: UNKNOWN_RUN,
   revision: readCurrentRevision(snapshot),
   fromImages: listPodTemplateImages(findVersionPodOwner(snapshot, 'stable')),
-  startedAt: snapshot.at,
+  startedAt: snapshot.polledAt,
   lastWatchedAt: null,
   steps: [],
   commands: [],
@@ -111,7 +111,7 @@ export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote)
     },
     capabilities: {
       splitUnit: 'requests',
-      granularity: 1,
+      weightGranularity: 1,
       verificationLevel: 'V0',
       settleMs: 0,
       allowsZeroWeight: true,
@@ -190,7 +190,7 @@ const withExecutedSteps = (plan: Plan, { record: { steps } }: Rollout, status: C
   const areStepsOver = isControllerReleaseOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
   if (!areStepsOver || steps.every(({ weight }, index) => weight === plan.steps[index]?.weight)) return plan;
   const executedSteps = steps.map(({ weight, intervalMs }) => ({ weight, intervalMs, configuredWeight: weight }));
-  return { ...plan, steps: executedSteps.map((step) => ({ ...step, approval: false, canaryReplicas: 1 })) };
+  return { ...plan, steps: executedSteps.map((step) => ({ ...step, needsApproval: false, canaryReplicas: 1 })) };
 };
 
 /**

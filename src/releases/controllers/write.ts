@@ -60,10 +60,7 @@ export const saveControllerReleaseNote = (
   updateControllerObject(input, snapshot, ({ ref, object }, savedNote) => {
     if (savedNote !== null && isNoteForRevision(savedNote, note.revision))
       return [
-        buildNotePatch(input, ref, object, {
-          ...withMergedCommands(note, savedNote),
-          ...pickNotifierState(savedNote),
-        }),
+        buildNotePatch(input, ref, object, { ...withMergedCommands(note, savedNote), ...pickNotifierState(savedNote) }),
       ];
     return savedNote !== null && savedNote.startedAt > note.startedAt ? [] : [buildNotePatch(input, ref, object, note)];
   });

@@ -1,4 +1,5 @@
 // Compares a whole release with the cluster, and plans its changes and their order.
+
 export {
   addPlanToMembers,
   toRolloutSpec,

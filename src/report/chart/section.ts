@@ -31,7 +31,7 @@ const formatUnitSuffix = (unit: string): string => (unit === '' ? '' : ` (${unit
 
 /** The mean is preferred, because it is exact even if every request falls into the histogram's first bucket. */
 const selectLatencyQuantity = (spec: LatencySpec, { streams, timeline }: MetricState): Quantity => {
-  const bound = streams[0]?.bound ?? null;
+  const bound = streams[0]?.latencyBound ?? null;
   const unit = toSafeUnit(spec.unit);
   if (bound !== null && !timeline?.slots.canary.some(({ sum }) => sum > 0))
     return { label: `Requests slower than ${formatNumber(bound, unit)} (%)`, getValue: computeFailurePercent };

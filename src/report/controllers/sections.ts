@@ -69,7 +69,7 @@ const describeExternalControllerRollback = (rollout: Rollout, title: string): re
   if (reason === null || reason.code === 'superseded') return [];
   return [
     plan.metrics.some(({ name }) => name === reason.metric) ? inlineText`${inlineMessage(reason.text)}.` : null,
-    inlineText`${title} reports all traffic on ${formatOldAndNewVersion(plan).from} again. The pod template keeps the new version until the next release.`,
+    inlineText`${title} reports all traffic on ${formatOldAndNewVersion(plan).oldVersion} again. The pod template keeps the new version until the next release.`,
     analysis.metrics.some(({ sampledAt }) => sampledAt !== null) ? describeUserImpact(rollout) : null,
     formatNextStepAdvice(getNextStepAfterRollback(reason)),
   ];

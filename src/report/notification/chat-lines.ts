@@ -92,8 +92,8 @@ const appendReportLink = (parts: readonly InlineText[], { id, url }: RunInfo): I
  */
 export const buildRolloutChatLines = (rollout: Rollout): readonly InlineText[] => {
   const { target, run } = rollout.plan;
-  const { from, to } = formatOldAndNewVersion(rollout.plan);
-  const subject = [inlineCode(`${target.namespace}/${target.deployment}`), inlineText`${from} → ${to}`];
+  const { oldVersion, newVersion } = formatOldAndNewVersion(rollout.plan);
+  const subject = [inlineCode(`${target.namespace}/${target.deployment}`), inlineText`${oldVersion} → ${newVersion}`];
   return [...withoutNullLines(buildStatusChatLines(rollout)), appendReportLink(subject, run)];
 };
 

@@ -54,15 +54,18 @@ const listFirstReleaseEvents = (
 const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly ReleaseEvent[] => {
   const { plan } = rollout;
   const name = formatSubjectName(plan.target.deployment, plan.run.cluster);
-  const { from, to } = formatOldAndNewVersion(plan);
+  const { oldVersion, newVersion } = formatOldAndNewVersion(plan);
   const steps = rollout.record.steps.flatMap(({ weight, verifiedAt: at }, index): readonly ReleaseEvent[] => {
     const step = { number: index + 1, weight: weight / 100 };
-    const share = inlineText`${formatWeight(weight)} of traffic on ${to}${formatStepSuffix(plan.steps[index] ?? {})}`;
+    const share = inlineText`${formatWeight(weight)} of traffic on ${newVersion}${formatStepSuffix(plan.steps[index] ?? {})}`;
     const text = toPlainText(inlineText`${name}: ${share} · step ${step.number} of ${plan.steps.length}`);
     return at === null ? [] : [{ key: `step-${step.number}`, kind: 'step', at, text, needsAttention: false, step }];
   });
   return [
-    buildReleaseStartedEvent(rollout.record.startedAt, inlineText`${name}: starting canary ${to} next to ${from}`),
+    buildReleaseStartedEvent(
+      rollout.record.startedAt,
+      inlineText`${name}: starting canary ${newVersion} next to ${oldVersion}`,
+    ),
     ...steps,
     ...listOutcomeOrWaitEvents(rollout, headline, now),
   ];

@@ -29,8 +29,8 @@ export const listActiveTimelineSpans = ({ phase, step, stage, control, plan }: R
   const childNames = new Set<string>();
   if (plan.controller === undefined) childNames.add(stage.name);
   for (const { kind } of control.waits) childNames.add(WAIT_SPAN_NAMES[kind]);
-  const children = [...childNames].map((childName) => ({ name: childName, parent: name }));
-  return [{ name, parent: null, ...(isStep ? { step } : {}) }, ...children];
+  const children = [...childNames].map((childName) => ({ name: childName, parentName: name }));
+  return [{ name, parentName: null, ...(isStep ? { stepIndex: step } : {}) }, ...children];
 };
 
 /**
@@ -41,7 +41,7 @@ export const createReleaseTimeline = (rollout: Rollout | null, jobAt: Ms): Relea
   openSpans: [],
   endedSpans: (rollout === null || rollout.phase === 'left' ? [] : rollout.analysis.unanalysedPeriods)
     .filter(({ to }) => to >= jobAt)
-    .map((time) => ({ ...time, name: 'between two jobs', parent: null, parentFrom: null })),
+    .map((time) => ({ ...time, name: 'between two jobs', parentName: null, parentStartedAt: null })),
 });
 
 /**
@@ -55,7 +55,7 @@ const MIN_CHILD_SPAN_MS: Ms = 250;
  */
 const MAX_TIMELINE_SPANS = 2_000;
 
-const isSameActivity = (a: Activity, b: Activity): boolean => a.name === b.name && a.parent === b.parent;
+const isSameActivity = (a: Activity, b: Activity): boolean => a.name === b.name && a.parentName === b.parentName;
 
 export const advanceReleaseTimeline = (
   { openSpans, endedSpans: over }: ReleaseTimeline,
@@ -66,15 +66,18 @@ export const advanceReleaseTimeline = (
   const endedSpans = openSpans
     .filter((span) => !continuingSpans.includes(span))
     .filter(
-      ({ parent, from }) => parent === null || (now - from >= MIN_CHILD_SPAN_MS && over.length < MAX_TIMELINE_SPANS),
+      ({ parentName, from }) =>
+        parentName === null || (now - from >= MIN_CHILD_SPAN_MS && over.length < MAX_TIMELINE_SPANS),
     );
   const newSpans = activities
     .filter((activity) => !continuingSpans.some((span) => isSameActivity(activity, span)))
     .map((activity) => ({
       ...activity,
       from: now,
-      parentFrom:
-        activity.parent === null ? null : (continuingSpans.find(({ name }) => name === activity.parent)?.from ?? now),
+      parentStartedAt:
+        activity.parentName === null
+          ? null
+          : (continuingSpans.find(({ name }) => name === activity.parentName)?.from ?? now),
     }));
   return {
     openSpans: [...continuingSpans, ...newSpans],

@@ -19,12 +19,12 @@ export const LOAD_INPUTS: StepInputs = { load: '/api/orders', prometheus: '', we
 export const buildImageWithBehaviour = (behaviour: string): string => `registry.example/checkout:2.0.0-${behaviour}`;
 export const isServedByCanary = ({ pod }: ServedRequest): boolean => pod.startsWith('checkout-canary-');
 
-interface LoadResult {
+interface LoadRequestResult {
   readonly load?: readonly {
     readonly errors: { readonly canary: Readonly<Record<'requests' | 'failures', number>> };
   }[];
 }
-export const getLoadResult = (release: ReleaseRun): LoadResult => release.result as LoadResult;
+export const getLoadResult = (release: ReleaseRun): LoadRequestResult => release.result as LoadRequestResult;
 
 /** Returns the time at which the canary first got a weight above 0, or Infinity if it never did. */
 export const findFirstShiftTime = ({ cluster }: Shop): number =>

@@ -90,7 +90,7 @@ const INITIAL_PROGRESS: SimulatedProgress = {
   harmed: 0,
   inStep: { canary: ZERO_COUNTS, stable: ZERO_COUNTS },
   stream: {
-    bound: null,
+    latencyBound: null,
     pending: { canary: null, stable: null },
     total: { canary: ZERO_COUNTS, stable: ZERO_COUNTS },
     evidence: NO_EVIDENCE,
@@ -204,7 +204,7 @@ const analyseErrorMetric = (
       analysis,
       versionUnderTest: 'canary',
       stepCount: SIMULATED_WEIGHTS.length,
-      isHeldLongEnough: suspected >= MAX_HOLD_SECONDS,
+      hasReachedMaxHold: suspected >= MAX_HOLD_SECONDS,
       isLastStep: step === SIMULATED_WEIGHTS.length - 1,
       canaryPods: countSimulatedCanaryPods(getSimulatedStepWeight(step)),
     },

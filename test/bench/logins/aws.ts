@@ -27,8 +27,12 @@ const anyText = fc.oneof(
   fc.constant('sum by (le) (a{pod=~"b-.*|c+"}[5m])'),
 );
 const anySigningCase = fc.record({
-  keys: fc.record({ id: fc.constant('ID'), secret: fc.base64String(), sessionToken: fc.constantFrom(null, 'a/b+c==') }),
-  scope: fc.record({ region: fc.constant(REGION), service: fc.constantFrom('aps', 'monitoring', 'es') }),
+  keys: fc.record({
+    accessKeyId: fc.constant('ID'),
+    secretAccessKey: fc.base64String(),
+    sessionToken: fc.constantFrom(null, 'a/b+c=='),
+  }),
+  scope: fc.record({ region: fc.constant(REGION), signingService: fc.constantFrom('aps', 'monitoring', 'es') }),
   params: fc.array(fc.tuple(fc.constantFrom('a', 'a-b', 'A', 'match[]', 'query'), anyText)),
   request: fc.record({
     method: fc.constantFrom('GET', 'POST'),
@@ -74,19 +78,26 @@ const postForm = async (http: Http, url: string, fields: StringMap): Promise<str
   return response.kind === 'answer' ? `${response.status} ${response.body}` : response.message;
 };
 
-const createAwsJob = ({ url }: MotoServer, service: string, role: string | null, environment: StringMap) => {
+const createAwsJob = ({ url }: MotoServer, signingService: string, roleArn: string | null, env: StringMap) => {
   const time = { ahead: 0 };
   const masked: string[] = [];
   const clock = { now: () => Date.now() + time.ahead };
   const logins = createAuthenticators({
-    http: createHttpClient({ environment: {} }),
+    http: createHttpClient({ env: {} }),
     clock,
-    environment,
+    env,
     readFile: () => null,
-    mask: (secrets) => masked.push(...secrets),
+    maskSecrets: (secrets) => masked.push(...secrets),
   });
-  const endpoint = { origin: url, tokenServiceOrigin: url, region: REGION, service };
-  const http = logins.logIn({ ...endpoint, cloud: 'aws', input: 'login', audience: null, expiresAt: null, role });
+  const endpoint = { providerOrigin: url, tokenServiceOrigin: url, region: REGION, signingService };
+  const http = logins.logIn({
+    ...endpoint,
+    cloud: 'aws',
+    inputName: 'login',
+    audience: null,
+    expiresAt: null,
+    roleArn,
+  });
   return { time, masked, logins, ask: (fields: StringMap) => postForm(http, url, fields) };
 };
 

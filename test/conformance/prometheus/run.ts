@@ -50,7 +50,7 @@ const createProvider = (maxRawSeries: number) =>
   createPrometheusProvider(
     {
       spec: { address: { kind: 'url', url: prometheus.url }, headers: [], ca: null },
-      http: createHttpClient({ environment: {} }),
+      http: createHttpClient({ env: {} }),
       cluster: { proxy: async () => ({ kind: 'unreachable', message: 'not used' }) },
     },
     maxRawSeries,

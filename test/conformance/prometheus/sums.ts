@@ -15,7 +15,7 @@ export const QUERY_FIELDS = {
   metric: 'm',
   version: 'stable',
   replicaLabels: ['replica'],
-  pods: createListRef(POD, 'shop'),
+  podList: createListRef(POD, 'shop'),
   probePaths: [],
 } as const;
 
@@ -93,7 +93,7 @@ const countByPolling = async (
     assert.equal(sample?.isAggregated === true, isAggregated, JSON.stringify(sample).slice(0, 300));
     for (const [keyPrefix, series] of Object.entries(listSeriesByRole(sample))) {
       const decreasesByPod = new Map([['web-c', 'reset' as const]]);
-      const options = { keyPrefix, podKeyPrefix: 'pod', since: START + 200_000, scrapeMs: 15_000, decreasesByPod };
+      const options = { keyPrefix, podKeyPrefix: 'pod', countFrom: START + 200_000, scrapeMs: 15_000, decreasesByPod };
       const extracted = extractCounterIncrements(cursors, series, options);
       cursors = extracted.cursors;
       for (const { seriesId, pod, to: at, amount } of extracted.increments) {

@@ -22,13 +22,13 @@ for (const text of CLOUD_LOGIN_INPUTS.slice(0, chooseCaseCount(1, CLOUD_LOGIN_IN
       if (authResponse === null) createScriptedPrometheusHandler(script, getNewestSecret())(request, response);
       else response.writeHead(authResponse[0]).end(authResponse[1]);
     });
-    const http = createHttpClient({ environment: {} });
+    const http = createHttpClient({ env: {} });
     const { logIn } = createAuthenticators({
       http,
       clock: Date,
-      environment: buildOidcEnv(origin),
+      env: buildOidcEnv(origin),
       readFile: () => null,
-      mask: () => undefined,
+      maskSecrets: () => undefined,
     });
     const login = parseLoginOrThrow(`${text} endpoint=${origin}`, origin);
     const authenticatedHttp = logIn(login);

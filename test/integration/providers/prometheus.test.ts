@@ -30,7 +30,7 @@ defineSeriesProviderConformanceTests('prometheus by URL', async (script) => {
       headers: [['Authorization', `Bearer ${SECRET}`]],
       ca: null,
     },
-    http: createHttpClient({ environment: {} }),
+    http: createHttpClient({ env: {} }),
     cluster: clusterWithoutProxy,
     timeoutMs: 1_500,
   });
@@ -49,7 +49,7 @@ const startMockPrometheus = async (answers: Readonly<Record<string, string>>) =>
   cleanups.push(server.close);
   const source = createPrometheusProvider({
     spec: { address: { kind: 'url', url: server.origin }, headers: [], ca: null },
-    http: createHttpClient({ environment: {} }),
+    http: createHttpClient({ env: {} }),
     cluster: clusterWithoutProxy,
   });
   const listQueries = () =>
@@ -66,7 +66,7 @@ const { signal } = new AbortController();
 const commonQueryFields = {
   version: 'stable',
   replicaLabels: ['replica'],
-  pods: createListRef(POD, 'shop', 'app=checkout'),
+  podList: createListRef(POD, 'shop', 'app=checkout'),
 } as const;
 const countedQuery = {
   ...commonQueryFields,

@@ -44,7 +44,7 @@ const buildScrapeFixture = (
   formatVersionLabels: (version: VersionRole) => string,
 ): ScrapeProviderFixture => {
   let now = SCRAPE_START_TIME;
-  const buildVersionFields = (version: VersionRole) => ({ version, pods: buildAppPodListRef(version) });
+  const buildVersionFields = (version: VersionRole) => ({ version, podList: buildAppPodListRef(version) });
   return {
     source,
     counted: (version) =>
@@ -114,7 +114,10 @@ defineScrapeProviderConformanceTests("the router's pods", () => {
 
 defineScrapeProviderConformanceTests('one of several sources', () => {
   const podFixture = createAppPodFixture();
-  const source = createMetricsProvider({ prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: null }, podFixture);
+  const source = createMetricsProvider(
+    { prometheus: null, podScrape: APP_SCRAPE_SPEC, routerScrape: null },
+    podFixture,
+  );
   if (source === null) throw new Error('a source was named');
   return buildScrapeFixture(podFixture, source, APP_PODS, () => '');
 });

@@ -17,7 +17,7 @@ const startFixedResponseServer = async (status: number, body: string) => {
 
 test('`maxResponseBytes` limits the response size of a single request', async () => {
   const { origin } = await startFixedResponseServer(200, 'x'.repeat(1024 * 1024 + 1));
-  const http = createHttpClient({ environment: {} });
+  const http = createHttpClient({ env: {} });
 
   expect(await http.get(origin, { ...OPTIONS, maxResponseBytes: 1024 * 1024 })).toMatchObject({
     kind: 'unreachable',
@@ -28,7 +28,7 @@ test('`maxResponseBytes` limits the response size of a single request', async ()
 
 test('`retries: 0` disables retries for a request', async () => {
   const { origin, requests } = await startFixedResponseServer(503, 'no');
-  const http = createHttpClient({ environment: {} });
+  const http = createHttpClient({ env: {} });
 
   expect(await http.get(origin, { ...OPTIONS, retries: 0 })).toMatchObject({ kind: 'answer', status: 503 });
   expect(requests).toHaveLength(1);

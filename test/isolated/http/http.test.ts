@@ -28,7 +28,7 @@ const buildHttpOptions = (changes: Partial<HttpOptions> = {}): HttpOptions => ({
 test('sends a POST body intact, and does not retry the POST after a 5xx', async () => {
   const server = await startServerWithCleanup((request, response) => response.writeHead(502).end(request.text));
 
-  const result = await createHttpClient({ environment: {} }).send('POST', server.origin, '{"é":1}', buildHttpOptions());
+  const result = await createHttpClient({ env: {} }).send('POST', server.origin, '{"é":1}', buildHttpOptions());
 
   expect(result).toMatchObject({ status: 502, body: '{"é":1}' });
   expect(server.requests.map(({ line }) => line)).toEqual(['POST /']);
@@ -38,7 +38,7 @@ describe('a GET request', () => {
   test('a GET sends its headers, and returns the status and body', async () => {
     const server = await startServerWithCleanup((_request, response) => response.writeHead(418).end('tea'));
 
-    const result = await createHttpClient({ environment: {} }).get(`${server.origin}/x?y=1`, buildHttpOptions());
+    const result = await createHttpClient({ env: {} }).get(`${server.origin}/x?y=1`, buildHttpOptions());
 
     expect(result).toEqual({ kind: 'answer', status: 418, body: 'tea', retryAfterMs: null });
     expect(server.requests[0]).toMatchObject({ line: 'GET /x?y=1', headers: { authorization: SECRET } });
@@ -47,7 +47,7 @@ describe('a GET request', () => {
   test('converts the user and password of a URL to a basic auth header', async () => {
     const server = await startServerWithCleanup((_request, response) => response.end('ok'));
 
-    await createHttpClient({ environment: {} }).get(
+    await createHttpClient({ env: {} }).get(
       `http://us%20er:p%40ss@127.0.0.1:${server.port}/`,
       buildHttpOptions({ headers: [] }),
     );
@@ -61,7 +61,7 @@ describe('a GET request', () => {
       response.writeHead(302, { location: '/stolen' }).end('moved'),
     );
 
-    const result = await createHttpClient({ environment: {} }).get(server.origin, buildHttpOptions());
+    const result = await createHttpClient({ env: {} }).get(server.origin, buildHttpOptions());
 
     expect(result).toMatchObject({ kind: 'answer', status: 302, body: '' });
     expect(server.requests).toHaveLength(1);
@@ -70,7 +70,7 @@ describe('a GET request', () => {
   test('makes three attempts at a GET that returns 5xx, and returns the last response', async () => {
     const server = await startServerWithCleanup((_request, response) => response.writeHead(502).end('bad gateway'));
 
-    const result = await createHttpClient({ environment: {} }).get(server.origin, buildHttpOptions());
+    const result = await createHttpClient({ env: {} }).get(server.origin, buildHttpOptions());
 
     expect(result).toMatchObject({ kind: 'answer', status: 502 });
     expect(server.requests).toHaveLength(3);
@@ -82,7 +82,7 @@ describe('a GET request', () => {
       else response.end('ok');
     });
 
-    const result = await createHttpClient({ environment: {} }).get(server.origin, buildHttpOptions());
+    const result = await createHttpClient({ env: {} }).get(server.origin, buildHttpOptions());
 
     expect(result).toMatchObject({ kind: 'answer', status: 200, body: 'ok' });
   });
@@ -92,7 +92,7 @@ describe('a GET request', () => {
       response.writeHead(429, { 'retry-after': '7' }).end(),
     );
 
-    const result = await createHttpClient({ environment: {} }).get(server.origin, buildHttpOptions());
+    const result = await createHttpClient({ env: {} }).get(server.origin, buildHttpOptions());
 
     expect(result).toMatchObject({ status: 429, retryAfterMs: 7_000 });
     expect(server.requests).toHaveLength(1);
@@ -101,7 +101,7 @@ describe('a GET request', () => {
   test('times out a GET that gets no response', async () => {
     const server = await startServerWithCleanup(() => {});
 
-    const result = await createHttpClient({ environment: {} }).get(server.origin, buildHttpOptions({ timeoutMs: 100 }));
+    const result = await createHttpClient({ env: {} }).get(server.origin, buildHttpOptions({ timeoutMs: 100 }));
 
     expect(result).toEqual({
       kind: 'unreachable',
@@ -114,7 +114,7 @@ describe('a GET request', () => {
     const controller = new AbortController();
     const server = await startServerWithCleanup(() => controller.abort());
 
-    const result = await createHttpClient({ environment: {} }).get(
+    const result = await createHttpClient({ env: {} }).get(
       server.origin,
       buildHttpOptions({ signal: controller.signal }),
     );
@@ -127,7 +127,7 @@ describe('a GET request', () => {
       response.end(Buffer.alloc(16 * 1024 * 1024 + 1, 'x')),
     );
 
-    const result = await createHttpClient({ environment: {} }).get(server.origin, buildHttpOptions());
+    const result = await createHttpClient({ env: {} }).get(server.origin, buildHttpOptions());
 
     expect(result).toEqual({
       kind: 'unreachable',
@@ -138,7 +138,7 @@ describe('a GET request', () => {
   });
 
   test('refuses to fetch a file:// URL', async () => {
-    expect(await createHttpClient({ environment: {} }).get('file:///etc/passwd', buildHttpOptions())).toMatchObject({
+    expect(await createHttpClient({ env: {} }).get('file:///etc/passwd', buildHttpOptions())).toMatchObject({
       kind: 'unreachable',
     });
   });
@@ -148,7 +148,7 @@ describe('HTTP error messages', () => {
   test("redacts header values and the URL's password from an HTTP error", async () => {
     const lookup: LookupFunction = (_name, _options, callback) =>
       callback(Object.assign(new Error(`no such host, ${SECRET}, hunter22`), { code: 'ENOTFOUND' }), '', 4);
-    const http = createHttpClient({ environment: {}, lookup });
+    const http = createHttpClient({ env: {}, lookup });
 
     const result = await http.get('http://admin:hunter22@store.example/', buildHttpOptions({ timeoutMs: 2_000 }));
 
@@ -162,9 +162,9 @@ describe('an HTTP proxy', () => {
     const server = await startServerWithCleanup((_request, response) => response.end('through'));
     const proxy = await startTestHttpProxy(server.port);
     cleanups.push(proxy.close);
-    const environment = { HTTP_PROXY: `http://me:pr0xypass@127.0.0.1:${proxy.port}` };
+    const env = { HTTP_PROXY: `http://me:pr0xypass@127.0.0.1:${proxy.port}` };
 
-    const result = await createHttpClient({ environment }).get('http://store.example:9090/q', buildHttpOptions());
+    const result = await createHttpClient({ env }).get('http://store.example:9090/q', buildHttpOptions());
 
     expect(result).toMatchObject({ kind: 'answer', body: 'through' });
     expect(proxy.plain).toEqual(['http://store.example:9090/q']);
@@ -175,7 +175,7 @@ describe('an HTTP proxy', () => {
   test('blocks a cloud metadata address even through a proxy', async () => {
     const proxy = await startTestHttpProxy(1);
     cleanups.push(proxy.close);
-    const http = createHttpClient({ environment: { HTTP_PROXY: proxy.origin } });
+    const http = createHttpClient({ env: { HTTP_PROXY: proxy.origin } });
 
     const result = await http.get('http://169.254.169.254/latest/meta-data', buildHttpOptions());
 
@@ -226,10 +226,7 @@ describe('link-local and metadata addresses', () => {
         ]),
     ],
   ])('blocks a host name if a metadata address is its DNS result: %s', async (_name, lookup) => {
-    const result = await createHttpClient({ environment: {}, lookup }).get(
-      'http://rebind.example/',
-      buildHttpOptions(),
-    );
+    const result = await createHttpClient({ env: {}, lookup }).get('http://rebind.example/', buildHttpOptions());
 
     expect(result).toMatchObject({ kind: 'unreachable', message: expect.stringContaining('metadata address') });
   });

@@ -24,9 +24,11 @@ test.each([
   ['- /a\n- { path: /b, method: put, rate: "20" }', ['GET /a 5', 'PUT /b 20']],
   ['path: /a\nrate: 25', ['GET /a 25']],
 ])('parses `load` %j into methods, paths and rates', (load, expected) => {
-  expect(parseLoadSpec({ load })?.requests.map(({ method, path, rate }) => `${method} ${path} ${rate}`)).toEqual(
-    expected,
-  );
+  expect(
+    parseLoadSpec({ load })?.requests.map(
+      ({ method, path, requestsPerSecond }) => `${method} ${path} ${requestsPerSecond}`,
+    ),
+  ).toEqual(expected);
 });
 
 test('`load` alone counts as analysis, and `skip-analysis` disables it and its related inputs', () => {

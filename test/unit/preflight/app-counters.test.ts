@@ -23,7 +23,7 @@ describe('discoverAppCounters', () => {
     expect(first).toMatchObject({
       failures: 'client_api_http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", http_code=~"5.."}',
       histogram: 'client_api_http_request_duration_ms_bucket{namespace="{{namespace}}", pod=~"{{pods}}"}',
-      unit: 'ms',
+      latencyUnit: 'ms',
       countsIncomingRequests: true,
     });
   });

@@ -12,7 +12,7 @@ import { buildCheckoutWorkloadRequest, buildHealthyDeployment } from '../core/wo
 const STABLE_REF = createObjectRef(DEPLOYMENT, 'shop', 'checkout');
 const MANIFEST = buildTestManifest();
 const MANIFEST_REQUEST = buildCheckoutWorkloadRequest({
-  version: { kind: 'manifest', manifest: MANIFEST, template: null },
+  newVersion: { kind: 'manifest', manifest: MANIFEST, template: null },
 });
 
 const buildCacheWithStable = (stable: KubeObject | null): ObjectCache =>
@@ -53,8 +53,8 @@ describe('resolvePodTemplateByDryRun', () => {
 
     const completed = await resolvePodTemplateByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(stable));
 
-    expect(completed.request.version).toMatchObject({ kind: 'manifest', template: filled });
-    expect([completed.creation, completed.findings]).toEqual([null, []]);
+    expect(completed.request.newVersion).toMatchObject({ kind: 'manifest', template: filled });
+    expect([completed.createRequest, completed.findings]).toEqual([null, []]);
     expect(writes.map(({ request: { verb }, dryRun }) => `${verb} ${dryRun}`)).toEqual(['patch true']);
   });
 
@@ -91,7 +91,7 @@ describe('resolvePodTemplateByDryRun', () => {
       ),
     ).toEqual({
       request: buildCheckoutWorkloadRequest(),
-      creation: null,
+      createRequest: null,
       findings: [],
     });
     expect(input.cluster.writes).toEqual([]);
@@ -106,15 +106,15 @@ describe('first release of a Deployment that does not exist', () => {
     );
     const input = { cluster: fake, workload: deploymentWorkload, signal: createUnabortedSignal() };
     const completed = await resolvePodTemplateByDryRun(input, MANIFEST_REQUEST, buildCacheWithStable(null));
-    const { creation } = completed;
-    if (creation === null) throw new Error('expected a creation');
+    const { createRequest } = completed;
+    if (createRequest === null) throw new Error('expected a creation');
     const checkInput = {
       cluster: fake,
       spec: { manifest: MANIFEST },
       namespace: 'shop',
       signal: createUnabortedSignal(),
     };
-    return { found: await checkFirstRelease(checkInput, { ...completed, creation, permissions: [] }), fake };
+    return { found: await checkFirstRelease(checkInput, { ...completed, createRequest, permissions: [] }), fake };
   };
 
   test('accepts a first release if dry runs of the Deployment and its pod succeed', async () => {

@@ -32,7 +32,7 @@ const TAKEOVER_GUARD = createFencingGuard('shop', 'checkout', 'token-2', 'r1');
 
 const buildPlanWithCopy = (plural = COPY_REF.plural): Plan => {
   const plan = buildSplitRoutePlan();
-  const copiedResources = [{ ref: { ...COPY_REF, plural }, body: { spec: {} } }];
+  const copiedResources = [{ ref: { ...COPY_REF, plural }, manifest: { spec: {} } }];
   return { ...plan, target: { ...plan.target, copiedResources } };
 };
 
@@ -43,7 +43,12 @@ const copyingWorkload: Workload = {
     ok(
       kind === 'copies'
         ? copiedResources.map(
-            ({ ref, body }): WriteRequest => ({ verb: 'create', ref, contentType: 'application/json', body }),
+            ({ ref, manifest }): WriteRequest => ({
+              verb: 'create',
+              ref,
+              contentType: 'application/json',
+              body: manifest,
+            }),
           )
         : [],
     ),
@@ -127,7 +132,7 @@ describe('resources copied for the canary', () => {
     const spec = buildTestSpec();
     const result = await runPreflight(
       buildPreflightInput(cluster, {
-        spec: { ...spec, clusterOptions: { ...spec.clusterOptions, copy: ['NetworkPolicy'] } },
+        spec: { ...spec, clusterOptions: { ...spec.clusterOptions, copiedKinds: ['NetworkPolicy'] } },
         run: buildPlanWithCopy().run,
         workload: copyingWorkload,
       }),

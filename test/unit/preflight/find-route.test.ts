@@ -71,7 +71,7 @@ const UNSUPPORTED_ROUTER: UnsupportedRouter = {
   aliases: ['old'],
   kinds: [{ apiVersion: 'old.example/v1', kind: 'Split', plural: 'oldsplits', isNamespaced: true }],
   sharedRouteKinds: ['trafficsplits.split.example'],
-  why: 'nobody reads it any more',
+  reason: 'nobody reads it any more',
   advice: 'write an HTTPRoute',
 };
 
@@ -319,14 +319,14 @@ describe('unsupported routers', () => {
   test('reports an unsupported route that targets the Service, and suggests an alternative', async () => {
     const { problem } = await runChooseRoute({ objects: [buildUnsupportedRoute('checkout.shop.svc')], absent: [] });
 
-    expect(problem?.message).toEqual(stringContainingInOrder('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
+    expect(problem?.message).toEqual(stringContainingInOrder('Split ours (old.example)', UNSUPPORTED_ROUTER.reason));
     expect(problem?.advice).toContain('The old splitter: write an HTTPRoute');
   });
 
   test('mentions an installed unsupported router even if none of its routes targets the Service', async () => {
     const { problem } = await runChooseRoute({ objects: [buildUnsupportedRoute('basket')], absent: [] });
 
-    expect(problem?.message).toEqual(stringContainingInOrder('oldsplits.old.example', UNSUPPORTED_ROUTER.why));
+    expect(problem?.message).toEqual(stringContainingInOrder('oldsplits.old.example', UNSUPPORTED_ROUTER.reason));
   });
 
   test('mentions a commonly installed unsupported router only if its route targets the Service', async () => {
@@ -336,9 +336,11 @@ describe('unsupported routers', () => {
 
     expect(other.problem).toMatchObject({
       rule: 'route-none-found',
-      message: expect.not.stringContaining(UNSUPPORTED_ROUTER.why),
+      message: expect.not.stringContaining(UNSUPPORTED_ROUTER.reason),
     });
-    expect(named.problem?.message).toEqual(stringContainingInOrder('Split ours (old.example)', UNSUPPORTED_ROUTER.why));
+    expect(named.problem?.message).toEqual(
+      stringContainingInOrder('Split ours (old.example)', UNSUPPORTED_ROUTER.reason),
+    );
   });
 
   test('uses a supported route even if an unsupported one also targets the Service', async () => {
@@ -359,7 +361,7 @@ describe('unsupported routers', () => {
       rule: 'route-mesh-unsupported',
       code: 'route-unsupported',
       where: 'TrafficSplit shop/checkout',
-      message: stringContainingInOrder('oldsplits.old.example', UNSUPPORTED_ROUTER.why),
+      message: stringContainingInOrder('oldsplits.old.example', UNSUPPORTED_ROUTER.reason),
       advice: stringContainingInOrder('Write an HTTPRoute', 'kubectl get crd'),
     });
     expect((await runChooseRoute({ ...split, absent: [] })).problem).toMatchObject({ code: 'route-unsupported' });

@@ -33,7 +33,7 @@ const buildIngressClass = (version: string): KubeObject => ({
   metadata: { name: 'nginx', labels: { 'app.kubernetes.io/version': version } },
   spec: { controller: 'k8s.io/ingress-nginx' },
 });
-const buildStep = (weight: number): StepSpec => ({ weight, intervalMs: 1_000, approval: false });
+const buildStep = (weight: number): StepSpec => ({ weight, intervalMs: 1_000, needsApproval: false });
 
 /** Returns the weight granularity for an NGINX Ingress, with the findings and the resources that were requested. */
 const resolveNginxGranularity = async (
@@ -52,7 +52,7 @@ const resolveNginxGranularity = async (
   });
   const spec = buildTestSpec({
     steps: weights.map(buildStep),
-    clusterOptions: { allow, copy: [], promoteAt: 'all-traffic' },
+    clusterOptions: { allow, copiedKinds: [], promoteAt: 'all-traffic' },
   });
   const findings: Finding[] = [];
   const capabilities = await resolveWeightGranularity(
@@ -62,7 +62,7 @@ const resolveNginxGranularity = async (
     cache,
     reportTo(findings),
   );
-  return { granularity: capabilities.granularity, findings, asked: requestedResources };
+  return { granularity: capabilities.weightGranularity, findings, asked: requestedResources };
 };
 
 describe('weights in tenths of a percent on an NGINX Ingress', () => {

@@ -6,7 +6,7 @@ import { readMetricHistory } from '../../../src/preflight/history.ts';
 const COMMON_QUERY_FIELDS = {
   version: 'stable',
   replicaLabels: [],
-  pods: { apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespace: 'shop', labelSelector: 'app=checkout' },
+  podList: { apiVersion: 'v1', kind: 'Pod', plural: 'pods', namespace: 'shop', labelSelector: 'app=checkout' },
 } as const;
 const COUNTED_QUERY: BoundQuery = {
   ...COMMON_QUERY_FIELDS,

@@ -65,7 +65,7 @@ describe('buildPlanDetails', () => {
     const { forecast } = await buildPlanDetails(buildReadyResult(), buildPlanDetailsInput({ provider: source }));
 
     expect(forecast).toMatchObject({ historyMs: 3 * HOUR, metrics: [{ name: 'errors', kind: 'known' }] });
-    expect(forecast?.backtest).toMatchObject({ kind: 'replayed', pods: 3 });
+    expect(forecast?.backtest).toMatchObject({ kind: 'replayed', testedPodCount: 3 });
     expect(asked.map(([, from, to]) => [from - NOW, to - NOW])).toEqual([
       [-HOUR / 2, 0],
       [-HOUR, -HOUR / 2],

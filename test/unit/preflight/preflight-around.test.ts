@@ -93,7 +93,7 @@ describe('the cache that cluster checks receive', () => {
     listReads: () => [],
     listOptionalReads: () => [NODE_LIST_REF],
     permissions: [],
-    find: (_context, cache) => [
+    findProblems: (_context, cache) => [
       buildFinding(cache.get(SAMPLE_POD_REF) === null ? 'no pod' : 'a pod as it was admitted'),
       buildFinding(cache.lists.has(toCacheKey(NODE_LIST_REF)) ? 'nodes' : 'no nodes'),
     ],

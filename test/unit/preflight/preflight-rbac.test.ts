@@ -51,7 +51,7 @@ const runPreflightWithRbac = async (
   });
   const spec = buildTestSpec({
     route,
-    steps: [{ weight: 500, intervalMs: 60_000, approval: false }],
+    steps: [{ weight: 500, intervalMs: 60_000, needsApproval: false }],
     timeoutMs: 3_600_000,
   });
   const routers = [{ ...splitRouter, selectRoutes: () => [{ ...SPLIT_REF }] }, otherRouter];

@@ -11,7 +11,7 @@ import { buildPreflightInput, healthyWorkload, stringContainingInOrder } from '.
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 
 const SPEC = buildTestSpec({
-  steps: [{ weight: 500, intervalMs: 60_000, approval: false }],
+  steps: [{ weight: 500, intervalMs: 60_000, needsApproval: false }],
   timeoutMs: 3_600_000,
 });
 
@@ -34,7 +34,7 @@ const runPreflightWithSpec = (
         workload: {
           ...healthyWorkload,
           resolve: (cache, request) => {
-            requestedVersions.push(request.version);
+            requestedVersions.push(request.newVersion);
             return healthyWorkload.resolve(cache, request);
           },
         },
@@ -85,11 +85,11 @@ describe('runPreflight', () => {
   test("rounds weights to the route controller's granularity unless allowed, and reports both cases", async () => {
     const findWholePercentLimit = () => ({
       granularity: 100,
-      why: 'old ones read 50%',
+      explanation: 'old ones read 50%',
       advice: 'whole ones',
-      allowName: 'tenths',
+      allowEntry: 'tenths',
     });
-    const steps = [50, 500].map((weight) => ({ weight, intervalMs: 60_000, approval: false }));
+    const steps = [50, 500].map((weight) => ({ weight, intervalMs: 60_000, needsApproval: false }));
     const clusterOptions = { ...SPEC.clusterOptions, allow: ['tenths'] };
     const listStepWeights = (result: Awaited<ReturnType<typeof runPreflightWithSpec>>) =>
       result.kind === 'ready'

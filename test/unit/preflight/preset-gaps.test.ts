@@ -55,7 +55,7 @@ const resolve = async (
   const presets = PRESETS.map((preset) => ({
     ...preset,
     variants: [...(preset.listRouteVariants?.([route], target) ?? []), ...preset.variants],
-    gaps: detectMetricsGaps(preset, dataPlanes, target, cache),
+    metricsGaps: detectMetricsGaps(preset, dataPlanes, target, cache),
   }));
   const { metrics, findings } = await resolvePresets([{ ...AUTO, ...spec }], presets, target, async (metric) =>
     ok(series.test(getSelector(metric))),
@@ -71,7 +71,7 @@ test('every router with a proxy describes it, and names only presets that exist'
     'replicas',
     'selector',
   ]);
-  const presets = routers.flatMap(({ dataPlanes = [] }) => dataPlanes.flatMap(({ preset }) => preset ?? []));
+  const presets = routers.flatMap(({ dataPlanes = [] }) => dataPlanes.flatMap(({ presetName }) => presetName ?? []));
   expect(PRESET_NAMES).toEqual(expect.arrayContaining(presets));
 });
 

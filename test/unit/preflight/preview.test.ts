@@ -28,7 +28,7 @@ const checkPreviewOrMirror = (
     {
       ...spec,
       timeoutMs: 60_000,
-      clusterOptions: { allow: [], copy: [], promoteAt: 'all-traffic' },
+      clusterOptions: { allow: [], copiedKinds: [], promoteAt: 'all-traffic' },
       metrics: [{ preset: 'auto' }],
     },
     router,
@@ -93,7 +93,7 @@ describe('pre-flight checks for `preview`', () => {
 describe('pre-flight checks for `mirror`', () => {
   test('requires `allow: repeated-requests` for mirroring, and lists the routers that support it', () => {
     expect(checkPreviewOrMirror('istio', {}, 2000)).toMatchObject({
-      target: { mirrors: true },
+      target: { mirrorsRequests: true },
       findings: [{ severity: 'error', allow: 'repeated-requests' }],
     });
     expect(checkPreviewOrMirror('traefik', {}, 2000).findings[0]).toMatchObject({

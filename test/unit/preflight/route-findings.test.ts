@@ -79,7 +79,7 @@ describe('pre-flight findings about the route', () => {
   });
 
   test('rejects a weight of 100% if traffic is split by replicas', async () => {
-    const steps = [{ weight: 10_000, intervalMs: 60_000, approval: false }];
+    const steps = [{ weight: 10_000, intervalMs: 60_000, needsApproval: false }];
 
     expectRejectedByRule(
       await runDeploymentPreflight({ route: { kind: 'replicas' }, steps }),

@@ -32,7 +32,7 @@ const guardCheck: ClusterCheck = {
   name: 'guards',
   listReads: () => [createListRef(GUARD_KIND, 'shop')],
   permissions: [],
-  find: (_context, cache) =>
+  findProblems: (_context, cache) =>
     cache
       .list(createListRef(GUARD_KIND, 'shop'))
       .map(({ apiVersion, metadata }) => createFinding('api-rejected', { where: metadata.name, message: apiVersion })),

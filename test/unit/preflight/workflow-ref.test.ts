@@ -15,7 +15,7 @@ test('rejects a check workflow if GitHub is unreachable and the branch to run it
   const spec = buildTestSpec({ workflows: [{ file: 'smoke-test.yml', timeoutMs: 600_000, trigger: 'weights' }] });
 
   expect(await validateWorkflowsInChecksInput({ spec, workflowClient })).toMatchObject({
-    planned: [],
+    plannedChecks: [],
     findings: [{ rule: 'workflow-ref-unknown', severity: 'error', message: expect.stringContaining('ECONNREFUSED') }],
   });
 });

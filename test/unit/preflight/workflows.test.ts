@@ -41,7 +41,7 @@ describe('planning a check workflow', () => {
       workflowClient: createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs('weight'))),
     });
 
-    expect(result).toEqual({ planned: [{ ...SMOKE_WORKFLOW, ref: 'main' }], findings: [] });
+    expect(result).toEqual({ plannedChecks: [{ ...SMOKE_WORKFLOW, ref: 'main' }], findings: [] });
   });
 
   test('plans a check workflow with a warning if GitHub is unreachable', async () => {
@@ -55,7 +55,7 @@ describe('planning a check workflow', () => {
       workflowClient: unreachableGitHub,
     });
 
-    expect(result.planned).toHaveLength(1);
+    expect(result.plannedChecks).toHaveLength(1);
     expect(result.findings).toMatchObject([
       { rule: 'workflow-unchecked', severity: 'warning', message: expect.stringContaining('ECONNREFUSED') },
     ]);
@@ -118,7 +118,7 @@ describe('an unusable check workflow', () => {
         ...(workflowClient === null ? {} : { workflowClient }),
       });
 
-      expect(result).toMatchObject({ planned: [], findings: [{ severity: 'warning' }] });
+      expect(result).toMatchObject({ plannedChecks: [], findings: [{ severity: 'warning' }] });
     },
   );
 

@@ -59,7 +59,7 @@ const errorsForecast: MetricForecast & MetricPowerAnalysis = {
   durationMs: 10_790_000,
   requests: 1_079_000,
   requestsPerSecond: 100,
-  failureRates: [{ bound: null, failures: 10_790, failureRatio: 0.01 }],
+  failureRates: [{ latencyBound: null, failures: 10_790, failureRatio: 0.01 }],
   unit: null,
   steps: buildStepDetections(EARLY_STEP_DETECTIONS, LATE_STEP_DETECTIONS),
   detections: WHOLE_PLAN_DETECTIONS,
@@ -73,8 +73,8 @@ const latencyForecast: MetricForecast & MetricPowerAnalysis = {
   dispersion: 2.34,
   tolerance: 1.25,
   failureRates: [
-    { bound: 0.25, failures: 21_580, failureRatio: 0.02 },
-    { bound: 1, failures: 1_079, failureRatio: 0.001 },
+    { latencyBound: 0.25, failures: 21_580, failureRatio: 0.02 },
+    { latencyBound: 1, failures: 1_079, failureRatio: 0.001 },
   ],
   unit: 's',
   totalFailureCost: { detectionMs: 10_000, requests: 50, maxRequests: 50 },
@@ -82,7 +82,7 @@ const latencyForecast: MetricForecast & MetricPowerAnalysis = {
 
 const cleanBacktest: Backtest = {
   kind: 'replayed',
-  pods: 4,
+  testedPodCount: 4,
   windowMs: 300_000,
   runCount: 144,
   rollbackCount: 0,
@@ -125,7 +125,7 @@ const buildPlannedOutcome = (forecast: Forecast | null, plan = buildTestPlan()) 
       writtenObjects: [],
       rbacRoleYaml: 'kind: Role',
       watchdogRbacYaml: null,
-      peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
+      peakResources: { podCount: 20, cpu: 5, memory: 2 ** 32 },
       forecast,
     },
   }) as const;
@@ -166,7 +166,7 @@ const FORECAST_FIXTURES: Readonly<Record<string, Forecast>> = {
     metrics: [
       {
         ...errorsForecast,
-        failureRates: [{ bound: null, failures: 0, failureRatio: 0 }],
+        failureRates: [{ latencyBound: null, failures: 0, failureRatio: 0 }],
         requestsPerSecond: 0.36,
         steps: buildStepDetections(buildDetections(['all', null, false]), buildDetections(['all', 40, true])),
         detections: buildDetections(['all', 130, true]),

@@ -13,7 +13,7 @@ const renderHaltedAdvice = (changes: RolloutChanges): string =>
 
 describe('the report of a halted Knative rollout', () => {
   test('after a halted rollback, names the safe revision and warns against routing to the latest one', () => {
-    const text = renderHaltedAdvice({ control: { reopensAs: 'rolling-back' } });
+    const text = renderHaltedAdvice({ control: { phaseOnReopen: 'rolling-back' } });
 
     expect(text).toContain('`checkout-00007` is safe to use');
     expect(text).toContain('do not route traffic to the latest revision');
@@ -22,7 +22,7 @@ describe('the report of a halted Knative rollout', () => {
   });
 
   test('after the point of no return, reports that the new revision serves all traffic', () => {
-    const text = renderHaltedAdvice({ control: { reopensAs: 'promoting' }, promotion: { committedAt: 1 } });
+    const text = renderHaltedAdvice({ control: { phaseOnReopen: 'promoting' }, promotion: { committedAt: 1 } });
 
     expect(text).toContain('`checkout-00008` serves all traffic, pinned by name');
     expect(text).toContain('`command: promote`');

@@ -35,7 +35,7 @@ const renderHaltedComment = (changes: Partial<Target>): string => {
 
 test('a halted rollout reports that the autoscaler stays pinned, and its original value', () => {
   const comment = renderHaltedComment({
-    autoscaler: { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 5 }] },
+    autoscaler: { ref: HPA_REF, pinnedFields: [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 5 }] },
   });
 
   expect(comment).toContain('HorizontalPodAutoscaler `checkout` stays pinned until the rollout ends');
@@ -47,12 +47,12 @@ test('manual cleanup deletes the copies, and restores the autoscaler’s bounds 
   const comment = renderHaltedComment({
     autoscaler: {
       ref: HPA_REF,
-      fields: [
+      pinnedFields: [
         { path: '/spec/minReplicas', originalValue: null, pinnedValue: 5 },
         { path: '/spec/maxReplicas', originalValue: 9, pinnedValue: 5 },
       ],
     },
-    copiedResources: [{ ref: { ...HPA_REF, name: 'checkout-canary' }, body: {} }],
+    copiedResources: [{ ref: { ...HPA_REF, name: 'checkout-canary' }, manifest: {} }],
   });
   const restoreIndex = comment.indexOf(
     `patch horizontalpodautoscalers.autoscaling/checkout --type merge -p '{"spec":{"minReplicas":null,"maxReplicas":9}}'`,
@@ -66,7 +66,7 @@ test('manual cleanup deletes the copies, and restores the autoscaler’s bounds 
 test('manual cleanup deletes a copied Service by a resource name that kubectl accepts', () => {
   const ref = { ...HPA_REF, apiVersion: 'v1', kind: 'Service', plural: 'services', name: 'checkout-metrics-canary' };
 
-  expect(renderHaltedComment({ copiedResources: [{ ref, body: {} }] })).toMatch(
+  expect(renderHaltedComment({ copiedResources: [{ ref, manifest: {} }] })).toMatch(
     /delete [^\n]* services\/checkout-metrics-canary/,
   );
 });
@@ -76,7 +76,7 @@ test('manual cleanup restores the original annotation of a paused ScaledObject',
     renderHaltedComment({
       autoscaler: {
         ref: SCALED_OBJECT_REF,
-        fields: [{ path: PAUSED_ANNOTATION_PATH, originalValue, pinnedValue: 'true' }],
+        pinnedFields: [{ path: PAUSED_ANNOTATION_PATH, originalValue, pinnedValue: 'true' }],
       },
     });
 
@@ -90,7 +90,7 @@ test('manual cleanup commands never contain a value that a shell would expand', 
   const comment = renderHaltedComment({
     autoscaler: {
       ref: SCALED_OBJECT_REF,
-      fields: [{ path: PAUSED_ANNOTATION_PATH, originalValue: '$(id)', pinnedValue: 'true' }],
+      pinnedFields: [{ path: PAUSED_ANNOTATION_PATH, originalValue: '$(id)', pinnedValue: 'true' }],
     },
   });
 
@@ -99,7 +99,7 @@ test('manual cleanup commands never contain a value that a shell would expand', 
 });
 
 test('a rollout paused by `until` also reports that the autoscaler stays pinned', () => {
-  const autoscaler = { ref: HPA_REF, fields: [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 5 }] };
+  const autoscaler = { ref: HPA_REF, pinnedFields: [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 5 }] };
   const plan = { ...rolloutPausedAtWeight.plan, target: { ...rolloutPausedAtWeight.plan.target, autoscaler } };
   const renderComment = ({ situation, now }: ReturnType<typeof toFinishedReportFixture>): string =>
     renderPullRequestComment(situation, { now, journal: [], pods: [], showsPodLogs: true });

@@ -44,7 +44,7 @@ export const buildPlannedFixture = (plan: Plan): ReportFixture => ({
       writtenObjects: [],
       rbacRoleYaml: 'kind: Role',
       watchdogRbacYaml: plan.watchdog === null ? null : 'kind: Role\n---\nkind: RoleBinding',
-      peak: { pods: 20, cpu: 5, memory: 2 ** 32 },
+      peakResources: { podCount: 20, cpu: 5, memory: 2 ** 32 },
       forecast: null,
     },
   },
@@ -223,7 +223,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
   'halted-going-back': toFinishedReportFixture(
     updateRollout(rolledBackRollout, {
       phase: 'halted',
-      control: { reopensAs: 'rolling-back' },
+      control: { phaseOnReopen: 'rolling-back' },
       reason: {
         code: 'metric-failed',
         text: 'errors: too many; then: waited 2m for the router to confirm 0%',
@@ -332,7 +332,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
     buildTestRollout(
       updateRollout(rolloutPausedAtPromotion, {
         phase: 'promoting',
-        control: { reopensAs: null, paused: null },
+        control: { phaseOnReopen: null, paused: null },
         promotion: { isUndoing: true },
         stage: { ...promotedRollout.stage, name: 'return-some' },
         reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
@@ -345,7 +345,7 @@ export const OPEN_ROLLOUT_FIXTURES: Readonly<Record<string, ReportFixture>> = {
     buildTestRollout(
       updateRollout(rolloutPausedAtPromotion, {
         phase: 'rolled-back',
-        control: { reopensAs: null, paused: null, commands: [buildRecordedCommand('10:19:50', { name: 'abort' })] },
+        control: { phaseOnReopen: null, paused: null, commands: [buildRecordedCommand('10:19:50', { name: 'abort' })] },
         promotion: { isUndoing: true },
         reason: { code: 'aborted-by-user', text: 'octocat asked for it', metric: null },
         traffic: {
@@ -393,7 +393,7 @@ export const buildHostileOpenFixtures = (hostileText: string): readonly ReportFi
   });
   const pausedRollout: Rollout = updateRollout(hostileRollout, {
     phase: 'left',
-    control: { reopensAs: 'progressing' },
+    control: { phaseOnReopen: 'progressing' },
     record: { finishedAt: toEpochMs('10:05:00') },
   });
   const sweepOutcome = buildAcceptedCommandOutcome('swept', hostileText, [
@@ -422,7 +422,7 @@ export const buildHostileOpenFixtures = (hostileText: string): readonly ReportFi
     toFinishedReportFixture(pausedRollout),
     toFinishedReportFixture(
       updateRollout(pausedRollout, {
-        control: { reopensAs: 'promoting' },
+        control: { phaseOnReopen: 'promoting' },
         promotion: { committedAt: toEpochMs('10:04:30') },
       }),
     ),

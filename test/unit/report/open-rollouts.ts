@@ -23,7 +23,7 @@ export const buildPlanWithPolicy = (policy: Partial<RolloutPolicy>, changes: Par
   buildTestPlan({ policy: { ...UNGATED_ROLLOUT_POLICY, ...policy }, ...changes });
 
 export const buildStepsWithApproval = (index: number): readonly PlannedStep[] =>
-  buildTestPlan().steps.map((step, stepIndex) => ({ ...step, approval: stepIndex === index }));
+  buildTestPlan().steps.map((step, stepIndex) => ({ ...step, needsApproval: stepIndex === index }));
 
 export const buildRecordedCommand = (time: string, changes: Partial<RecordedCommand> = {}): RecordedCommand => ({
   name: 'pause',
@@ -60,7 +60,7 @@ export const rolloutPausedAtWeight = buildTestRollout({
   plan: buildPlanWithPolicy({ until: { kind: 'weight', weight: 2000 } }),
   phase: 'left',
   control: {
-    reopensAs: 'progressing',
+    phaseOnReopen: 'progressing',
     isUntilReached: true,
     paused: { by: 'until: 20%', since: toEpochMs('10:05:15') },
   },
@@ -80,7 +80,7 @@ export const rolloutPausedAtPromotion = buildTestRollout(
     plan: buildPlanWithPolicy({ until: { kind: 'promotion' }, holdMs: 24 * 3_600_000 }),
     phase: 'left',
     control: {
-      reopensAs: 'promoting',
+      phaseOnReopen: 'promoting',
       isUntilReached: true,
       paused: { by: 'until: promotion', since: toEpochMs('10:07:31') },
     },

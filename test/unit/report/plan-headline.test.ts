@@ -27,7 +27,7 @@ const renderPlanHeadline = (findings: readonly Finding[], plan: Plan = PLAN): st
         writtenObjects: [],
         rbacRoleYaml: '',
         watchdogRbacYaml: null,
-        peak: null,
+        peakResources: null,
         forecast: null,
       },
     }),

@@ -9,7 +9,7 @@ const previewWorkload = {
   service: 'preview-checkout',
   labelOverrides: { app: 'preview-checkout' },
 };
-const previewStep = { configuredWeight: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, approval: true };
+const previewStep = { configuredWeight: 0, weight: 0, intervalMs: 60_000, canaryReplicas: 1, needsApproval: true };
 const previewTraffic = { ...toTrafficSplit(0), headerRouting };
 
 /** A rollout that waits at weight 0, so that testers can try the preview before any user gets the new version. */
@@ -19,7 +19,7 @@ const rolloutAwaitingPreviewApproval = buildTestRollout({
     {
       target: {
         ...buildTestPlan().target,
-        preview: { headerRouting, pod: previewWorkload, address: 'shop.example/pay' },
+        preview: { headerRouting, pod: previewWorkload, publicAddress: 'shop.example/pay' },
       },
       steps: [previewStep, ...buildTestPlan().steps],
     },

@@ -49,7 +49,7 @@ describe('isStableOnNewVersion', () => {
 });
 
 describe('describeReleasedVersion', () => {
-  const buildChanges = (keys: readonly string[]) => collectConfigChanges(keys.map((key) => ({ source: '', key })));
+  const buildChanges = (keys: readonly string[]) => collectConfigChanges(keys.map((key) => ({ location: '', key })));
 
   test('names a release with a new image by its tag alone', () => {
     expect(describeReleasedVersion(buildTestPlan({ configChanges: buildChanges(['LEVEL']) }))).toBe('1.4.2');

@@ -22,7 +22,7 @@ export interface ReleaseGroupMember extends ReportTarget {
 
 export interface CombinedReport {
   readonly rows: readonly ReleaseStatusRow[];
-  readonly comment: string;
+  readonly commentBody: string;
   /** The description of the commit status that summarises all clusters or services. */
   readonly line: string;
 }
@@ -101,7 +101,7 @@ const createMultiClusterReleaseGroup = (
     };
     return {
       rows: report.rows,
-      comment: renderClustersComment(report),
+      commentBody: renderClustersComment(report),
       line: toPlainText(buildClustersHeadline(report)),
     };
   },
@@ -142,7 +142,7 @@ const createMultiServiceReleaseGroup = (
         .toSorted(([a], [b]) => (a < b ? -1 : 1))
         .map(([, target]) => buildReportRowFromCommitStatuses(statuses, target, formatMemberName(target), null));
       const report = { namespaces, cluster, commit, rows };
-      return { rows, comment: renderServicesComment(report), line: toPlainText(buildServicesHeadline(report)) };
+      return { rows, commentBody: renderServicesComment(report), line: toPlainText(buildServicesHeadline(report)) };
     },
   };
 };

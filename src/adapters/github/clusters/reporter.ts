@@ -80,7 +80,6 @@ export interface CombinedReporterOptions extends Omit<WriterOptions, 'onCommente
   readonly target: ReportTarget;
   /** The reporter for this cluster's own comment, which is the fallback if the shared report cannot be written. */
   readonly fallbackReporter: Reporter | null;
-  /** Returns true if the outcome should be reported on GitHub. */
   readonly shouldReport: (outcome: RunOutcome) => boolean;
   readonly now: () => Ms;
 }
@@ -153,11 +152,12 @@ export const createGroupReporter = (options: CombinedReporterOptions): CombinedR
       );
     rows.set(key, { writer: turns, releaseStatus });
     const line = formatCommitStatusDescription(subject, options.now(), cluster);
-    const statusUpdate = { statusContext, releaseStatus, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
-    const isLast = subject.kind !== 'running';
-    turns[isLast || releaseStatus !== previousRow?.releaseStatus ? 'writeNow' : 'writeSoon']({
+    const mustNotOverwrite = isLockHeld(subject);
+    const statusUpdate = { statusContext, releaseStatus, line, runUrl: place.runUrl, mustNotOverwrite };
+    const isFinalUpdate = subject.kind !== 'running';
+    turns[isFinalUpdate || releaseStatus !== previousRow?.releaseStatus ? 'writeNow' : 'writeSoon']({
       statusUpdate,
-      isLast,
+      isFinalUpdate,
       writeOwnComment,
     });
   };
@@ -232,7 +232,7 @@ interface WriterOptions {
 interface RowUpdate {
   readonly statusUpdate: StatusUpdate;
   /** True if the rollout has ended, or this workflow run no longer controls it. */
-  readonly isLast: boolean;
+  readonly isFinalUpdate: boolean;
   /**
    * Writes a separate pull request comment for this cluster, so that the outcome is still reported if its row in the
    * shared comment cannot be written.
@@ -280,7 +280,7 @@ const createSharedCommentRowWriter = (
   const write = createGroupCommentWriter(options, group);
   let context = place;
   let lastWrittenLine = '';
-  return async ({ statusUpdate, isLast, writeOwnComment }) => {
+  return async ({ statusUpdate, isFinalUpdate, writeOwnComment }) => {
     if (errors.isAccessDenied()) return writeOwnComment();
     if (statusUpdate.line === lastWrittenLine) return;
     context = await resolvePullRequestHead(client, context);
@@ -288,12 +288,13 @@ const createSharedCommentRowWriter = (
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
     const comment: GroupReportTarget['writeComment'] = (text) =>
-      write(context, withDocsLinks(text, context.actionFilesUrl), isLast);
+      write(context, withDocsLinks(text, context.actionFilesUrl), isFinalUpdate);
     const publishResult = await publishGroupReport({ client, commit, group, writeComment: comment }, statusUpdate);
     lastWrittenLine = publishResult.ok && publishResult.value ? statusUpdate.line : '';
-    if (publishResult.ok) return isLast && !publishResult.value ? errors.warnOnce(STALE_REPORT_WARNING) : undefined;
+    if (publishResult.ok)
+      return isFinalUpdate && !publishResult.value ? errors.warnOnce(STALE_REPORT_WARNING) : undefined;
     errors.recordProblem(publishResult.problem);
-    if (isLast || errors.isAccessDenied()) await writeOwnComment();
+    if (isFinalUpdate || errors.isAccessDenied()) await writeOwnComment();
   };
 };
 
@@ -304,7 +305,7 @@ interface StatusUpdate {
   readonly line: string;
   readonly runUrl: string | null;
   /** True if the status only reports that another run holds the lock. It must not overwrite that run's status. */
-  readonly isOnlyIfNew?: boolean;
+  readonly mustNotOverwrite?: boolean;
 }
 
 interface GroupReportTarget {
@@ -370,7 +371,7 @@ const MAX_RENDER_ROUNDS = 10;
  */
 const publishGroupReport = async (target: GroupReportTarget, statusUpdate: StatusUpdate): GitHubResult<boolean> => {
   const { client, commit, group } = target;
-  if (statusUpdate.isOnlyIfNew === true) {
+  if (statusUpdate.mustNotOverwrite === true) {
     const existingStatuses = await fetchCommitStatuses(client, commit, 'latest');
     if (!existingStatuses.ok) return existingStatuses;
     if (findLatestCommitStatus(existingStatuses.value, statusUpdate.statusContext) !== undefined) return ok(true);
@@ -385,7 +386,7 @@ const publishGroupReport = async (target: GroupReportTarget, statusUpdate: Statu
     if (!fetchedStatuses.ok) return fetchedStatuses;
     const statuses = [...writtenStatuses, ...fetchedStatuses.value];
     const report = group.render(commit.sha, statuses);
-    const text = report.comment;
+    const text = report.commentBody;
     if (text === lastRenderedText) return ok(true);
     const combinedStatus = buildOverallCommitStatus(group, report, statusUpdate.runUrl);
     const hasStatusChanged = !isCommitStatusUpToDate(

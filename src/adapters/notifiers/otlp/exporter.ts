@@ -57,12 +57,12 @@ type OtlpSignal = 'traces' | 'metrics';
 type OptionReader = (key: string) => { readonly name: string; readonly value: string; readonly isOwn: boolean };
 
 const createOtlpOptionReader =
-  ({ environment }: NotificationTargetContext, signal: OtlpSignal): OptionReader =>
+  ({ env }: NotificationTargetContext, signal: OtlpSignal): OptionReader =>
   (key) => {
     const signalVariable = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}_${key}`;
-    const isOwn = (environment[signalVariable]?.trim() ?? '') !== '';
+    const isOwn = (env[signalVariable]?.trim() ?? '') !== '';
     const name = isOwn ? signalVariable : `OTEL_EXPORTER_OTLP_${key}`;
-    return { name, value: environment[name]?.trim() ?? '', isOwn };
+    return { name, value: env[name]?.trim() ?? '', isOwn };
   };
 
 const tryReadTextFile = (path: string): string | null => {
@@ -96,19 +96,19 @@ const OPTION_VALIDATORS: readonly (readonly [key: string, isRight: (value: strin
   ],
 ];
 
-const isOtlpExportDisabled = ({ environment }: NotificationTargetContext, signal: OtlpSignal): boolean =>
-  /^true$/i.test(environment['OTEL_SDK_DISABLED']?.trim() ?? '') ||
-  !/\botlp\b/i.test(environment[`OTEL_${signal.toUpperCase()}_EXPORTER`]?.trim() || 'otlp');
+const isOtlpExportDisabled = ({ env }: NotificationTargetContext, signal: OtlpSignal): boolean =>
+  /^true$/i.test(env['OTEL_SDK_DISABLED']?.trim() ?? '') ||
+  !/\botlp\b/i.test(env[`OTEL_${signal.toUpperCase()}_EXPORTER`]?.trim() || 'otlp');
 
 const buildOtlpExportRequest = (
-  { environment }: NotificationTargetContext,
+  { env }: NotificationTargetContext,
   signal: OtlpSignal,
   items: readonly object[],
 ): object => {
   const resourceAttributes = Object.fromEntries(
-    parseKeyValuePairs(environment['OTEL_RESOURCE_ATTRIBUTES']).filter(([name]) => name !== ''),
+    parseKeyValuePairs(env['OTEL_RESOURCE_ATTRIBUTES']).filter(([name]) => name !== ''),
   );
-  const service = environment['OTEL_SERVICE_NAME'] || resourceAttributes['service.name'] || 'canary-rollout';
+  const service = env['OTEL_SERVICE_NAME'] || resourceAttributes['service.name'] || 'canary-rollout';
   const [resource, scope] = [
     { attributes: toOtlpAttributes({ ...resourceAttributes, 'service.name': service }) },
     { name: 'canary-rollout' },

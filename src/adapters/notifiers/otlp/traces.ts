@@ -33,9 +33,9 @@ const TRACEPARENT_PATTERN = /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})(
  * receiver (opentelemetry-collector-contrib at 045e588, receiver/githubreceiver/trace_event_handling.go). The job's
  * span cannot be the parent, because its id depends on the job's display name, which a step cannot read.
  */
-const resolveTraceparent = ({ environment }: NotificationTargetContext): string => {
-  const traceparent = environment['TRACEPARENT']?.trim() ?? '';
-  const run = `${environment['GITHUB_RUN_ID'] ?? ''}${environment['GITHUB_RUN_ATTEMPT'] ?? '1'}`;
+const resolveTraceparent = ({ env }: NotificationTargetContext): string => {
+  const traceparent = env['TRACEPARENT']?.trim() ?? '';
+  const run = `${env['GITHUB_RUN_ID'] ?? ''}${env['GITHUB_RUN_ATTEMPT'] ?? '1'}`;
   return TRACEPARENT_PATTERN.test(traceparent)
     ? traceparent
     : `00-${computeSha256Hex(`${run}t`).slice(0, 32)}-${computeSha256Hex(`${run}s`).slice(16, 32)}-01`;
@@ -44,13 +44,12 @@ const resolveTraceparent = ({ environment }: NotificationTargetContext): string 
 interface Span {
   /** The span id is derived from this key, so that every job computes the same id. */
   readonly key: string;
-  /** The key of the parent span. Null if the parent is the workflow's span. */
-  readonly parent: string | null;
+  readonly parentKey: string | null;
   readonly name: string;
   readonly from: Ms;
   readonly to: Ms;
   readonly attributes: OtlpAttributes;
-  readonly verdicts: readonly StepMetric[];
+  readonly stepMetrics: readonly StepMetric[];
   readonly error: string | null;
 }
 
@@ -59,18 +58,18 @@ const [SPAN_KIND_INTERNAL, STATUS_CODE_ERROR] = [1, 2];
 
 const buildTimelineSpan = (
   { steps }: ReleaseFacts,
-  { name, from, to, parent, parentFrom, step: index }: TimelineSpan,
+  { name, from, to, parentName, parentStartedAt, stepIndex: index }: TimelineSpan,
 ): Span => {
   const step = steps[index ?? -1];
   const failedMetric = step?.metrics.find(({ verdict }) => verdict === 'failed');
   return {
     key: `${name} ${from}`,
-    parent: parent === null ? ROOT_SPAN_KEY : `${parent} ${parentFrom}`,
+    parentKey: parentName === null ? ROOT_SPAN_KEY : `${parentName} ${parentStartedAt}`,
     name,
     from,
     to,
     attributes: { 'canary.weight': step?.weight, 'canary.share': step?.observedShare, 'canary.verdict': step?.verdict },
-    verdicts: step?.metrics ?? [],
+    stepMetrics: step?.metrics ?? [],
     error: step?.verdict === 'failed' ? (failedMetric?.explanation ?? 'the step failed') : null,
   };
 };
@@ -93,16 +92,16 @@ const buildRootAndOutcomeTraceSpans = (
     'cicd.pipeline.run.url.full': facts.runUrl,
     'vcs.ref.head.revision': facts.commit,
   };
-  const commonFields = { to: at, attributes, verdicts: [], error: kind === 'promoted' ? null : text };
+  const commonFields = { to: at, attributes, stepMetrics: [], error: kind === 'promoted' ? null : text };
   return [
     {
       ...commonFields,
       key: ROOT_SPAN_KEY,
-      parent: null,
+      parentKey: null,
       name: `rollout ${formatQualifiedDeploymentName(facts)}`,
       from: getReleaseStartTime(notification),
     },
-    { ...commonFields, key, parent: ROOT_SPAN_KEY, name: `verdict: ${kind}`, from: at },
+    { ...commonFields, key, parentKey: ROOT_SPAN_KEY, name: `verdict: ${kind}`, from: at },
   ];
 };
 
@@ -123,7 +122,7 @@ const toOtlpSpan = (span: Span, facts: ReleaseFacts, traceparent: string): objec
   return {
     traceId,
     spanId: computeSpanId(span.key),
-    parentSpanId: span.parent === null ? workflowSpanId : computeSpanId(span.parent),
+    parentSpanId: span.parentKey === null ? workflowSpanId : computeSpanId(span.parentKey),
     name: span.name,
     kind: SPAN_KIND_INTERNAL,
     startTimeUnixNano: toUnixNanos(span.from),
@@ -133,7 +132,7 @@ const toOtlpSpan = (span: Span, facts: ReleaseFacts, traceparent: string): objec
       'deployment.id': facts.id,
       ...span.attributes,
     }),
-    events: span.verdicts.map((metric) => buildVerdictSpanEvent(metric, span.to)),
+    events: span.stepMetrics.map((metric) => buildVerdictSpanEvent(metric, span.to)),
     status: span.error === null ? {} : { code: STATUS_CODE_ERROR, message: span.error.toWellFormed() },
   };
 };

@@ -39,7 +39,7 @@ const createSigV4Credentials = (
   keys: AwsKeys,
   lifetimeMs: Ms,
 ): CloudCredentials => {
-  deps.mask([keys.id, keys.secret, keys.sessionToken ?? '']);
+  deps.maskSecrets([keys.accessKeyId, keys.secretAccessKey, keys.sessionToken ?? '']);
   return { authorize: (request, now) => signAwsRequest(request, keys, auth, now), lifetimeMs };
 };
 
@@ -63,11 +63,11 @@ const assumeRoleWithWebIdentity = async (
   });
   const response = await fetchLoginResponseBody(deps, request, buildOidcTrustPolicyAdvice('the role', token.value));
   if (!response.ok) return response;
-  const [id, secret, sessionToken] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
+  const [accessKeyId, secretAccessKey, sessionToken] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
     findXmlElementText(response.value, name),
   );
-  return id && secret && sessionToken
-    ? ok(createSigV4Credentials(auth, deps, { id, secret, sessionToken }, HOUR_MS))
+  return accessKeyId && secretAccessKey && sessionToken
+    ? ok(createSigV4Credentials(auth, deps, { accessKeyId, secretAccessKey, sessionToken }, HOUR_MS))
     : problem('STS returned no credentials');
 };
 
@@ -86,7 +86,7 @@ const fetchAssumedRoleArn = async (
   });
   const response = await fetchLoginResponseBody(
     deps,
-    signAwsRequest(request, keys, { ...auth, service: 'sts' }, deps.clock.now()),
+    signAwsRequest(request, keys, { ...auth, signingService: 'sts' }, deps.clock.now()),
     '',
   );
   const arn = response.ok ? findXmlElementText(response.value, 'Arn') : null;
@@ -94,8 +94,8 @@ const fetchAssumedRoleArn = async (
   return name === undefined ? null : `arn:${partition}:iam::${account}:role/${name}`;
 };
 
-const buildConfigureIamRoleAdvice = ({ input }: RegionalAuth): string =>
-  `set \`${input}: aws role=ARN\` and give the job \`permissions: id-token: write\``;
+const buildConfigureIamRoleAdvice = ({ inputName }: RegionalAuth): string =>
+  `set \`${inputName}: aws role=ARN\` and give the job \`permissions: id-token: write\``;
 
 const estimateCredentialExpiry = (
   auth: RegionalAuth,
@@ -134,12 +134,12 @@ export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Pr
   const startedAt = deps.clock.now();
   // An IAM role that was discovered from the job's AWS keys is remembered for later logins. Those keys expire, after
   // which the role could not be looked up again.
-  let { role } = spec;
+  let { roleArn } = spec;
   return async () => {
     if (!/^[a-z0-9-]+$/.test(region)) return problem('the region cannot be inferred from the URL. Add `region=REGION`');
     if (!URL.canParse(getStsEndpoint(auth, deps)))
       return problem('AWS_ENDPOINT_URL_STS or AWS_ENDPOINT_URL is not a valid URL');
-    if (role !== null) return assumeRoleWithWebIdentity(auth, deps, role);
+    if (roleArn !== null) return assumeRoleWithWebIdentity(auth, deps, roleArn);
     const keys = findJobAwsKeys(deps);
     if (keys === null) return assumeRoleFromEnvironment(auth, deps);
     const jobCredentials = createSigV4Credentials(auth, deps, keys, Number.POSITIVE_INFINITY);
@@ -150,7 +150,7 @@ export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Pr
     if (sessionRole !== null) {
       const assumedCredentials = await assumeRoleWithWebIdentity(auth, deps, sessionRole);
       if (assumedCredentials.ok) {
-        role = sessionRole;
+        roleArn = sessionRole;
         return assumedCredentials;
       }
     }
@@ -159,8 +159,10 @@ export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Pr
 };
 
 const readAwsKeys = (readSetting: (name: string) => string | null): AwsKeys | null => {
-  const [id, secret] = [readSetting('AWS_ACCESS_KEY_ID'), readSetting('AWS_SECRET_ACCESS_KEY')];
-  return id === null || secret === null ? null : { id, secret, sessionToken: readSetting('AWS_SESSION_TOKEN') };
+  const [accessKeyId, secretAccessKey] = [readSetting('AWS_ACCESS_KEY_ID'), readSetting('AWS_SECRET_ACCESS_KEY')];
+  return accessKeyId === null || secretAccessKey === null
+    ? null
+    : { accessKeyId, secretAccessKey, sessionToken: readSetting('AWS_SESSION_TOKEN') };
 };
 
 /** Reads only the profile that `AWS_PROFILE` names, because a runner's default profile does not belong to the job. */

@@ -73,7 +73,7 @@ const getAzureClientCredential = async (
   const entry = entries.find((candidate) => candidate['client_id'] === clientId) ?? {};
   const secret = readClientVariable('AZURE_CLIENT_SECRET') ?? asString(entry['client_secret']);
   if (secret !== null) {
-    deps.mask([secret]);
+    deps.maskSecrets([secret]);
     return ok({
       tokenRequestParams: { client_secret: secret },
       advice: 'check that the client secret has not expired',

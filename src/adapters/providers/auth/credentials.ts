@@ -10,11 +10,11 @@ import { extractResponseErrorText } from '../prometheus/error-text.ts';
 export interface AuthDependencies {
   readonly http: Http;
   readonly clock: Pick<Clock, 'now'>;
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly env: Readonly<Record<string, string | undefined>>;
   /** Reads a file. Returns null if it cannot be read. */
   readonly readFile: (path: string) => string | null;
   /** Registers secrets for masking in logs. Each secret is masked before it is used. */
-  readonly mask: (secrets: readonly string[]) => void;
+  readonly maskSecrets: (secrets: readonly string[]) => void;
 }
 
 export interface AuthRequest {
@@ -42,8 +42,7 @@ export type LoginResult = Result<CloudCredentials, string>;
 export const HOUR_MS: Ms = 3_600_000;
 
 /** An empty environment variable counts as unset, because login actions clear a variable by making it empty. */
-export const readEnvVariable = ({ environment }: AuthDependencies, name: string): string | null =>
-  environment[name]?.trim() || null;
+export const readEnvVariable = ({ env }: AuthDependencies, name: string): string | null => env[name]?.trim() || null;
 
 export const getHomeDirectory = (deps: AuthDependencies): string =>
   readEnvVariable(deps, 'HOME') ?? readEnvVariable(deps, 'USERPROFILE') ?? '';
@@ -120,7 +119,7 @@ export const fetchAccessToken = async (
   const fields = asRecord(parseOptionalJson(response.value));
   const token = asString(fields[field]) ?? '';
   if (!/^[!-~]+$/.test(token)) return problem(`${new URL(request.url).host} returned no token`);
-  deps.mask([token]);
+  deps.maskSecrets([token]);
   const seconds = Number(fields['expires_in']);
   return ok({ token, lifetimeMs: seconds > 0 ? seconds * 1000 : HOUR_MS });
 };
@@ -136,7 +135,7 @@ export const fetchJobOidcToken = async (deps: AuthDependencies, audience: string
   const url = getJobOidcTokenUrl(deps);
   const requestToken = readEnvVariable(deps, 'ACTIONS_ID_TOKEN_REQUEST_TOKEN');
   if (url === null || requestToken === null) return problem(`the job has no OIDC token; ${ID_TOKEN_PERMISSION_ADVICE}`);
-  deps.mask([requestToken]);
+  deps.maskSecrets([requestToken]);
   url.searchParams.set('audience', audience);
   const request: AuthRequest = {
     method: 'GET',
@@ -159,7 +158,7 @@ export const readOidcTokenFile = (
   const token = deps.readFile(path)?.trim() ?? '';
   if (!/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token))
     return problem(`the file in ${settingName} is unreadable or does not contain an OIDC token`);
-  deps.mask([token]);
+  deps.maskSecrets([token]);
   return ok(token);
 };
 

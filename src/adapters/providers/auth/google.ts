@@ -134,7 +134,7 @@ const fetchTokenWithServiceAccountKey = async (
       `\`private_key\` in the file in ${CREDENTIALS_FILE_VARIABLE} is not a valid key. Store the file unmodified`,
     );
   const assertion = `${unsignedJwt}.${signature}`;
-  deps.mask([assertion]);
+  deps.maskSecrets([assertion]);
   const fields = { grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', assertion };
   return fetchAccessToken(
     deps,

@@ -37,10 +37,10 @@ const createCloudLogin = (spec: AuthSpec, deps: AuthDependencies): (() => Promis
 export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators => {
   const secrets = new Set<string>();
   const expiries = new Map<string, CredentialExpiry>();
-  const mask = (values: readonly string[]): void => {
+  const maskSecrets = (values: readonly string[]): void => {
     const newSecrets = values.filter((secret) => secret !== '' && !secrets.has(secret));
     for (const secret of newSecrets) secrets.add(secret);
-    baseDeps.mask(newSecrets);
+    baseDeps.maskSecrets(newSecrets);
   };
   // Redacts only exact occurrences of secrets, because searching for parts of every secret would be too expensive. A
   // response may be megabytes long, and during a cloud outage a new OIDC token is added every few seconds.
@@ -56,13 +56,13 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
     fragments: (text) =>
       createSecretRedactor([...secrets].slice(-MAX_FRAGMENT_REDACTED_SECRETS))(redactWholeSecrets(text)),
   };
-  const deps = { ...baseDeps, mask };
+  const deps = { ...baseDeps, maskSecrets };
   const logIn: Authenticate = (spec) => {
     const login = createCloudLogin(spec, deps);
     const loginAndRecordExpiry = async (): Promise<LoginResult> => {
       const result = await login();
       if (result.ok && result.value.expiry !== undefined)
-        expiries.set(spec.input, { ...result.value.expiry, inputOrHost: spec.input, origin: 'login' });
+        expiries.set(spec.inputName, { ...result.value.expiry, inputOrHost: spec.inputName, origin: 'login' });
       return result;
     };
     return createAuthenticatedHttp(spec, deps, createCredentialCache(loginAndRecordExpiry, deps.clock), redact);
@@ -159,10 +159,12 @@ const createAuthenticatedHttp = (
       : http.send(call.method, url, call.body, authorizedOptions);
   };
   const sendWithLogin = async (call: HttpCall): Promise<HttpResult> => {
-    if (URL.parse(call.url)?.origin !== spec.origin)
-      return { kind: 'unreachable', message: `the credentials of \`${spec.input}\` are sent only to ${spec.origin}` };
+    const { inputName, providerOrigin } = spec;
+    if (URL.parse(call.url)?.origin !== providerOrigin)
+      return { kind: 'unreachable', message: `the credentials of \`${inputName}\` are sent only to ${providerOrigin}` };
     const login = await waitForLogin(credentials.get, call.options);
-    if (!login.ok) return { kind: 'unreachable', message: `\`${spec.input}: ${spec.cloud}\` failed: ${login.problem}` };
+    if (!login.ok)
+      return { kind: 'unreachable', message: `\`${spec.inputName}: ${spec.cloud}\` failed: ${login.problem}` };
     const response = await send(call, login.value);
     if (!isAuthRejection(response)) return response;
     const retryLogin = await waitForLogin(() => credentials.replaceRejected(login.value), call.options);

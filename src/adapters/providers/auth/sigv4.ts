@@ -3,14 +3,14 @@ import type { Ms } from '../../../base/util/units.ts';
 import type { AuthRequest } from './credentials.ts';
 
 export interface AwsKeys {
-  readonly id: string;
-  readonly secret: string;
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
   readonly sessionToken: string | null;
 }
 
 export interface SigningScope {
   readonly region: string;
-  readonly service: string;
+  readonly signingService: string;
 }
 
 type NameValuePair = readonly [name: string, value: string];
@@ -37,7 +37,7 @@ const sortNameValuePairs = (pairs: readonly NameValuePair[]): readonly NameValue
 export const signAwsRequest = (
   request: AuthRequest,
   keys: AwsKeys,
-  { region, service }: SigningScope,
+  { region, signingService }: SigningScope,
   now: Ms,
 ): AuthRequest => {
   const url = new URL(request.url);
@@ -49,7 +49,7 @@ export const signAwsRequest = (
   const headers: NameValuePair[] = [...request.headers, ['X-Amz-Date', time]];
   if (keys.sessionToken !== null) headers.push(['X-Amz-Security-Token', keys.sessionToken]);
   // OpenSearch Serverless also requires the body's hash as a header.
-  if (service === 'aoss') headers.push(['X-Amz-Content-Sha256', computeSha256Hex(request.body)]);
+  if (signingService === 'aoss') headers.push(['X-Amz-Content-Sha256', computeSha256Hex(request.body)]);
   const normalizedHeaders = headers.map(
     ([name, value]): NameValuePair => [name.toLowerCase(), value.trim().replace(/\s+/g, ' ')],
   );
@@ -67,13 +67,13 @@ export const signAwsRequest = (
     signedHeaderNames,
     computeSha256Hex(request.body),
   ];
-  const scope = [time.slice(0, 8), region, service, 'aws4_request'];
-  const signingKey = scope.reduce<Buffer>(computeHmacSha256, Buffer.from(`AWS4${keys.secret}`));
+  const scope = [time.slice(0, 8), region, signingService, 'aws4_request'];
+  const signingKey = scope.reduce<Buffer>(computeHmacSha256, Buffer.from(`AWS4${keys.secretAccessKey}`));
   const signature = computeHmacSha256(
     signingKey,
     [ALGORITHM, time, scope.join('/'), computeSha256Hex(canonicalRequest.join('\n'))].join('\n'),
   ).toString('hex');
-  const authorization = `${ALGORITHM} Credential=${keys.id}/${scope.join('/')}, SignedHeaders=${signedHeaderNames}, Signature=${signature}`;
+  const authorization = `${ALGORITHM} Credential=${keys.accessKeyId}/${scope.join('/')}, SignedHeaders=${signedHeaderNames}, Signature=${signature}`;
   url.search = query;
   return { ...request, url: url.href, headers: [...headers, ['Authorization', authorization]] };
 };

@@ -93,7 +93,7 @@ const sendLoadRequestToUrl = async (
   if (response.cause === 'cut-off') return { kind: 'connection-error' };
   // Any other network error counts as an unsent request, not as the app's failure. A router reports an unreachable pod
   // with an HTTP status, so this request never reached the router.
-  return { kind: 'unsent', why: response.message };
+  return { kind: 'unsent', reason: response.message };
 };
 
 const sendLoadRequestToPod = async (
@@ -112,7 +112,7 @@ const sendLoadRequestToPod = async (
     return response.value === null ? { kind: 'connection-error' } : { kind: 'response', ...response.value };
   if (timeoutSignal.aborted) return { kind: 'timeout' };
   const retryAfter = response.kind === 'throttled' && { retryAfterMs: response.retryAfterMs ?? 1_000 };
-  return { kind: 'unsent', why: response.message, ...retryAfter };
+  return { kind: 'unsent', reason: response.message, ...retryAfter };
 };
 
 /**
@@ -126,7 +126,8 @@ export const createLoadSender = (
   describeMissingInputs: (load) => describeMissingLoadInputs(load, jobSpec),
   send: async (load, index, target, signal) => {
     const [plannedRequest, missing] = [load.requests[index], describeMissingLoadInputs(load, jobSpec)];
-    if (plannedRequest === undefined || missing !== null) return { kind: 'unsent', why: `this job needs ${missing}` };
+    if (plannedRequest === undefined || missing !== null)
+      return { kind: 'unsent', reason: `this job needs ${missing}` };
     const body = isSafeHttpMethod(plannedRequest.method) ? null : (jobSpec?.requests[index]?.body ?? null);
     const headers = withDefaultHeaders(load.hasHeaders ? (jobSpec?.headers ?? []) : [], body);
     const request = { ...plannedRequest, headers, body };

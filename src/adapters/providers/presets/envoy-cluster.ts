@@ -7,5 +7,5 @@ export const buildEnvoyClusterQueries = (clusterMatcher: string): PresetVariant 
   requests: `envoy_cluster_upstream_rq{${clusterMatcher}}`,
   failures: `envoy_cluster_upstream_rq{${clusterMatcher}, envoy_response_code=~"${HTTP_ERROR_PATTERN}"}`,
   histogram: `envoy_cluster_upstream_rq_time_bucket{${clusterMatcher}}`,
-  unit: 'ms',
+  latencyUnit: 'ms',
 });

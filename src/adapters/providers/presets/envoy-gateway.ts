@@ -25,7 +25,7 @@ interface HttpRouteSpec {
  */
 const listBackendIndexVariants = (routes: readonly KubeObject[], target: Target): readonly PresetVariant[] => {
   // These inputs send the canary requests through other rules or clusters.
-  if (target.sticky !== undefined || target.mirrors === true || hasMatchStep(target)) return [];
+  if (target.sticky !== undefined || target.mirrorsRequests === true || hasMatchStep(target)) return [];
   const stableClusters: string[] = [];
   const canaryClusters: string[] = [];
   for (const { metadata, spec } of routes.filter(({ kind }) => kind === 'HTTPRoute')) {

@@ -13,7 +13,7 @@ const buildHttpPresetQueries = (counter: string, histogram: string, statusLabel 
   requests: `${counter}{${POD_MATCHERS}, ${statusLabel}!=""}`,
   failures: `${counter}{${POD_MATCHERS}, ${statusLabel}=~"${HTTP_ERROR_PATTERN}"}`,
   histogram: `${histogram}_bucket{${POD_MATCHERS}}`,
-  unit: 's',
+  latencyUnit: 's',
 });
 
 const STATUS_LABEL_NAMES = ['code', 'status', 'status_code'];
@@ -40,7 +40,7 @@ export const httpPreset: Preset = {
       requests: `grpc_server_handled_total{${POD_MATCHERS}}`,
       failures: `grpc_server_handled_total{${POD_MATCHERS}, grpc_code=~"${GRPC_ERROR_PATTERNS.words}|${GRPC_ERROR_PATTERNS.capitals}"}`,
       histogram: `grpc_server_handling_seconds_bucket{${POD_MATCHERS}}`,
-      unit: 's',
+      latencyUnit: 's',
     },
   ],
   bothVersionsSeries: null,

@@ -25,7 +25,7 @@ const buildIstioPresetQueries = (
     histogram: `istio_request_duration_milliseconds_bucket{${requestMatchers}}`,
     // Envoy reports response code 0 for a request that ended before a response began.
     ...(protocol === 'http' && { unansweredStatus: '0' }),
-    unit: 'ms',
+    latencyUnit: 'ms',
   };
 };
 

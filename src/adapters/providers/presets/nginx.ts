@@ -38,7 +38,7 @@ const buildNginxPresetQueries = (namespaceLabel: string, serviceLabel: string): 
   // nginx reports 499 when the client closes the connection first (NGX_HTTP_CLIENT_CLOSED_REQUEST in
   // src/http/ngx_http_request.h).
   unansweredStatus: '499',
-  unit: 's',
+  latencyUnit: 's',
 });
 
 export const nginxPreset: Preset = {

@@ -13,7 +13,7 @@ const POD_MATCHER_VARIANTS = [
 const buildOtelPresetQueries = (
   protocol: 'http' | 'grpc',
   histogram: string,
-  unit: 's' | 'ms',
+  latencyUnit: 's' | 'ms',
   failureMatcher: string,
 ): readonly PresetVariant[] =>
   POD_MATCHER_VARIANTS.map((podMatchers) => ({
@@ -21,7 +21,7 @@ const buildOtelPresetQueries = (
     requests: `${histogram}_count{${podMatchers}}`,
     failures: `${histogram}_count{${podMatchers}, ${failureMatcher}}`,
     histogram: `${histogram}_bucket{${podMatchers}}`,
-    unit,
+    latencyUnit,
   }));
 
 /**

@@ -31,7 +31,7 @@ const listSkipperVariants = (routes: readonly KubeObject[], target: Target): rea
     ...buildSelectors(counter, 'stable'),
     canary: buildSelectors(counter, 'canary'),
     unansweredStatus: '499',
-    unit: 's',
+    latencyUnit: 's',
   }));
 };
 

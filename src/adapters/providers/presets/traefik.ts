@@ -20,7 +20,7 @@ const buildTraefikPresetQueries = (servicePattern: string): PresetVariant => {
     // Traefik reports 499 when the client closes the connection first (StatusClientClosedRequest in
     // pkg/proxy/httputil/proxy.go).
     unansweredStatus: '499',
-    unit: 's',
+    latencyUnit: 's',
   };
 };
 

@@ -63,7 +63,7 @@ export const selectTotalSeries = ({ role, selector }: CounterSource): string =>
 export const selectCountersInStep = ({ selector, histogramFunction }: CounterSource, step: SubqueryStep): string =>
   histogramFunction === undefined
     ? selectSampleInStep(selector, step)
-    : `${histogramFunction}(${selector}${step.offset})`;
+    : `${histogramFunction}(${selector}${step.offsetModifier})`;
 
 /** Native histograms are read in steps of this length. If scrapes are more frequent, only some of them are read. */
 const NATIVE_STEP_MS: Ms = 4_000;

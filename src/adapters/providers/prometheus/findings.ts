@@ -89,11 +89,11 @@ export const explainEmptySelector = async (
   if (unknownLabels.length === 0) {
     const wrongMatcher = await findWrongLabelMatcher(runQuery, text, signal);
     if (wrongMatcher !== null) {
-      const { correction } = wrongMatcher;
+      const { correctedMatcher } = wrongMatcher;
       return {
-        text: `${text} matches no series, but the metric exists. ${wrongMatcher.text}`,
-        advice: correction === null ? buildLabelValueAdvice(query, text) : `Use ${correction}.`,
-        isPermanent: correction !== null,
+        text: `${text} matches no series, but the metric exists. ${wrongMatcher.matcherText}`,
+        advice: correctedMatcher === null ? buildLabelValueAdvice(query, text) : `Use ${correctedMatcher}.`,
+        isPermanent: correctedMatcher !== null,
       };
     }
   }
@@ -191,12 +191,12 @@ const MAX_DIAGNOSED_MATCHERS = 8;
 const MAX_LABEL_VALUES = 100;
 
 interface WrongMatcher {
-  readonly text: string;
+  readonly matcherText: string;
   /**
    * The corrected label matcher, if the mistake is obvious. Otherwise null, because the value in the user's matcher may
    * be right and just not have appeared yet.
    */
-  readonly correction: string | null;
+  readonly correctedMatcher: string | null;
 }
 
 /**
@@ -229,8 +229,9 @@ const findWrongLabelMatcher = async (
   if (suspect === undefined || otherSuspects.length > 0) return null;
   const { matcher, values } = suspect;
   return {
-    text: `${matcher.text} excludes every series. Existing values of ${matcher.label}: ${formatLabelValues(moveClosestValueFirst(matcher, values))}.`,
-    correction: listMatcherCorrections(matcher, values).find((text) => matchesAnyLabelValue(text, values)) ?? null,
+    matcherText: `${matcher.text} excludes every series. Existing values of ${matcher.label}: ${formatLabelValues(moveClosestValueFirst(matcher, values))}.`,
+    correctedMatcher:
+      listMatcherCorrections(matcher, values).find((text) => matchesAnyLabelValue(text, values)) ?? null,
   };
 };
 

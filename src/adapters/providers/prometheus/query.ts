@@ -85,10 +85,7 @@ const createDirectQuerySender =
     const response = await http.get(url.href, { headers: spec.headers, ca: spec.ca, timeoutMs, signal });
     if (response.kind === 'unreachable')
       return buildPrometheusUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
-    return {
-      result: parseQueryReply(response.status, response.body, response.retryAfterMs),
-      body: response.body,
-    };
+    return { result: parseQueryReply(response.status, response.body, response.retryAfterMs), body: response.body };
   };
 
 const createProxiedQuerySender =

@@ -23,23 +23,23 @@ export const sampleFullAndShortenedRange = async (
   to: Ms,
   signal: AbortSignal,
 ): Promise<Sample> => {
-  const { shortened } = query;
+  const { shortenedQuery } = query;
   if (
     query.needsScrapedTarget === true &&
     (await areTargetsUnscraped(runQuery, query.scrapeTimeSelectors ?? [], to, signal))
   )
     return createNoDataSample(query, 'empty');
   const sample = await sampleExpressionWithZeroFill(runQuery, query, to, signal);
-  if (shortened === undefined || sample.kind !== 'value') return sample;
-  const counts = shortened.cutOffSelectors.map((range) => `count(count_over_time(${range}))`);
-  const earlierPoints = await runQuery(counts.join(' or '), shortened.periodStart, signal);
+  if (shortenedQuery === undefined || sample.kind !== 'value') return sample;
+  const counts = shortenedQuery.cutOffSelectors.map((range) => `count(count_over_time(${range}))`);
+  const earlierPoints = await runQuery(counts.join(' or '), shortenedQuery.periodStart, signal);
   if (!earlierPoints.ok) return { ...sample, shortenedRangeSample: createErrorSample(query, earlierPoints.problem) };
   if (earlierPoints.value.series.length === 0) return sample;
   return {
     ...sample,
     shortenedRangeSample: await sampleExpressionWithZeroFill(
       runQuery,
-      { ...query, query: shortened.query },
+      { ...query, query: shortenedQuery.query },
       to,
       signal,
     ),

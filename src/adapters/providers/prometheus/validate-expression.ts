@@ -283,7 +283,7 @@ const checkEmptySelectorsMaskedByQuery = async (
     return checkEmptySelector(seriesIndex, {
       metric: query.metric,
       selectorName: subject,
-      effect: 'the query is evaluated without it',
+      consequence: 'the query is evaluated without it',
       selector,
       otherSelectors,
     });

@@ -27,7 +27,7 @@ export const checkPodScrapeResults = (source: ScrapeSourceInfo, round: ScrapeRou
       where: source.inputName,
       message: round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
     });
-  } else if (round.readings.length === 0) {
+  } else if (round.podScrapes.length === 0) {
     reportNoPodResponded(source, round, report);
   } else {
     checkPodsHaveMetricsEndpoint(source, round, report);
@@ -84,12 +84,12 @@ const checkPodsHaveMetricsEndpoint = (
 
 const checkAllPodsResponded = (
   source: ScrapeSourceInfo,
-  { failedPods, readings }: CompletedRound,
+  { failedPods, podScrapes }: CompletedRound,
   report: ReportFinding,
 ): void => {
   const [first] = failedPods;
   if (first === undefined) return;
-  const message = `${failedPods.length} of ${failedPods.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
+  const message = `${failedPods.length} of ${failedPods.length + podScrapes.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
   report('scrape-partial', {
     where: source.inputName,
     message,
@@ -103,10 +103,10 @@ const checkAllPodsResponded = (
  */
 const checkResponsesFitByteBudget = (
   source: ScrapeSourceInfo,
-  { readings, podCount }: CompletedRound,
+  { podScrapes, podCount }: CompletedRound,
   report: ReportFinding,
 ): void => {
-  const meanBytes = readings.reduce((total, reading) => total + reading.bytes, 0) / readings.length;
+  const meanBytes = podScrapes.reduce((total, reading) => total + reading.responseBytes, 0) / podScrapes.length;
   const podsPerRound = Math.min(podCount, MAX_PODS_PER_ROUND);
   if (meanBytes * podsPerRound <= source.bytesPerSecond) return;
   const podsWithinBudget = Math.max(1, Math.floor(source.bytesPerSecond / meanBytes));

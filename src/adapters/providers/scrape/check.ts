@@ -63,18 +63,18 @@ export const discoverMetricOnPods = async (
   if (invalidSelector !== undefined)
     return { metric, isExposed: false, findings: [buildInvalidQueryFinding(query, invalidSelector.problem)] };
   // A failed scrape is reported once for the pods, not once for each metric.
-  if (round?.kind !== 'read' || round.readings.length === 0) return { metric, isExposed: false, findings: [] };
+  if (round?.kind !== 'read' || round.podScrapes.length === 0) return { metric, isExposed: false, findings: [] };
   const selector = selectors(getRequestsOrHistogramSelector(query).text);
   if (!selector.ok) return { metric, isExposed: false, findings: [] };
-  const isExposed = round.readings.some((reading) => listMatchingScrapedSeries(selector.value, reading).length > 0);
+  const isExposed = round.podScrapes.some((reading) => listMatchingScrapedSeries(selector.value, reading).length > 0);
   if (!isExposed)
-    return { metric, isExposed, findings: [buildScrapeNoDataFinding(query, selector.value, round.readings)] };
-  const { findings, planNotes } = await checkEmptyFailuresSelector(query, selector.value, round.readings, selectors);
+    return { metric, isExposed, findings: [buildScrapeNoDataFinding(query, selector.value, round.podScrapes)] };
+  const { findings, planNotes } = await checkEmptyFailuresSelector(query, selector.value, round.podScrapes, selectors);
   return {
     metric,
     isExposed,
     findings: [
-      ...collectFindings((report) => checkGaugesUsedAsCounters(query, createGaugeDetector(round.readings), report)),
+      ...collectFindings((report) => checkGaugesUsedAsCounters(query, createGaugeDetector(round.podScrapes), report)),
       ...findings,
     ],
     planNotes,

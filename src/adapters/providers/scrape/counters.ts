@@ -158,7 +158,7 @@ const extractLatestPoints = <Kind extends Series>(
   memory: SeriesMemory,
   { key, toSeries }: SeriesConverter<Kind>,
   selector: CompiledSelector,
-  { endpoint, at, series }: PodScrape,
+  { endpoint, scrapedAt, series }: PodScrape,
 ): readonly Kind[] => {
   const podKey = `${key}|${endpoint.podUid}`;
   const previousScrape = memory.get(podKey);
@@ -169,12 +169,12 @@ const extractLatestPoints = <Kind extends Series>(
     if (!Number.isFinite(value) || value < 0) continue;
     const converted = toSeries(labels, selector.metric === null ? name : null, {
       pod: endpoint.pod,
-      points: [[at, value]],
+      points: [[scrapedAt, value]],
     });
     if (converted === null) continue;
     const seriesKey = getSeriesKey(converted);
     if (seriesByKey.has(seriesKey)) continue;
-    const isNew = previousScrape !== undefined && previousScrape.at < at && !ids.has(seriesKey);
+    const isNew = previousScrape !== undefined && previousScrape.at < scrapedAt && !ids.has(seriesKey);
     seriesByKey.set(
       seriesKey,
       isNew ? { ...converted, points: [[previousScrape.at, 0], ...converted.points] } : converted,
@@ -182,7 +182,7 @@ const extractLatestPoints = <Kind extends Series>(
   }
   for (const seriesKey of seriesByKey.keys()) ids.add(seriesKey);
   memory.delete(podKey);
-  memory.set(podKey, { at, ids });
+  memory.set(podKey, { at: scrapedAt, ids });
   for (const oldest of memory.keys()) if (memory.size > MAX_REMEMBERED_PODS) memory.delete(oldest);
   return [...seriesByKey.values()];
 };

@@ -43,7 +43,7 @@ export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: Sc
     ...options,
     inputName: 'scrape',
     podsDescription: 'the stable pods',
-    getPodSet: ({ pods }) => ({ key: toCacheKey(pods), listPods: (signal) => cluster.list(pods, signal) }),
+    getPodSet: ({ podList }) => ({ key: toCacheKey(podList), listPods: (signal) => cluster.list(podList, signal) }),
     bytesPerSecond: bytesPerSecond / 2,
   });
 };
@@ -200,7 +200,7 @@ const buildSampleFromPodScrapes = (
   const toErrorSample = (message: string, retryAfterMs: Ms | null = null): Sample =>
     createErrorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
   if (round.kind === 'unlisted') return toErrorSample(`the pods could not be listed: ${round.problem.message}`);
-  if (round.readings.length > 0) return counters.buildSample(query, round.readings);
+  if (round.podScrapes.length > 0) return counters.buildSample(query, round.podScrapes);
   const { failedPods, endpointErrors, postponedCount } = round;
   const retryDelays = failedPods.flatMap(({ problem }) => problem.retryAfterMs ?? []);
   if (failedPods.length > 0)

@@ -19,8 +19,8 @@ const MAX_MESSAGE_LENGTH = 300;
 const ACCEPT_HEADER = 'text/plain;version=0.0.4;q=1,*/*;q=0.1';
 
 export type PodScrapeResult =
-  | { readonly kind: 'answer'; readonly bytes: number; readonly series: readonly ExpositionSample[] }
-  | { readonly kind: 'problem'; readonly bytes: number; readonly problem: PodScrapeError };
+  | { readonly kind: 'answer'; readonly responseBytes: number; readonly series: readonly ExpositionSample[] }
+  | { readonly kind: 'problem'; readonly responseBytes: number; readonly problem: PodScrapeError };
 
 export interface PodScrapeError {
   readonly kind: 'forbidden' | 'unreachable' | 'unreadable';
@@ -81,7 +81,7 @@ export const createPodMetricsReader = ({ http, cluster }: PodReaderOptions): Pod
       if (accessMode === 'direct') {
         const directResult = await scrapeByPodIp(http, endpoint, TIMEOUT_MS.direct, signal);
         // A response that is too large when scraped directly would also be too large through the proxy.
-        if (directResult.kind === 'answer' || directResult.bytes === MAX_SCRAPE_BODY_BYTES) return directResult;
+        if (directResult.kind === 'answer' || directResult.responseBytes === MAX_SCRAPE_BODY_BYTES) return directResult;
       }
       return scrapeThroughApiProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
     },
@@ -150,15 +150,15 @@ const toProxyScrapeError = (failure: CallProblem): PodScrapeResult => {
 };
 
 const parseScrapeResponse = (status: number, body: string): PodScrapeResult => {
-  const bytes = Buffer.byteLength(body);
+  const responseBytes = Buffer.byteLength(body);
   if (status !== 200) {
     const suffix = status >= 300 && status < 400 ? ': redirects are not followed' : '';
-    return { ...createScrapeError('unreachable', `HTTP ${status}${suffix}`), bytes };
+    return { ...createScrapeError('unreachable', `HTTP ${status}${suffix}`), responseBytes };
   }
   const parsed = parsePrometheusExposition(body);
   return parsed.ok
-    ? { kind: 'answer', bytes, series: parsed.value }
-    : { ...createScrapeError('unreadable', `the response is not valid metrics: ${parsed.problem}`), bytes };
+    ? { kind: 'answer', responseBytes, series: parsed.value }
+    : { ...createScrapeError('unreadable', `the response is not valid metrics: ${parsed.problem}`), responseBytes };
 };
 
 const createScrapeError = (
@@ -167,7 +167,7 @@ const createScrapeError = (
   retryAfterMs: Ms | null = null,
 ): PodScrapeResult => ({
   kind: 'problem',
-  bytes: 0,
+  responseBytes: 0,
   problem: { kind, message: message.replace(/\s+/g, ' ').slice(0, MAX_MESSAGE_LENGTH), retryAfterMs },
 });
 
@@ -177,5 +177,5 @@ const createScrapeError = (
  */
 const createResponseTooLargeError = (message: string): PodScrapeResult => ({
   ...createScrapeError('unreachable', message),
-  bytes: MAX_SCRAPE_BODY_BYTES,
+  responseBytes: MAX_SCRAPE_BODY_BYTES,
 });

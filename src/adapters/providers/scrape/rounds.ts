@@ -25,8 +25,8 @@ const DEFAULT_RESPONSE_BYTES = 64 * 1024;
 /** The result of scraping one pod, timestamped with the runner's clock. */
 export interface PodScrape {
   readonly endpoint: PodMetricsEndpoint;
-  readonly at: Ms;
-  readonly bytes: number;
+  readonly scrapedAt: Ms;
+  readonly responseBytes: number;
   readonly series: readonly ExpositionSample[];
 }
 
@@ -39,7 +39,7 @@ export type ScrapeRound =
   | { readonly kind: 'unlisted'; readonly problem: CallProblem }
   | {
       readonly kind: 'read';
-      readonly readings: readonly PodScrape[];
+      readonly podScrapes: readonly PodScrape[];
       /** The pods whose scrape failed, each with its error. */
       readonly failedPods: readonly FailedPodScrape[];
       /** An error sentence for each pod whose metrics endpoint could not be determined. */
@@ -72,10 +72,10 @@ interface PodScrapeState {
    */
   readonly lastScrapeOrder: number;
   readonly readAt: Ms;
-  readonly bytes: number;
+  readonly responseBytes: number;
 }
 
-const NEVER_SCRAPED: PodScrapeState = { lastScrapeOrder: 0, readAt: 0, bytes: DEFAULT_RESPONSE_BYTES };
+const NEVER_SCRAPED: PodScrapeState = { lastScrapeOrder: 0, readAt: 0, responseBytes: DEFAULT_RESPONSE_BYTES };
 
 export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeScheduler => {
   const stateByPod = new Map<string, PodScrapeState>();
@@ -150,25 +150,26 @@ const scrapeLongestWaitingPods = async (
   stateByPod: Map<string, PodScrapeState>,
   endpoints: readonly PodMetricsEndpoint[],
   signal: AbortSignal,
-): Promise<Pick<ScrapeRound & { kind: 'read' }, 'readings' | 'failedPods' | 'postponedCount'>> => {
+): Promise<Pick<ScrapeRound & { kind: 'read' }, 'podScrapes' | 'failedPods' | 'postponedCount'>> => {
   const getState = ({ podUid }: PodMetricsEndpoint): PodScrapeState => stateByPod.get(podUid) ?? NEVER_SCRAPED;
   const waiting = endpoints
     .toSorted((a, b) => getState(a).lastScrapeOrder - getState(b).lastScrapeOrder)
     .slice(0, MAX_PODS_PER_ROUND);
-  const withinBudget = waiting.filter((endpoint) => budget.take(getState(endpoint).bytes));
+  const withinBudget = waiting.filter((endpoint) => budget.take(getState(endpoint).responseBytes));
   const scrapePod = async (endpoint: PodMetricsEndpoint): Promise<Result<PodScrape, FailedPodScrape>> => {
     const previousState = getState(endpoint);
     const lastScrapeOrder = Math.max(0, ...[...stateByPod.values()].map((state) => state.lastScrapeOrder)) + 1;
     stateByPod.set(endpoint.podUid, { ...previousState, lastScrapeOrder });
     const result = await reader.read(endpoint, signal);
-    budget.settle(previousState.bytes, result.bytes);
-    if (result.bytes > 0) stateByPod.set(endpoint.podUid, { ...previousState, lastScrapeOrder, bytes: result.bytes });
+    budget.settle(previousState.responseBytes, result.responseBytes);
+    if (result.responseBytes > 0)
+      stateByPod.set(endpoint.podUid, { ...previousState, lastScrapeOrder, responseBytes: result.responseBytes });
     if (result.kind === 'problem') return problem({ pod: endpoint.pod, problem: result.problem });
     // Each scrape of a pod gets a later timestamp than the previous one, even if the clock stalls or goes backwards.
     // This keeps its counters' points in order.
-    const at = Math.max(clock.now(), previousState.readAt + 1);
-    stateByPod.set(endpoint.podUid, { lastScrapeOrder, readAt: at, bytes: result.bytes });
-    return ok({ endpoint, at, bytes: result.bytes, series: result.series });
+    const scrapedAt = Math.max(clock.now(), previousState.readAt + 1);
+    stateByPod.set(endpoint.podUid, { lastScrapeOrder, readAt: scrapedAt, responseBytes: result.responseBytes });
+    return ok({ endpoint, scrapedAt, responseBytes: result.responseBytes, series: result.series });
   };
   // A single pod is scraped first, to choose between pod IPs and the API server's proxy. Trying both on every pod would
   // double the load.
@@ -176,7 +177,7 @@ const scrapeLongestWaitingPods = async (
   const results = await Promise.all(probePods.map(scrapePod));
   results.push(...(await Promise.all(withinBudget.slice(probePods.length).map(scrapePod))));
   return {
-    readings: results.filter((result) => result.ok).map(({ value }) => value),
+    podScrapes: results.filter((result) => result.ok).map(({ value }) => value),
     failedPods: results.filter((result) => !result.ok).map((result) => result.problem),
     postponedCount: waiting.length - withinBudget.length,
   };
@@ -186,7 +187,7 @@ const scrapeLongestWaitingPods = async (
 export const computePodScrapeInterval = (rounds: readonly ScrapeRound[]): Ms | null => {
   const intervals: Ms[] = [];
   for (const round of rounds) {
-    if (round.kind !== 'read' || round.readings.length === 0) continue;
+    if (round.kind !== 'read' || round.podScrapes.length === 0) continue;
     intervals.push(SCRAPE_ROUND_INTERVAL_MS * Math.ceil(round.podCount / MAX_PODS_PER_ROUND));
   }
   return intervals.length === 0 ? null : Math.max(...intervals);

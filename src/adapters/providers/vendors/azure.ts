@@ -57,7 +57,7 @@ export const azureMonitorVendor: CountProvider = {
   minBucketMs: 10_000,
   delayMs: 120_000,
   language: {
-    quotes: QUOTES,
+    quoteCharacters: QUOTES,
     regexSyntax: {
       regexContext: /\bmatches\s+regex\s+@?["']([^"']*)$/,
       isAnchored: false,
@@ -75,7 +75,7 @@ export const azureMonitorVendor: CountProvider = {
   buildDefaultUrl: () => 'https://api.loganalytics.azure.com',
   login: { cloud: 'azure', resource: 'https://api.loganalytics.io' },
   queriesPerRequest: 20,
-  emptyHint:
+  noDataHint:
     'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
   findQueryError: ({ text, use }) => {
     const unquotedText = blankQuotedStrings(text, QUOTES);

@@ -81,7 +81,7 @@ const checkVendorPollResult = (
     report('query-no-data', {
       where,
       message: `${vendor.title} has no \`${key}\` data for stable in ${time}.`,
-      advice: `Check the names in the query, and that stable had traffic in that period${vendor.emptyHint ? `. ${vendor.emptyHint}` : ''}.`,
+      advice: `Check the names in the query, and that stable had traffic in that period${vendor.noDataHint ? `. ${vendor.noDataHint}` : ''}.`,
     });
   } else if (query.kind !== 'measured') {
     checkCountsArePlausible(where, points.value, span, spec.bucketMs, report);

@@ -211,10 +211,10 @@ export const cloudWatchVendor: CountProvider = {
   // These are the periods under a minute that CloudWatch accepts (`Period` of `MetricStat` in botocore 1.45.8).
   subMinuteBucketsMs: [10_000, 20_000, 30_000],
   delayMs: 180_000,
-  language: { quotes: `"'`, formatUnquoted: keepNameUnescaped, hasTargetGroups: true },
+  language: { quoteCharacters: `"'`, formatUnquoted: keepNameUnescaped, hasTargetGroups: true },
   settings: { region: { example: 'eu-west-1', pattern: /^[a-z]+(?:-[a-z]+)+-\d+$/ } },
   buildDefaultUrl: ({ region = '' }) => `https://monitoring.${region}.${getAwsEndpointDomains(region)[0]}`,
-  login: { cloud: 'aws', service: 'monitoring' },
+  login: { cloud: 'aws', signingService: 'monitoring' },
   queriesPerRequest: 100,
   needsOwnRequest: isMetricsInsightsQuery,
   findQueryError: validateCloudWatchQuery,

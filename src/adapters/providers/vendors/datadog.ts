@@ -51,7 +51,7 @@ export const datadogVendor: CountProvider = {
   bucketMs: 60_000,
   minBucketMs: 10_000,
   delayMs: 90_000,
-  language: { quotes: '', formatUnquoted: keepNameUnescaped },
+  language: { quoteCharacters: '', formatUnquoted: keepNameUnescaped },
   settings: {
     site: {
       example: 'datadoghq.eu',

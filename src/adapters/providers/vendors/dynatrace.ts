@@ -96,7 +96,7 @@ export const dynatraceVendor: CountProvider = {
   minBucketMs: 60_000,
   delayMs: 120_000,
   language: {
-    quotes: '"',
+    quoteCharacters: '"',
     formatUnquoted: keepNameUnescaped,
     substringContext: /\b(?:(?:prefix|contains)\([^()]*|entityName(?:\.startsWith)?\(~?"?)$/,
   },

@@ -98,7 +98,7 @@ export const elasticsearchVendor: CountProvider = {
   minBucketMs: 1_000,
   delayMs: 30_000,
   language: {
-    quotes: '"',
+    quoteCharacters: '"',
     formatUnquoted: (name) => name.replace(/[-/]/g, '\\$&'),
     regexSyntax: { regexContext: /:\s*\/([^/\s"]*)$/, isAnchored: true, example: 'kubernetes.pod.name:/{{pods}}/' },
     substringContext: /(?:^|[^:\s]\s+)\(*"?$/,
@@ -186,5 +186,5 @@ export const openSearchVendor: CountProvider = {
   ...elasticsearchVendor,
   name: 'opensearch',
   title: 'OpenSearch',
-  login: { service: 'es' },
+  login: { signingService: 'es' },
 };

@@ -39,7 +39,7 @@ export const googleMonitoringVendor: CountProvider = {
   minBucketMs: 60_000,
   delayMs: 240_000,
   language: {
-    quotes: '"',
+    quoteCharacters: '"',
     regexSyntax: {
       regexContext: /\bfull_match\(\s*"([^"]*)$/,
       isAnchored: true,

@@ -41,7 +41,7 @@ export const graphiteVendor: CountProvider = {
   minBucketMs: 1_000,
   delayMs: 30_000,
   language: {
-    quotes: `"'`,
+    quoteCharacters: `"'`,
     formatUnquoted: (name) => name.replaceAll('.', '_'),
     formatUnquotedPods: convertRegexToGraphiteGlob,
     regexSyntax: {

@@ -53,7 +53,7 @@ export const influxDbVendor: CountProvider = {
   minBucketMs: 1_000,
   delayMs: 20_000,
   language: {
-    quotes: QUOTES,
+    quoteCharacters: QUOTES,
     regexSyntax: { regexContext: /[=!]~\s*\/((?:\\.|[^/\\])*)$/, isAnchored: false, example: 'pod =~ /{{pods}}/' },
   },
   settings: { database: { example: 'telegraf', pattern: /^[\w ./-]+$/ }, pod: definePodNameFieldSetting('pod_name') },

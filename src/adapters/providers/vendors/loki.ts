@@ -40,7 +40,7 @@ export const lokiVendor: CountProvider = {
   minBucketMs: 1_000,
   delayMs: 30_000,
   language: {
-    quotes: '"`',
+    quoteCharacters: '"`',
     // In LogQL, a label matcher's regex is anchored, but a line filter's is not (grafana/loki at 4f27c75,
     // docs/sources/logql/_index.md).
     regexSyntax: { regexContext: /\w\s*[=!]~\s*["`]([^"`]*)$/, isAnchored: true, example: '{pod=~"{{pods}}"}' },

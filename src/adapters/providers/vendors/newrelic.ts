@@ -60,7 +60,7 @@ export const newRelicVendor: CountProvider = {
   minBucketMs: 10_000,
   delayMs: 120_000,
   language: {
-    quotes: QUOTES,
+    quoteCharacters: QUOTES,
     regexSyntax: { regexContext: /\bRLIKE\s+r?['"]([^'"]*)$/i, isAnchored: true, example: "host RLIKE '{{pods}}'" },
   },
   settings: {
@@ -71,7 +71,7 @@ export const newRelicVendor: CountProvider = {
   // The regional API hosts come from newrelic-client-go at dc87be3, pkg/region/region_constants.go.
   buildDefaultUrl: ({ region = 'us' }) =>
     `https://api.${/^us$/i.test(region) ? '' : `${region.toLowerCase()}.`}newrelic.com`,
-  emptyHint: "New Relic's agents write `appName` and `host`; OpenTelemetry writes `service.name` and `k8s.pod.name`",
+  noDataHint: "New Relic's agents write `appName` and `host`; OpenTelemetry writes `service.name` and `k8s.pod.name`",
   headers: ['Api-Key'],
   queriesPerRequest: 20,
   findQueryError: ({ text }) => {
@@ -107,10 +107,7 @@ export const newRelicVendor: CountProvider = {
     if (error !== undefined) {
       const { message, extensions } = error;
       const kind = ERROR_CLASSES.get(extensions?.error_code ?? '') ?? ERROR_CLASSES.get(extensions?.errorClass ?? '');
-      return problem({
-        kind: kind ?? (/syntax|unknown function/i.test(message) ? 'invalid' : 'partial'),
-        message,
-      });
+      return problem({ kind: kind ?? (/syntax|unknown function/i.test(message) ? 'invalid' : 'partial'), message });
     }
     const results = queries.map((_, index) => data?.actor?.account?.[formatQueryId(index)]?.results);
     if (results.includes(undefined)) return createPartialResponseError('a query has no results');

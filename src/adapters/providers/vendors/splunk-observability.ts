@@ -35,7 +35,7 @@ export const splunkObservabilityVendor: CountProvider = {
   bucketMs: 60_000,
   minBucketMs: 10_000,
   delayMs: 60_000,
-  language: { quotes: QUOTES },
+  language: { quoteCharacters: QUOTES },
   settings: { realm: { example: 'eu0', pattern: /^[a-z]+\d+$/ }, pod: definePodNameFieldSetting('k8s.pod.name') },
   buildDefaultUrl: ({ realm }) => `https://stream.${realm}.signalfx.com`,
   headers: ['X-SF-Token'],

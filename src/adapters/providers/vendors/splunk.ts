@@ -52,7 +52,7 @@ export const splunkVendor: CountProvider = {
   minBucketMs: 10_000,
   delayMs: 60_000,
   language: {
-    quotes: '"',
+    quoteCharacters: '"',
     formatUnquoted: keepNameUnescaped,
     regexSyntax: {
       regexContext: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
@@ -63,7 +63,7 @@ export const splunkVendor: CountProvider = {
   },
   settings: { pod: definePodNameFieldSetting('k8s.pod.name') },
   headers: ['Authorization'],
-  emptyHint:
+  noDataHint:
     "Splunk's OpenTelemetry Collector writes `k8s.namespace.name` and `k8s.pod.name`; Splunk Connect for Kubernetes writes `namespace` and `pod`",
   queriesPerRequest: 20,
   needsOwnRequest: ({ use }) => use === 'value',

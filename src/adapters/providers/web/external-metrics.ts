@@ -66,13 +66,13 @@ export const readExternalMetric = async (
   now: Ms,
   signal: AbortSignal,
 ): Promise<SampleResult> => {
-  if (query.kind !== 'measured' || query.directSource?.kind !== 'external')
+  if (query.kind !== 'measured' || query.metricEndpoint?.kind !== 'external')
     return createInvalidEndpointProblem('an external metric is a single value');
-  const { metric, version, query: name, directSource, pods } = query;
-  const ref = createListRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, directSource.labels);
+  const { metric, version, query: name, metricEndpoint, podList } = query;
+  const ref = createListRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, podList.namespace, metricEndpoint.labels);
   const response = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
   if (response.kind !== 'ok') return classifyExternalMetricError(name, response);
-  const subject = `the external metric \`${name}\`${directSource.labels === '' ? '' : ` with \`${directSource.labels}\``}`;
+  const subject = `the external metric \`${name}\`${metricEndpoint.labels === '' ? '' : ` with \`${metricEndpoint.labels}\``}`;
   const numbers = response.value.map(({ value }) => parseResourceQuantity(value) ?? Number.NaN);
   const parsed = requireSingleNumber(numbers, subject, 'Check that `labels` selects one series per version.');
   if (!parsed.ok) return parsed;

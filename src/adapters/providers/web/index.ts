@@ -8,8 +8,8 @@ import type { MetricsProvider, ProviderCheckResult } from '../../../base/ports/m
 import { EXTERNAL_METRICS_GROUP } from './external-metrics.ts';
 import { createEndpointMetricsProvider, type EndpointOptions } from './provider.ts';
 
-const isWebOrExternalMetricQuery = ({ directSource }: Pick<BoundQuery, 'directSource'>): boolean =>
-  directSource !== undefined;
+const isWebOrExternalMetricQuery = ({ metricEndpoint }: Pick<BoundQuery, 'metricEndpoint'>): boolean =>
+  metricEndpoint !== undefined;
 const excludeWebAndExternalQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>
   queries.filter((query) => !isWebOrExternalMetricQuery(query));
 
@@ -75,7 +75,8 @@ export const withWebAndExternalMetrics = (
     describeMissingInputs: (metrics) => {
       if (baseProvider === null && !metrics.every(isWebOrExternalMetricQuery)) return '`prometheus` or `scrape`';
       const needsWebInput = metrics.some(
-        ({ directSource }) => directSource?.kind === 'web' && resolveWebUrl(directSource.url, options.web) === null,
+        ({ metricEndpoint }) =>
+          metricEndpoint?.kind === 'web' && resolveWebUrl(metricEndpoint.url, options.web) === null,
       );
       return needsWebInput ? '`web`' : null;
     },
@@ -92,12 +93,12 @@ export const listEndpointPermissions = (
 ): readonly Permission[] => {
   const permissions: Permission[] = [];
   for (const metric of metrics) {
-    const { directSource } = metric;
-    if (directSource?.kind === 'external' && metric.kind === 'measured') {
+    const { metricEndpoint } = metric;
+    if (metricEndpoint?.kind === 'external' && metric.kind === 'measured') {
       const resource = metric.query.includes('{{') ? '*' : metric.query;
       permissions.push({ group: EXTERNAL_METRICS_GROUP, resource, verbs: ['list'], why: 'read external metrics' });
-    } else if (directSource?.kind === 'web') {
-      const url = resolveWebUrl(bindUrlPlaceholders(directSource.url, { namespace }), providers.web);
+    } else if (metricEndpoint?.kind === 'web') {
+      const url = resolveWebUrl(bindUrlPlaceholders(metricEndpoint.url, { namespace }), providers.webEndpoint);
       const permission = url === null ? null : buildWebEndpointPermission(url, namespace);
       if (permission !== null) permissions.push(permission);
     }

@@ -141,7 +141,7 @@ export const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, co
   ];
   if (!requests.ok) return requests;
   if (!failures.ok) return failures;
-  const key = JSON.stringify([metric, version, query.pods, query.requests]);
+  const key = JSON.stringify([metric, version, query.podList, query.requests]);
   const earlierSnapshots = (counts.get(key) ?? []).filter(([time]) => time < at);
   const snapshots: readonly CountSnapshot[] = [
     ...earlierSnapshots.slice(-MAX_KEPT_SNAPSHOTS),

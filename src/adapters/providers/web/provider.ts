@@ -47,8 +47,8 @@ const createEndpointPoller =
     const readQuery = async (query: BoundQuery): Promise<SampleResult> => {
       if (query.kind === 'measured' && (query.readsRawCounters || query.readsScrapeTimes))
         return problem({ kind: 'no-data', why: 'empty', message: 'the underlying request counts are not available' });
-      if (query.directSource?.kind !== 'web') return readExternalMetric(options, query, at, signal);
-      const { url } = query.directSource;
+      if (query.metricEndpoint?.kind !== 'web') return readExternalMetric(options, query, at, signal);
+      const { url } = query.metricEndpoint;
       const pendingResponse = responseByUrl.get(url) ?? fetchEndpointJson(options, url, signal);
       responseByUrl.set(url, pendingResponse);
       const response = await pendingResponse;
@@ -69,7 +69,7 @@ const checkCountersNeverDecrease = ([query, result]: QueryWithResult, report: Re
 
 /** Estimates the delay between a weight change and the first value that can reflect it. */
 const estimateMetricDelay = ([query, result]: QueryWithResult, now: Ms): Ms => {
-  if (query.directSource?.kind === 'web') return WEB_POLL_INTERVAL_MS;
+  if (query.metricEndpoint?.kind === 'web') return WEB_POLL_INTERVAL_MS;
   return Math.max(MIN_EXTERNAL_METRIC_DELAY_MS, result.ok && result.value.kind === 'value' ? now - result.value.at : 0);
 };
 

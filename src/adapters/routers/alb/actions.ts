@@ -32,7 +32,7 @@ const MAX_QUOTED_LENGTH = 100;
 /** The backend of an Ingress path, or the Ingress's default backend. */
 export interface AlbIngressBackend {
   /** The backend's location for messages, such as `spec.rules[0].http.paths[1]`. */
-  readonly text: string;
+  readonly fieldPath: string;
   readonly service: string;
   /** The port name or number as it is written in the Ingress, or null if it has neither. */
   readonly port: number | string | null;
@@ -44,7 +44,7 @@ export interface AlbIngressBackend {
 }
 
 const parseIngressBackend = (
-  text: string,
+  fieldPath: string,
   backend: IngressBackend | undefined,
   match: readonly unknown[],
   path?: IngressPathEntry,
@@ -52,7 +52,7 @@ const parseIngressBackend = (
   if (backend?.service === undefined) return [];
   const { name: service, port: { name, number } = {} } = backend.service;
   const matchKey = toCanonicalJson([...match, service]);
-  return [{ text, service, port: name ?? number ?? null, isAction: name === USE_ANNOTATION, matchKey, path }];
+  return [{ fieldPath, service, port: name ?? number ?? null, isAction: name === USE_ANNOTATION, matchKey, path }];
 };
 
 /** The name prefix of the ALB actions that route preview requests. */
@@ -166,12 +166,12 @@ const parseTargetGroups = (
 /** The key and original text of an ALB action annotation, which are saved to restore it. */
 export interface ActionAnnotation {
   readonly key: string;
-  readonly text: string;
+  readonly value: string;
 }
 
 export const parseSavedAlbActionAnnotation = (form: Json): ActionAnnotation | null => {
   const { key, text } = asRecord(form);
-  return typeof key === 'string' && typeof text === 'string' ? { key, text } : null;
+  return typeof key === 'string' && typeof text === 'string' ? { key, value: text } : null;
 };
 
 /**
@@ -204,5 +204,5 @@ export const parseAlbActionRule = (
   );
   if (backends === null)
     return problem(`${title}: forwardConfig.targetGroups is not a list of target groups with integer weights`);
-  return ok({ index, text: title, matchKey: toCanonicalJson(['action', name]), backends, form: { key, text } });
+  return ok({ index, fieldPath: title, matchKey: toCanonicalJson(['action', name]), backends, form: { key, text } });
 };

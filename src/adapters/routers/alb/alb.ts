@@ -43,9 +43,9 @@ import { collectAnnotationsForCanary, copyAnnotations, removeCopiedAnnotations }
  * Builds the route rule for an Ingress path that routes directly to stable, without an ALB action annotation. That path
  * cannot hold a weight, so pre-flight rejects it.
  */
-const toDirectBackendRule = ({ text, matchKey, service }: AlbIngressBackend, index: number): RouteRule => ({
+const toDirectBackendRule = ({ fieldPath, matchKey, service }: AlbIngressBackend, index: number): RouteRule => ({
   index,
-  text,
+  fieldPath,
   matchKey,
   backends: [
     {
@@ -55,9 +55,9 @@ const toDirectBackendRule = ({ text, matchKey, service }: AlbIngressBackend, ind
       weightPointer: `${DECODED_POINTER_PREFIX}/path`,
       weight: 1,
       explicitWeight: null,
-      key: text,
+      key: fieldPath,
       pairKey: 'path',
-      identityTests: [],
+      identityPreconditions: [],
       fields: {},
     },
   ],
@@ -110,7 +110,7 @@ const restoreAlbActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (ru
     {
       key: currentAnnotation.key,
       root: buildAlbActionJsonPointer(currentAnnotation.key),
-      before: originalAnnotation.text,
+      before: originalAnnotation.value,
     },
     changes,
   );
@@ -147,7 +147,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   // ALB weights range from 0 to 999, so only whole percentages are possible. Tenths of a percent would need a total of
   // 1000.
   // https://docs.aws.amazon.com/elasticloadbalancing/latest/application/rule-action-types.html#forward-actions
-  limits: { relative: { maxWeight: 999, weightTotal: 100 }, maxBackends: 5 },
+  weightLimits: { relative: { maxWeight: 999, weightTotal: 100 }, maxBackends: 5 },
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseAlbIngressRules,
@@ -158,7 +158,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
     const weight = findKeyIgnoringCase(stable.fields, 'weight') ?? 'weight';
     return [insertAfterBackend(stable, cloneWith(stable.fields, { [name]: canaryService, [weight]: canary }))];
   },
-  remove: buildBackendRemoval,
+  removeBackend: buildBackendRemoval,
   restoreForm: restoreAlbActionAnnotation,
   pointBackendAtStable: ({ pointer, fields }, { service }) => {
     const name = findKeyIgnoringCase(fields, 'serviceName');

@@ -72,14 +72,14 @@ const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames
   const isDirectStableRule = (rule: RouteRule): boolean =>
     parseSavedAlbActionAnnotation(rule.form) === null && hasStableBackend(rule);
   const directRules = route.rules.filter(isDirectStableRule);
-  const backends = listAlbIngressBackends(route.object).filter(({ text }) =>
-    directRules.some((rule) => rule.text === text),
+  const backends = listAlbIngressBackends(route.object).filter(({ fieldPath }) =>
+    directRules.some((rule) => rule.fieldPath === fieldPath),
   );
   const firstBackendPerPort = backends.filter(
     (backend) => backends.find(({ port }) => port === backend.port) === backend,
   );
   for (const [index, backend] of firstBackendPerPort.entries()) {
-    const paths = backends.filter(({ port }) => port === backend.port).map(({ text }) => text);
+    const paths = backends.filter(({ port }) => port === backend.port).map(({ fieldPath }) => fieldPath);
     const problem = `: ${formatNameList(paths)} ${paths.length === 1 ? 'routes' : 'route'} to Service ${service} without an action annotation, so weights cannot be set`;
     const subject = paths.length === 1 ? 'the path' : 'each of these paths';
     const advice = formatForwardActionAdvice(route, backend, index === 0, subject);
@@ -118,7 +118,7 @@ const checkTargetGroupStickiness = (route: WeightedRoute, rule: RouteRule, repor
   const stickiness = readGroupStickinessConfig(route.object, rule);
   const seconds = asCount(getFieldIgnoringCase(stickiness, 'durationSeconds'));
   if (getFieldIgnoringCase(stickiness, 'enabled') !== true) return;
-  const text = `: ${rule.text} has target group stickiness${seconds === null ? '' : ` of ${seconds}s`}. Clients stay on the version that served their first request, even at weight 0`;
+  const text = `: ${rule.fieldPath} has target group stickiness${seconds === null ? '' : ` of ${seconds}s`}. Clients stay on the version that served their first request, even at weight 0`;
   report('route-version-affinity', {
     ...aboutRoute(route, text),
     advice:
@@ -234,7 +234,7 @@ const formatServiceAuthAdvice = (hasIngressAuth: boolean): string =>
 
 const reportServiceAuth = (
   route: WeightedRoute,
-  { text }: RouteRule,
+  { fieldPath }: RouteRule,
   service: KubeObject,
   report: ReportFinding,
 ): void => {
@@ -244,7 +244,7 @@ const reportServiceAuth = (
   const outcome = ingressAuth === null ? 'disable authentication' : change;
   const reason =
     ingressAuth === null ? 'they would apply to its other paths' : 'it has different authentication settings';
-  const problem = `: ${text} gets its authentication from the ${ALB_ANNOTATION_PREFIX}auth-… annotations of Service ${service.metadata.name}, which apply only while the action has one target group. Adding the canary would ${outcome}, on stable too. The rollout cannot copy them to the Ingress because ${reason}`;
+  const problem = `: ${fieldPath} gets its authentication from the ${ALB_ANNOTATION_PREFIX}auth-… annotations of Service ${service.metadata.name}, which apply only while the action has one target group. Adding the canary would ${outcome}, on stable too. The rollout cannot copy them to the Ingress because ${reason}`;
   report('alb-service-auth', { ...aboutRoute(route, problem), advice: formatServiceAuthAdvice(ingressAuth !== null) });
 };
 
@@ -280,7 +280,7 @@ const readStickinessSeconds = (attributes: ReadonlyMap<string, string>): number 
  */
 const checkAlbStickySessions = (
   route: WeightedRoute,
-  rule: Pick<RouteRule, 'text' | 'form'>,
+  rule: Pick<RouteRule, 'fieldPath' | 'form'>,
   service: KubeObject,
   report: ReportFinding,
 ): void => {
@@ -301,7 +301,7 @@ const checkAlbStickySessions = (
     return;
   }
   if (getFieldIgnoringCase(readGroupStickinessConfig(route.object, rule), 'enabled') === true) return;
-  const text = `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.enabled=true, but ${rule.text} has no targetGroupStickinessConfig. AWS rejects that with two target groups, which would block changes to every Ingress of this load balancer`;
+  const text = `: the annotation ${TARGET_GROUP_ATTRIBUTES_ANNOTATION} of ${where} has stickiness.enabled=true, but ${rule.fieldPath} has no targetGroupStickinessConfig. AWS rejects that with two target groups, which would block changes to every Ingress of this load balancer`;
   report('alb-sticky-targets', {
     ...aboutRoute(route, text),
     advice: `Use \`route: replicas\`, or add \`"targetGroupStickinessConfig":{"enabled":true,"durationSeconds":${readStickinessSeconds(attributes)}}\` to the action's forwardConfig. It has no effect with one target group. During a rollout, users stay on their first version until a rollback removes the canary. With a duration of 1 second they follow the weights, but may return to a different stable pod.`,
@@ -323,7 +323,7 @@ export const checkAlbActionsWithOneTargetGroup = (
   const hasDirectBackend = listAlbIngressBackends(route.object).some(
     (backend) => !backend.isAction && backend.service === serviceNames.service,
   );
-  const actions = rules.length === 0 && hasDirectBackend ? [{ text: 'the suggested action', form: null }] : rules;
+  const actions = rules.length === 0 && hasDirectBackend ? [{ fieldPath: 'the suggested action', form: null }] : rules;
   for (const rule of listAlbRulesLosingAuthWithCanary(route.object, service, serviceNames))
     reportServiceAuth(routeWithRules, rule, service, report);
   for (const rule of actions) checkAlbStickySessions(routeWithRules, rule, service, report);

@@ -115,7 +115,6 @@ const findStablePortInAlbAction = (object: KubeObject, name: string, service: st
 };
 
 interface StablePath {
-  /** The name of the action annotation that the path uses. */
   readonly actionName: string;
   readonly path: IngressPathEntry;
   readonly port: unknown;
@@ -137,15 +136,18 @@ const listPathsForPreview = (
     if (port === null) continue;
     const { path } = backend;
     const conditions = readAlbActionConditions(object, backend.service);
-    if (path === undefined) return problem(`${backend.text} cannot have conditions. Use a path instead`);
+    if (path === undefined) return problem(`${backend.fieldPath} cannot have conditions. Use a path instead`);
     if (conditions === null) return problem(`the annotation ${CONDITIONS_PREFIX}${backend.service} is not a list`);
     const name = getRoutingHeaderName(headerRouting);
-    if (hasHeaderCondition(conditions, name)) return problem(`${backend.text} already matches on the header ${name}`);
+    if (hasHeaderCondition(conditions, name))
+      return problem(`${backend.fieldPath} already matches on the header ${name}`);
     const evaluationCounts = buildHeaderConditions(headerRouting).map((condition) =>
       countAlbRuleMatchEvaluations(path, [...conditions, condition]),
     );
     if (evaluationCounts.some((count) => count > MAX_MATCH_EVALUATIONS))
-      return problem(`${backend.text} is at the AWS limit for conditions. One more would block all further changes`);
+      return problem(
+        `${backend.fieldPath} is at the AWS limit for conditions. One more would block all further changes`,
+      );
     stablePaths.push({ actionName: backend.service, path, port, conditions });
   }
   return stablePaths.length === 0 ? problem(`no action forwards to Service ${service}`) : ok(stablePaths);
@@ -179,13 +181,13 @@ const withAlbActionAsBackend = (path: UnknownRecord, name: string): Json =>
 const readPreviewIngressPaths = (object: KubeObject, service: string): readonly PreviewRule[] => {
   const previewPaths = listIngressPaths(object).filter((path) => isPreviewAlbActionName(path.service ?? '', service));
   if (previewPaths.length === 0) return [];
-  const identityTests = previewPaths.map((path) =>
+  const identityPreconditions = previewPaths.map((path) =>
     JsonPatch.test(`${path.pointer}/backend/service/name`, path.service ?? ''),
   );
   return [
     {
       service: null,
-      identityTests,
+      identityPreconditions,
       pointAtService: () => [],
       removeOperations: [...previewPaths].reverse().map(({ pointer }) => JsonPatch.remove(pointer)),
     },
@@ -218,7 +220,7 @@ const readPreviewAlbAction = (object: KubeObject, name: string, service: string)
   const hasConditions = keys.includes(`${CONDITIONS_PREFIX}${name}`);
   return {
     service: hasConditions ? (asString(targetGroup?.serviceName) ?? '') : '',
-    identityTests: [],
+    identityPreconditions: [],
     pointAtService: (targetService) => {
       if (!hasConditions && targetService !== service) return [];
       const actionJson = buildForwardActionJson(targetService, targetGroup?.servicePort);

@@ -106,7 +106,7 @@ const parseHttpRule = (
   if (backends === null) return `${text}.backends is not a list of Services with integer weights`;
   if (upstreams === null) return `${text}.upstreams is not a list of names with integer weights`;
   const matchKey = toCanonicalJson([rule.name, rule.match]);
-  return { index, text: `${text}.backends`, matchKey, backends: [...backends, ...upstreams], form: null };
+  return { index, fieldPath: `${text}.backends`, matchKey, backends: [...backends, ...upstreams], form: null };
 };
 
 const parseApisixRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
@@ -143,7 +143,7 @@ const checkBackendSubsets = (route: WeightedRoute, report: ReportFinding): void 
       const backend: ApisixBackend = fields;
       if (!backend.subset) continue;
       report('apisix-subset', {
-        ...aboutRoute(route, `: ${rule.text} uses a subset of the Service`),
+        ...aboutRoute(route, `: ${rule.fieldPath} uses a subset of the Service`),
         advice: 'Route to the whole Service. The canary gets its own Service.',
       });
     }
@@ -266,11 +266,11 @@ const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRel
 
 const apisixRouteAdapter: RouteAdapter = {
   kind: APISIX_ROUTE,
-  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   parseRules: parseApisixRouteRules,
   routesOutsideRules: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
-  ...createListWriters('serviceName', ({ text }) => text),
+  ...createListWriters('serviceName', ({ fieldPath }) => fieldPath),
   check: checkApisixRoute,
   readStatus: verifyApisixRouteStatus,
 };

@@ -18,9 +18,7 @@ export const hasIngressClass = (ingress: KubeObject, name: string): boolean =>
   );
 
 export interface IngressPathEntry {
-  /** The index of the Ingress rule that contains this path. */
   readonly ruleIndex: number;
-  /** The JSON Pointer to this path in the Ingress. */
   readonly pointer: string;
   /** The path's location for messages, such as `spec.rules[0].http.paths[1]`. */
   readonly fieldPath: string;

@@ -18,7 +18,7 @@ import {
  * page (source/common/router/router.cc: onUpstreamHeaders, onDestroy).
  */
 const ENVOY_DEFAULTS = {
-  preset: null,
+  presetName: null,
   readyStableRequirement: null,
   hiddenErrors: [RETRIED_ATTEMPTS, GRPC_FAILURES_AS_200, BROKEN_BODY_AS_200],
   uncountedRequests: [ABANDONED_REQUESTS],
@@ -63,7 +63,7 @@ const REQUESTS_WITHOUT_STICKY_COOKIE: MetricsLimit = {
 export const ENVOY_GATEWAY_DATA_PLANE: DataPlane = {
   ...ENVOY_DEFAULTS,
   title: 'Envoy Gateway',
-  preset: 'envoy-gateway',
+  presetName: 'envoy-gateway',
   uncountedRequests: [ABANDONED_REQUESTS, NO_ENDPOINT_RESPONSES, PERSISTENT_SESSIONS, REQUESTS_WITHOUT_STICKY_COOKIE],
 };
 
@@ -74,7 +74,7 @@ export const ENVOY_GATEWAY_DATA_PLANE: DataPlane = {
 export const ISTIO_DATA_PLANE: DataPlane = {
   ...ENVOY_DEFAULTS,
   title: 'Istio',
-  preset: 'istio',
+  presetName: 'istio',
   hiddenErrors: [
     RETRIED_ATTEMPTS,
     { summary: 'gRPC `UNAVAILABLE`, which is retried by default' },
@@ -85,7 +85,7 @@ export const ISTIO_DATA_PLANE: DataPlane = {
 };
 
 /** Source: 1.33.8, internal/envoy/v3/route.go (weightedClusters), and internal/dag/policy.go (retryOn). */
-export const CONTOUR_DATA_PLANE: DataPlane = { ...ENVOY_DEFAULTS, title: 'Contour', preset: 'contour' };
+export const CONTOUR_DATA_PLANE: DataPlane = { ...ENVOY_DEFAULTS, title: 'Contour', presetName: 'contour' };
 
 /**
  * Source: 1.22.0, agent/xds/routes.go (makeRouteActionForSplitter). Its retries are in a ServiceRouter, which is not
@@ -94,7 +94,7 @@ export const CONTOUR_DATA_PLANE: DataPlane = { ...ENVOY_DEFAULTS, title: 'Contou
 export const CONSUL_DATA_PLANE: DataPlane = {
   ...ENVOY_MESH_DEFAULTS,
   title: 'Consul',
-  preset: 'consul',
+  presetName: 'consul',
   hiddenErrors: [{ summary: 'attempts that a ServiceRouter retries' }, GRPC_FAILURES_AS_200, BROKEN_BODY_AS_200],
 };
 

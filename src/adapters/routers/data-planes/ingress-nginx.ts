@@ -81,10 +81,10 @@ const WILDCARD_HOSTS: MetricsLimit = {
 
 export const INGRESS_NGINX_DATA_PLANE: DataPlane = {
   title: 'ingress-nginx',
-  preset: 'nginx',
+  presetName: 'nginx',
   // Stable's upstream is looked up first. If it has no endpoints, the canary is never considered (lua/balancer.lua,
   // get_balancer; https://github.com/kubernetes/ingress-nginx/issues/9635).
-  readyStableRequirement: { controller: 'ingress-nginx', status: 503 },
+  readyStableRequirement: { controller: 'ingress-nginx', httpStatus: 503 },
   hiddenErrors: [
     ERROR_PAGES,
     { summary: "the same setting in the controller's ConfigMap" },

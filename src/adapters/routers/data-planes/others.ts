@@ -14,7 +14,7 @@ import {
  */
 export const TRAEFIK_GATEWAY_DATA_PLANE: DataPlane = {
   title: 'Traefik (Gateway API)',
-  preset: 'traefik',
+  presetName: 'traefik',
   readyStableRequirement: null,
   hiddenErrors: [],
   uncountedRequests: [
@@ -30,7 +30,7 @@ export const TRAEFIK_CRD_DATA_PLANE: DataPlane = {
   title: 'Traefik (its own kinds)',
   readyStableRequirement: {
     controller: 'Traefik',
-    status: 404,
+    httpStatus: 404,
     workaround: '`providers.kubernetesCRD.allowEmptyServices` is enabled',
   },
 };
@@ -41,7 +41,7 @@ export const TRAEFIK_CRD_DATA_PLANE: DataPlane = {
  */
 export const LINKERD_DATA_PLANE: DataPlane = {
   title: 'Linkerd',
-  preset: 'linkerd',
+  presetName: 'linkerd',
   readyStableRequirement: null,
   hiddenErrors: [{ ...GRPC_FAILURES_AS_200, summary: 'failed gRPC calls on an HTTPRoute' }, BROKEN_BODY_AS_200],
   uncountedRequests: [ABANDONED_REQUESTS, UNMESHED_CALLERS, { summary: 'opaque ports' }],
@@ -58,10 +58,12 @@ export const LINKERD_SMI_DATA_PLANE: DataPlane = {
   uncountedRequests: [{ summary: 'requests that reach no pod' }, { summary: 'authorization denials' }],
 };
 
-/** Source: 0.22.104, dataclients/kubernetes (ingressv1.go, traffic.go), and proxy/proxy.go (serveResponse, retryable). */
+/**
+ * Source: 0.22.104, dataclients/kubernetes (ingressv1.go, traffic.go), and proxy/proxy.go (serveResponse, retryable).
+ */
 export const SKIPPER_DATA_PLANE: DataPlane = {
   title: 'Skipper',
-  preset: 'skipper',
+  presetName: 'skipper',
   readyStableRequirement: null,
   hiddenErrors: [{ summary: 'a `status()` filter' }, { summary: 'retried connection errors' }, BROKEN_BODY_AS_200],
   uncountedRequests: [{ summary: 'RouteGroups, whose series do not name the Service' }],
@@ -70,7 +72,7 @@ export const SKIPPER_DATA_PLANE: DataPlane = {
 /** Source: f519a0f0, apisix/plugins/traffic-split.lua and prometheus/exporter.lua. */
 export const APISIX_DATA_PLANE: DataPlane = {
   title: 'APISIX',
-  preset: null,
+  presetName: null,
   readyStableRequirement: null,
   hiddenErrors: [{ summary: 'the `response-rewrite` plugin' }, { summary: 'retried attempts' }],
   uncountedRequests: [{ summary: 'requests that reach no pod' }],
@@ -79,7 +81,7 @@ export const APISIX_DATA_PLANE: DataPlane = {
 /** Source: 0eb3072d, internal/configs/virtualserver.go (generateSplits), and internal/metrics/collectors/latency.go. */
 export const F5_DATA_PLANE: DataPlane = {
   title: 'F5 NGINX',
-  preset: null,
+  presetName: null,
   readyStableRequirement: null,
   hiddenErrors: [{ summary: 'attempts that `next-upstream` retries' }],
   uncountedRequests: [{ summary: 'requests that reach no pod' }],
@@ -88,7 +90,7 @@ export const F5_DATA_PLANE: DataPlane = {
 /** Source: the controller at 225f4456, pkg/ingress/model_build_actions.go, and the ALB guide's CloudWatch metrics. */
 export const ALB_DATA_PLANE: DataPlane = {
   title: 'AWS ALB',
-  preset: null,
+  presetName: null,
   readyStableRequirement: null,
   hiddenErrors: [{ summary: "the load balancer's own 460, 502, 503 and 504, in `HTTPCode_Target_5XX_Count`" }],
   uncountedRequests: 'unknown',
@@ -100,7 +102,7 @@ export const createDataPlaneWithUnknownMetrics = (
   readyStableRequirement: null | 'unknown',
 ): DataPlane => ({
   title,
-  preset: null,
+  presetName: null,
   readyStableRequirement,
   hiddenErrors: 'unknown',
   uncountedRequests: 'unknown',

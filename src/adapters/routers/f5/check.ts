@@ -96,14 +96,14 @@ const checkDynamicWeightReload = (
 const checkRewritePathQuotes = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   const actions = listBackendsByRole(rule, 'stable').map(getBackendAction);
   if (!actions.some(({ proxy }) => /["\\]/.test(proxy?.rewritePath ?? ''))) return;
-  const text = `: ${rule.text} has a rewritePath with a quote or a backslash, which the controller may reject in splits`;
+  const text = `: ${rule.fieldPath} has a rewritePath with a quote or a backslash, which the controller may reject in splits`;
   report('f5-rewrite-path', { ...aboutRoute(route, text), advice: 'Remove them from the path.' });
 };
 
 const checkDuplicateStableSplits = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   if (listBackendsByRole(rule, 'stable').length < 2) return;
   report('f5-duplicate-splits', {
-    ...aboutRoute(route, `: ${rule.text} has several splits for the Service, and all splits must add up to 100`),
+    ...aboutRoute(route, `: ${rule.fieldPath} has several splits for the Service, and all splits must add up to 100`),
     advice: 'List the Service once per rule.',
   });
 };

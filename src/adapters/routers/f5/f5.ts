@@ -81,7 +81,7 @@ const parseSplitsOrAction = (
   if (description === null) return null;
   const { role, name, pairKey, key } = description;
   const fields = asRecord(routeOrMatch);
-  const identityTests = buildBackendIdentityTests(fields, pointer, description.identityPointers);
+  const identityPreconditions = buildBackendIdentityTests(fields, pointer, description.identityPointers);
   return [
     {
       role,
@@ -92,7 +92,7 @@ const parseSplitsOrAction = (
       weight: TOTAL_WEIGHT,
       explicitWeight: null,
       key,
-      identityTests,
+      identityPreconditions,
       fields,
     },
   ];
@@ -145,7 +145,7 @@ const parseVirtualServerRules: RouteAdapter['parseRules'] = (object, serviceName
       if (backends === null) return `${fieldPath} has no action and no splits with integer weights`;
       return {
         index,
-        text: fieldPath,
+        fieldPath,
         matchKey,
         backends,
         form: Array.isArray(routeOrMatch.splits) ? SPLITS_FORM : ACTION_FORM,
@@ -171,7 +171,7 @@ const getSplitParentPointer = ({ pointer }: Backend): string => pointer.replace(
  * Builds the operations that remove the canary's splits. A single remaining split becomes a plain `action`, because the
  * controller rejects a list of one and takes the host offline.
  */
-const removeCanarySplits = (rule: RouteRule): ReturnType<RouteAdapter['remove']> => {
+const removeCanarySplits = (rule: RouteRule): ReturnType<RouteAdapter['removeBackend']> => {
   const canaries = listBackendsByRole(rule, 'canary');
   const [first, ...others] = rule.backends.filter(({ role }) => role !== 'canary');
   const [canary] = canaries;
@@ -200,12 +200,12 @@ const listWrittenRuleFields: RouteAdapter['listWrittenFields'] = (rule) => {
   for (const stable of listBackendsByRole(rule, 'stable')) {
     const canaryName = toCanaryUpstreamName(stable.pairKey);
     if (rule.form === ACTION_FORM) {
-      fields.push(`${rule.text}.action`, `${rule.text}.splits`);
+      fields.push(`${rule.fieldPath}.action`, `${rule.fieldPath}.splits`);
     } else {
       const upstreamField = findActionUpstream(getBackendAction(stable))?.at.slice(1).replaceAll('/', '.') ?? '';
       fields.push(
-        `${rule.text}.splits[${upstreamField}=${canaryName}]`,
-        `${rule.text}.splits[${upstreamField}=${stable.pairKey}].weight`,
+        `${rule.fieldPath}.splits[${upstreamField}=${canaryName}]`,
+        `${rule.fieldPath}.splits[${upstreamField}=${stable.pairKey}].weight`,
       );
     }
     fields.push(`spec.upstreams[${canaryName}]`);
@@ -220,12 +220,12 @@ const listWrittenRuleFields: RouteAdapter['listWrittenFields'] = (rule) => {
  */
 const createSplitsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
-  limits: { sum: { total: TOTAL_WEIGHT, decimals: 0 }, maxBackends: null },
+  weightLimits: { sum: { total: TOTAL_WEIGHT, decimals: 0 }, maxBackends: null },
   allowsZeroWeight: true,
   parseRules: parseVirtualServerRules,
   insertSetsStableWeight: ({ form }) => form === ACTION_FORM,
   insertCanaryBackend: insertCanarySplit,
-  remove: (rule, backend) => (backend === listBackendsByRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
+  removeBackend: (rule, backend) => (backend === listBackendsByRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
   restoreForm: restoreStableOnlyRule,
   pointBackendAtStable: (backend) => {
     const upstream = findActionUpstream(getBackendAction(backend));
@@ -245,12 +245,7 @@ const API_VERSION = 'k8s.nginx.org/v1';
  * https://docs.nginx.com/nginx-ingress-controller/configuration/transportserver-resource/
  */
 const transportServer: UnsplittableKindAdapter = {
-  kind: {
-    apiVersion: API_VERSION,
-    kind: 'TransportServer',
-    plural: 'transportservers',
-    versions: ['v1', 'v1alpha1'],
-  },
+  kind: { apiVersion: API_VERSION, kind: 'TransportServer', plural: 'transportservers', versions: ['v1', 'v1alpha1'] },
   routesToService: (object, service) => {
     const pass = getVirtualServerSpec(object).action?.pass;
     return pass !== undefined && createUpstreamClassifier(object, toServiceNames(service))(pass).role === 'stable';

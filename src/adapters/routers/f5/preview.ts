@@ -118,18 +118,18 @@ const readPreviewMatches = (
   previewUpstreamNames: ReadonlySet<string>,
 ): PreviewRule | null => {
   const matches = route.matches ?? [];
-  const identityTests: PatchOperation[] = [];
+  const identityPreconditions: PatchOperation[] = [];
   const removeOperations: PatchOperation[] = [];
   for (const [index, match] of matches.entries()) {
     const upstream = findActionUpstream(match.action);
     if (upstream === null || !previewUpstreamNames.has(upstream.name)) continue;
-    identityTests.push(JsonPatch.test(`${pointer}/matches/${index}${upstream.at}`, upstream.name));
+    identityPreconditions.push(JsonPatch.test(`${pointer}/matches/${index}${upstream.at}`, upstream.name));
     removeOperations.unshift(JsonPatch.remove(`${pointer}/matches/${index}`));
   }
   if (removeOperations.length === 0) return null;
   const hasOnlyPreviewMatches = removeOperations.length === matches.length;
   const remove = hasOnlyPreviewMatches ? [JsonPatch.remove(`${pointer}/matches`)] : removeOperations;
-  return { service: null, identityTests, pointAtService: () => [], removeOperations: remove };
+  return { service: null, identityPreconditions, pointAtService: () => [], removeOperations: remove };
 };
 
 const insertPreviewMatches: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
@@ -181,7 +181,7 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object
     );
     previewRules.push({
       service: currentService ?? '',
-      identityTests: [JsonPatch.test(`${pointer}/name`, name)],
+      identityPreconditions: [JsonPatch.test(`${pointer}/name`, name)],
       pointAtService: (targetService) => [
         JsonPatch.add(`${pointer}/service`, formatUpstreamService(upstream, targetService)),
       ],

@@ -28,7 +28,7 @@ interface ConvertedRule {
    * route's `matches` also counts as a rule.
    */
   readonly routeIndex: number;
-  readonly entry: VirtualServerRouteEntry;
+  readonly routeEntry: VirtualServerRouteEntry;
   readonly path: string;
   /** The upstream that routes to stable. */
   readonly upstream: VirtualServerUpstream;
@@ -43,8 +43,8 @@ const isSingleActionRoute = ({ action, matches, splits }: VirtualServerRouteEntr
 
 const listRoutesToRewriteAsSplits = ({ object, rules }: WeightedRoute): readonly ConvertedRule[] => {
   const convertedRules: ConvertedRule[] = [];
-  for (const [routeIndex, entry] of listVirtualServerRoutes(object).entries()) {
-    if (entry.path === undefined || !isSingleActionRoute(entry)) continue;
+  for (const [routeIndex, routeEntry] of listVirtualServerRoutes(object).entries()) {
+    if (routeEntry.path === undefined || !isSingleActionRoute(routeEntry)) continue;
     // A route with a single `action` has no list of backends, so its one backend has the same JSON Pointer as the route
     // itself.
     const pointer = buildRoutePointer(object, routeIndex);
@@ -52,9 +52,9 @@ const listRoutesToRewriteAsSplits = ({ object, rules }: WeightedRoute): readonly
       backends.some(({ role, pointer: at }) => role === 'stable' && at === pointer),
     );
     if (rule === undefined) continue;
-    const upstreamName = findActionUpstream(entry.action)?.name;
+    const upstreamName = findActionUpstream(routeEntry.action)?.name;
     const upstream = listUpstreams(object).find(({ name }) => name === upstreamName) ?? {};
-    convertedRules.push({ rule, routeIndex, entry, path: entry.path, upstream });
+    convertedRules.push({ rule, routeIndex, routeEntry, path: routeEntry.path, upstream });
   }
   return convertedRules;
 };
@@ -116,27 +116,25 @@ const ALLOWABLE_REWRITE_OUTCOMES: readonly RewriteOutcome[] = ['sometimes-fails'
 
 const checkRewritePathWithSplits = (
   route: WeightedRoute,
-  { rule, path, entry, upstream }: ConvertedRule,
+  { rule, path, routeEntry, upstream }: ConvertedRule,
   report: ReportFinding,
 ): void => {
-  const rewritePath = entry.action?.proxy?.rewritePath;
+  const rewritePath = routeEntry.action?.proxy?.rewritePath;
   if (!rewritePath) return;
   const outcome = predictRewriteWithSplits(path, rewritePath, upstream);
   if (outcome !== 'unchanged') {
     const [text, advice] = REWRITE_MESSAGES[outcome];
     const options = ALLOWABLE_REWRITE_OUTCOMES.includes(outcome) ? { allow: 'rewritePath' } : {};
-    report('f5-rewrite-path', { ...aboutRoute(route, `: ${rule.text} ${text}`), advice, ...options });
+    report('f5-rewrite-path', { ...aboutRoute(route, `: ${rule.fieldPath} ${text}`), advice, ...options });
     return;
   }
   if (!path.startsWith('~*')) return;
-  const text = `: ${rule.text} has a rewritePath and a case-insensitive path. With splits, requests in a different case get a 500 instead of reaching the application unrewritten`;
+  const text = `: ${rule.fieldPath} has a rewritePath and a case-insensitive path. With splits, requests in a different case get a 500 instead of reaching the application unrewritten`;
   report('f5-rewrite-path', { ...aboutRoute(route, text), severity: 'warning' });
 };
 
 interface RegexPathPrefix {
-  /** The literal prefix of every path that the regex matches. */
   readonly literalPrefix: string;
-  /** True if the regex matches every path that has this prefix. */
   readonly matchesAllWithPrefix: boolean;
 }
 
@@ -178,7 +176,7 @@ const checkRegexPathOrder = (
     if (!isEarlierPathNarrower && !pathPrefix.literalPrefix.startsWith(earlierPrefix.literalPrefix)) continue;
 
     const takesAllRequests = pathPrefix.matchesAllWithPrefix && isEarlierPathNarrower;
-    const text = `: ${formatRouteFieldPath(route.object, index)} is a regex path listed before ${convertedRule.rule.text}. With splits, the later rule takes precedence and gets ${takesAllRequests ? 'all of its requests' : 'the requests that match both'}`;
+    const text = `: ${formatRouteFieldPath(route.object, index)} is a regex path listed before ${convertedRule.rule.fieldPath}. With splits, the later rule takes precedence and gets ${takesAllRequests ? 'all of its requests' : 'the requests that match both'}`;
     const advice = 'Use a prefix for the earlier path. `^~ /pay/cards` takes precedence in any position.';
     const severity = takesAllRequests ? 'error' : 'warning';
     report('f5-regex-order', { ...aboutRoute(route, text), advice, severity });
@@ -204,7 +202,7 @@ const checkBodySizeLimit = (route: WeightedRoute, { rule, upstream }: ConvertedR
   const size = upstream['client-max-body-size'] ?? '';
   const serverSnippets = getVirtualServerSpec(route.object)['server-snippets'] ?? '';
   if ((parseNginxSize(size) ?? 0) <= DEFAULT_MAX_BODY_BYTES || serverSnippets.includes('client_max_body_size')) return;
-  const text = `: ${rule.text} accepts request bodies of ${size === '0' ? 'any size' : `up to ${size}`} through its upstream's client-max-body-size. With splits, the server limit (default 1m) applies first and larger requests get a 413, on stable too`;
+  const text = `: ${rule.fieldPath} accepts request bodies of ${size === '0' ? 'any size' : `up to ${size}`} through its upstream's client-max-body-size. With splits, the server limit (default 1m) applies first and larger requests get a 413, on stable too`;
   const advice = `Add \`server-snippets: client_max_body_size ${size};\` to the VirtualServer spec (the controller needs \`-enable-snippets\`), or use \`route: replicas\`.`;
   report('f5-body-size', { ...aboutRoute(route, text), advice, allow: 'client-max-body-size' });
 };
@@ -216,16 +214,20 @@ const checkUriHashBalancing = (
   report: ReportFinding,
 ): void => {
   if (!/^\s*hash\s.*\$\{?(document_)?uri\b/.test(upstream['lb-method'] ?? '')) return;
-  const text = `: ${rule.text} uses an upstream whose lb-method hashes $uri. With splits, $uri is the same for all requests, so one stable pod would get them all`;
+  const text = `: ${rule.fieldPath} uses an upstream whose lb-method hashes $uri. With splits, $uri is the same for all requests, so one stable pod would get them all`;
   report('f5-uri-hash', { ...aboutRoute(route, text), advice: 'Use `hash $request_uri` instead.', allow: 'lb-method' });
 };
 
 /** Matches NGINX directives that depend on the request path, or that are invalid in a split's location. */
 const PATH_DEPENDENT_DIRECTIVES = /\$\{?(document_)?uri\b|(^|[\s;{}])(rewrite|location|try_files|alias|root)\s/;
 
-const checkLocationSnippets = (route: WeightedRoute, { rule, entry }: ConvertedRule, report: ReportFinding): void => {
-  if (!PATH_DEPENDENT_DIRECTIVES.test((entry['location-snippets'] ?? '').replace(/#.*/g, ''))) return;
-  const text = `: ${rule.text} has location-snippets that depend on the path. With splits they see a different path, so they misbehave, on stable too, or NGINX rejects its whole configuration`;
+const checkLocationSnippets = (
+  route: WeightedRoute,
+  { rule, routeEntry }: ConvertedRule,
+  report: ReportFinding,
+): void => {
+  if (!PATH_DEPENDENT_DIRECTIVES.test((routeEntry['location-snippets'] ?? '').replace(/#.*/g, ''))) return;
+  const text = `: ${rule.fieldPath} has location-snippets that depend on the path. With splits they see a different path, so they misbehave, on stable too, or NGINX rejects its whole configuration`;
   report('f5-location-snippets', {
     ...aboutRoute(route, text),
     advice:
@@ -248,7 +250,7 @@ const checkTrailingSlashRedirect = (
   const paths = listVirtualServerRoutes(route.object).map((entry) => entry.path ?? '');
   if (trimmedPath === undefined || paths.some((otherPath) => otherPath.replace(/^(=|\^~)\s*/, '') === trimmedPath))
     return;
-  const text = `: ${rule.text} has the path ${trimmedPath}/. With splits, NGINX no longer redirects ${trimmedPath} to it`;
+  const text = `: ${rule.fieldPath} has the path ${trimmedPath}/. With splits, NGINX no longer redirects ${trimmedPath} to it`;
   report('f5-trailing-slash', {
     ...aboutRoute(route, text),
     advice: [
@@ -266,7 +268,7 @@ const checkTrailingSlashRedirect = (
  */
 const checkUnquotedRegexPath = (route: WeightedRoute, { rule, path }: ConvertedRule, report: ReportFinding): void => {
   if (!/[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')) return;
-  const text = `: ${rule.text} has a path with braces, spaces, quotes or a semicolon. With splits, the controller does not quote it and NGINX rejects its whole configuration, for other hosts too`;
+  const text = `: ${rule.fieldPath} has a path with braces, spaces, quotes or a semicolon. With splits, the controller does not quote it and NGINX rejects its whole configuration, for other hosts too`;
   report('f5-unquoted-regex', {
     ...aboutRoute(route, text),
     advice: 'Rewrite the regex without them (`[0-9][0-9]` instead of `[0-9]{2}`), or use `route: replicas`.',

@@ -94,13 +94,13 @@ const checkMeshParents = (route: WeightedRoute, report: ReportFinding): void => 
 
 const reportSharedClusterPersistence = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   if (rule.backends.some(({ fields }) => listFilterTypes(fields).length > 0)) {
-    const text = `: ${rule.text} has sessionPersistence and a backend with filters. This controller then picks the version for each request, and sessions lose their pod`;
+    const text = `: ${rule.fieldPath} has sessionPersistence and a backend with filters. This controller then picks the version for each request, and sessions lose their pod`;
     report('route-pod-affinity', {
       ...aboutRoute(route, text),
       advice: 'Move the filters from the backendRef to the rule.',
     });
   } else {
-    const text = `: ${rule.text} has sessionPersistence. Each session stays on its version until that has weight 0, and only new sessions follow the weight`;
+    const text = `: ${rule.fieldPath} has sessionPersistence. Each session stays on its version until that has weight 0, and only new sessions follow the weight`;
     report('route-version-affinity', {
       ...aboutRoute(route, text),
       advice:
@@ -116,13 +116,13 @@ const checkSessionPersistence = (route: WeightedRoute, rule: RouteRule, report: 
   if (profiles.every(({ sharesClusterPerRule }) => sharesClusterPerRule === true)) {
     reportSharedClusterPersistence(route, rule, report);
   } else if (profiles.some(({ pinsPodOnly }) => pinsPodOnly === true)) {
-    const text = `: ${rule.text} has sessionPersistence, which this controller applies to pods but not to versions. A user's requests can go to either version`;
+    const text = `: ${rule.fieldPath} has sessionPersistence, which this controller applies to pods but not to versions. A user's requests can go to either version`;
     report('route-pod-affinity', {
       ...aboutRoute(route, text),
       advice: 'Keep session state where both versions can read it.',
     });
   } else {
-    const text = `: ${rule.text} has sessionPersistence. Users with a session on the canary stay there, even at weight 0`;
+    const text = `: ${rule.fieldPath} has sessionPersistence. Users with a session on the canary stay there, even at weight 0`;
     report('route-version-affinity', {
       ...aboutRoute(route, text),
       advice: 'After a rollback, they return to stable when the canary backend is removed.',

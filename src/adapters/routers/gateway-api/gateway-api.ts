@@ -55,11 +55,11 @@ const parseGatewayRouteRules: RouteAdapter['parseRules'] = (object, serviceNames
   if (!Array.isArray(list)) return problem('spec.rules is not a list');
   const parseBackendRef = createBackendRefParser(object.metadata.namespace ?? serviceNames.namespace, serviceNames);
   return parseRouteRules(listGatewayRouteRules(object), ({ name, matches, backendRefs }, index) => {
-    const text = `spec.rules[${index}]`;
+    const fieldPath = `spec.rules[${index}]`;
     const refs = isRecord(list[index]) ? (backendRefs ?? []) : null;
     const backends = parseBackendList(refs, `/spec/rules/${index}/backendRefs`, parseBackendRef);
-    if (backends === null) return `${text}.backendRefs is not a list of backends with integer weights`;
-    return { index, text, matchKey: toCanonicalJson([name, matches]), backends, form: null };
+    if (backends === null) return `${fieldPath}.backendRefs is not a list of backends with integer weights`;
+    return { index, fieldPath, matchKey: toCanonicalJson([name, matches]), backends, form: null };
   });
 };
 
@@ -69,11 +69,11 @@ const parseGatewayRouteRules: RouteAdapter['parseRules'] = (object, serviceNames
  */
 const createBackendRefsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
-  limits: GATEWAY_API_LIMITS,
+  weightLimits: GATEWAY_API_LIMITS,
   detectLimits: computeGatewayWeightLimits,
   allowsZeroWeight: true,
   parseRules: parseGatewayRouteRules,
-  ...createListWriters('name', ({ text }) => `${text}.backendRefs`),
+  ...createListWriters('name', ({ fieldPath }) => `${fieldPath}.backendRefs`),
   check: checkGatewayApiRoute,
   readStatus: verifyGatewayRouteStatus,
 });

@@ -23,7 +23,7 @@ const readRuleMirrorFilter = (
   if (mirrorIndex < 0)
     return {
       share: null,
-      identityTests: [],
+      identityPreconditions: [],
       setShare: (share) => {
         const filter = cloneWith({
           type: 'RequestMirror',
@@ -36,7 +36,7 @@ const readRuleMirrorFilter = (
   const filterPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((filters[mirrorIndex]?.requestMirror?.percent ?? 100) * 100),
-    identityTests: [JsonPatch.test(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
+    identityPreconditions: [JsonPatch.test(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
     setShare: (share) => [JsonPatch.add(`${filterPointer}/requestMirror/percent`, share / 100)],
     removeOperations: [JsonPatch.remove(filters.length === 1 ? pointer : filterPointer)],
   };

@@ -16,8 +16,8 @@ export const withBackendPriming = (router: TrafficRouter): TrafficRouter => ({
     // The cookie of `sticky` replaces both clusters at any weight, and would pin nearly all clients to one version.
     if (!current.ok || current.value.sticky === true || desiredTraffic.sticky === true) return [];
     const [from, to] = [current.value.canary, desiredTraffic.canary];
-    const { granularity } = router.capabilities;
-    const weightsOnTheWay = [granularity, ALL_TRAFFIC - granularity].filter(
+    const { weightGranularity } = router.capabilities;
+    const weightsOnTheWay = [weightGranularity, ALL_TRAFFIC - weightGranularity].filter(
       (weight) => Math.min(from, to) < weight && weight < Math.max(from, to),
     );
     return (from < to ? weightsOnTheWay : weightsOnTheWay.toReversed()).map((canary) => ({

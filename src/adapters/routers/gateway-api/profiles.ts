@@ -27,7 +27,7 @@ export interface GatewayProfile {
   readonly name: string;
   readonly title: string;
   /** The implementation's values of `status.parents[].controllerName`, either complete or up to the slash. */
-  readonly controllers: readonly string[];
+  readonly controllerNames: readonly string[];
   /** The time that a route change takes to reach the last proxy. */
   readonly settleMs: Ms;
   /**
@@ -43,7 +43,7 @@ export interface GatewayProfile {
    * are present. If one is missing, the weight counts only as stored by the API server (level V0).
    */
   readonly appliedConditions: readonly string[];
-  readonly limits: RelativeLimits;
+  readonly weightLimits: RelativeLimits;
   /**
    * A description of how sticky sessions are configured in this implementation. Sessions on the canary outlive weight
    * 0: https://gateway-api.sigs.k8s.io/geps/gep-1619/
@@ -87,7 +87,7 @@ const PROFILE_DEFAULTS = {
   acceptedVerification: 'V1',
   acceptanceNote: 'for this generation',
   appliedConditions: [],
-  limits: GATEWAY_API_LIMITS,
+  weightLimits: GATEWAY_API_LIMITS,
   stickinessNote: '`sessionPersistence`, if supported',
   metricsNote: 'use application metrics',
 } as const satisfies Partial<GatewayProfile>;
@@ -98,7 +98,7 @@ export const GENERIC_GATEWAY_PROFILE: GatewayProfile = {
   name: 'generic',
   dataPlane: createDataPlaneWithUnknownMetrics('Any other', 'unknown'),
   title: 'Any other',
-  controllers: [],
+  controllerNames: [],
 };
 
 /**
@@ -116,7 +116,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     dataPlane: ENVOY_GATEWAY_DATA_PLANE,
     canMirror: true,
     title: 'Envoy Gateway',
-    controllers: ['gateway.envoyproxy.io'],
+    controllerNames: ['gateway.envoyproxy.io'],
     settleMs: 1000,
     stickinessNote: '`sessionPersistence`, or a BackendTrafficPolicy',
     sharesClusterPerRule: true,
@@ -131,7 +131,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     title: 'Istio: gateways, sidecars and waypoints',
     // OpenShift's built-in Gateway API implementation is Istio:
     // https://docs.openshift.com/container-platform/4.19/networking/
-    controllers: ['istio.io', 'openshift.io'],
+    controllerNames: ['istio.io', 'openshift.io'],
     settleMs: 1000,
     stickinessNote: 'DestinationRule hashing only',
     metricsNote: 'by destination Service, from the waypoint in ambient mode',
@@ -141,7 +141,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'linkerd',
     dataPlane: LINKERD_DATA_PLANE,
     title: 'Linkerd',
-    controllers: ['linkerd.io'],
+    controllerNames: ['linkerd.io'],
     // Linkerd takes 1 to 2s to push a route, and nothing reports when the last caller has it.
     settleMs: 10_000,
     // Linkerd does not set `observedGeneration`:
@@ -156,7 +156,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     dataPlane: CILIUM_DATA_PLANE,
     canMirror: true,
     title: 'Cilium',
-    controllers: ['io.cilium'],
+    controllerNames: ['io.cilium'],
     settleMs: 15_000,
     acceptedVerification: 'V0',
     acceptanceNote: "by the operator, before each node's Envoy is updated",
@@ -167,14 +167,14 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'gke',
     dataPlane: createDataPlaneWithUnknownMetrics('GKE Gateway', 'unknown'),
     title: 'GKE Gateway',
-    controllers: ['networking.gke.io'],
+    controllerNames: ['networking.gke.io'],
     settleMs: 120_000,
     acceptedVerification: 'V0',
     acceptanceNote: 'about a minute before the load balancer adds the backends',
     appliedConditions: ['Reconciled'],
     // Google Cloud load balancers accept backend weights from 0 to 1000:
     // https://cloud.google.com/load-balancing/docs/url-map-concepts
-    limits: { ...GATEWAY_API_LIMITS, relative: { maxWeight: 1000, weightTotal: 1000, fallbackTotal: 100 } },
+    weightLimits: { ...GATEWAY_API_LIMITS, relative: { maxWeight: 1000, weightTotal: 1000, fallbackTotal: 100 } },
     stickinessNote: 'a GCPBackendPolicy or GCPSessionAffinityFilter',
     metricsNote: 'metrics: Cloud Monitoring by backend service',
   },
@@ -183,13 +183,13 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'aws',
     dataPlane: ALB_DATA_PLANE,
     title: 'AWS Load Balancer Controller',
-    controllers: ['gateway.k8s.aws'],
+    controllerNames: ['gateway.k8s.aws'],
     settleMs: 60_000,
     acceptedVerification: 'V0',
     acceptanceNote: 'before it calls AWS',
     // An ALB accepts weights from 0 to 999, and has a quota of 5 target groups for each action:
     // https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_TargetGroupTuple.html
-    limits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 5 },
+    weightLimits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 5 },
     stickinessNote: 'target group stickiness (up to 7 days)',
     metricsNote: 'metrics: CloudWatch by target group',
   },
@@ -198,14 +198,14 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'aws-vpc-lattice',
     dataPlane: createDataPlaneWithUnknownMetrics('VPC Lattice', 'unknown'),
     title: 'AWS Gateway API Controller (VPC Lattice)',
-    controllers: ['application-networking.k8s.aws'],
+    controllerNames: ['application-networking.k8s.aws'],
     settleMs: 60_000,
     acceptedVerification: 'V0',
     acceptanceNote: 'before VPC Lattice has propagated it',
     // VPC Lattice accepts weights from 0 to 999
     // (https://docs.aws.amazon.com/vpc-lattice/latest/APIReference/API_WeightedTargetGroup.html) and 10 target groups
     // (API_ForwardAction).
-    limits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 10 },
+    weightLimits: { relative: { maxWeight: 999, weightTotal: 1000, fallbackTotal: 100 }, maxBackends: 10 },
     metricsNote: 'metrics: CloudWatch by target group',
   },
   {
@@ -213,7 +213,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'traefik',
     dataPlane: TRAEFIK_GATEWAY_DATA_PLANE,
     title: 'Traefik',
-    controllers: ['traefik.io'],
+    controllerNames: ['traefik.io'],
     settleMs: 2000,
     metricsNote: 'by backend',
   },
@@ -222,7 +222,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'kong',
     dataPlane: KONG_DATA_PLANE,
     title: 'Kong',
-    controllers: ['konghq.com'],
+    controllerNames: ['konghq.com'],
     appliedConditions: ['Programmed'],
     stickinessNote: 'a KongUpstreamPolicy',
     metricsNote: 'its metrics count both backends as one service',
@@ -233,7 +233,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     dataPlane: NGINX_FABRIC_DATA_PLANE,
     canMirror: true,
     title: 'NGINX Gateway Fabric',
-    controllers: ['gateway.nginx.org'],
+    controllerNames: ['gateway.nginx.org'],
     acceptanceNote: 'for this generation; weights are rounded down to 0.01%',
     metricsNote: 'per-upstream metrics need NGINX Plus',
   },
@@ -242,7 +242,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'azure',
     dataPlane: createDataPlaneWithUnknownMetrics('Azure Application Gateway', 'unknown'),
     title: 'Azure Application Gateway for Containers',
-    controllers: ['alb.networking.azure.io'],
+    controllerNames: ['alb.networking.azure.io'],
     settleMs: 60_000,
     appliedConditions: ['Programmed'],
     acceptanceNote: 'for this generation, and `Programmed`',
@@ -259,7 +259,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'haproxy-unified-gateway',
     dataPlane: HAPROXY_GATEWAY_DATA_PLANE,
     title: 'HAProxy Unified Gateway',
-    controllers: ['gate.haproxy.org'],
+    controllerNames: ['gate.haproxy.org'],
     settleMs: 10_000,
     acceptedVerification: 'V0',
     acceptanceNote: 'before HAProxy is updated (changes are batched for 5s)',
@@ -272,7 +272,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     name: 'contour',
     dataPlane: CONTOUR_DATA_PLANE,
     title: 'Contour',
-    controllers: ['projectcontour.io'],
+    controllerNames: ['projectcontour.io'],
     settleMs: 1000,
     metricsNote: 'by Service and port',
   },
@@ -283,7 +283,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     canMirror: true,
     title: 'agentgateway',
     // In kgateway 2.1, agentgateway's controller name is under kgateway's domain.
-    controllers: ['agentgateway.dev', 'kgateway.dev/agentgateway'],
+    controllerNames: ['agentgateway.dev', 'kgateway.dev/agentgateway'],
     settleMs: 1000,
   },
   {
@@ -292,7 +292,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     dataPlane: KGATEWAY_DATA_PLANE,
     canMirror: true,
     title: 'kgateway',
-    controllers: ['kgateway.dev'],
+    controllerNames: ['kgateway.dev'],
     settleMs: 1000,
     metricsNote: 'metrics: `envoy_cluster_upstream_rq`',
   },
@@ -305,7 +305,7 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
 export const getGatewayProfile = (controllerName: unknown): GatewayProfile => {
   const name = asString(controllerName) ?? '';
   const findProfileByController = (text: string) =>
-    GATEWAY_PROFILES.find(({ controllers }) => controllers.includes(text));
+    GATEWAY_PROFILES.find(({ controllerNames }) => controllerNames.includes(text));
   return findProfileByController(name) ?? findProfileByController(name.split('/')[0] ?? '') ?? GENERIC_GATEWAY_PROFILE;
 };
 
@@ -329,7 +329,7 @@ export const computeGatewaySettleMs = (objects: readonly KubeObject[]): Ms =>
 
 /** Returns the strictest weight limits among the implementations that serve the route. */
 export const computeGatewayWeightLimits = (object: KubeObject): RelativeLimits => {
-  const profileLimits = listRouteGatewayProfiles(object).map(({ limits }) => limits);
+  const profileLimits = listRouteGatewayProfiles(object).map(({ weightLimits }) => weightLimits);
   return {
     relative: {
       ...GATEWAY_API_LIMITS.relative,

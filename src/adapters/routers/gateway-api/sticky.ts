@@ -35,7 +35,7 @@ const RESPONSE_HEADER_MODIFIER = 'ResponseHeaderModifier';
 const listControllerProfiles = ({ object }: StickyRoute): readonly GatewayProfile[] =>
   listParentStatuses(object).map(({ controllerName }) => getGatewayProfile(controllerName));
 
-const withSetCookieFilter: CookieRuleFormat['withCookie'] = (headers, value) => {
+const withSetCookieFilter: CookieRuleFormat['withSetCookieHeader'] = (headers, value) => {
   const filters: readonly HttpRouteFilter[] = asArray(headers).map(asRecord);
   const filterIndex = filters.findIndex(({ type }) => type === RESPONSE_HEADER_MODIFIER);
   const { add = [], ...otherChanges } = filters[filterIndex]?.responseHeaderModifier ?? {};
@@ -86,11 +86,11 @@ const checkClusterReplacement = (route: StickyRoute, report: ReportFinding): voi
 const checkRuleSupportsSticky = (route: StickyRoute, { rule, rawRule }: SourceRule, report: ReportFinding): void => {
   const { name, sessionPersistence }: HttpRouteRule = rawRule;
   if (sessionPersistence !== undefined) {
-    reportStickyUnsupported(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.', report);
+    reportStickyUnsupported(route, `${rule.fieldPath} has sessionPersistence`, 'Remove one of the two.', report);
     return;
   }
   if (name === undefined) return;
-  const text = `: ${rule.text} has a name. Clients with a cookie use unnamed copies of it, so a policy that targets its \`sectionName\` would not apply to them`;
+  const text = `: ${rule.fieldPath} has a name. Clients with a cookie use unnamed copies of it, so a policy that targets its \`sectionName\` would not apply to them`;
   report('sticky-named-rule', {
     ...aboutRoute(route, text),
     advice: 'Allow this if no policy targets the rule by name.',
@@ -143,16 +143,16 @@ export const createHttpRouteStickyAdapter = (parseRules: RouteAdapter['parseRule
   createCookieRulesAdapter({
     parseRules,
     copy: buildCookieMatchRule,
-    withCookie: withSetCookieFilter,
+    withSetCookieHeader: withSetCookieFilter,
     check: checkStickyHttpRoute,
     kindsDescription: 'HTTPRoute',
     rulesField: 'rules',
     matchesField: 'matches',
-    headers: 'filters',
+    responseHeadersField: 'filters',
     insertPosition: 'end',
     // Traefik keeps only one list of filters for each Service and port, taken from the last backendRef (3.7.1,
     // loadService). The rules that match the session cookie come last, so they must also have the filter that sets it.
     mustResendCookie: (route) => listControllerProfiles(route).some(({ name }) => name === 'traefik'),
     formatFieldPath: () => 'spec.rules',
-    backendField: ({ text }, { name }) => `${text}.backendRefs[${name}]`,
+    backendField: ({ fieldPath }, { name }) => `${fieldPath}.backendRefs[${name}]`,
   });

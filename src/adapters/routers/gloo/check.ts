@@ -80,7 +80,7 @@ const listActionUpstreamNames = (action: GlooRouteAction | undefined): readonly 
  */
 const describeIndirectGlooDestinations = ({ object }: WeightedRoute): readonly string[] =>
   listGlooRoutes(object).flatMap(({ delegateAction, routeAction }, index) => {
-    const text = `${locateGlooRouteList(object).text}[${index}]`;
+    const text = `${locateGlooRouteList(object).fieldPath}[${index}]`;
     if (isRecord(delegateAction)) return [`${text} delegates to another RouteTable`];
     if (isRecord(routeAction?.upstreamGroup)) return [`${text} routes to an UpstreamGroup`];
     return listActionUpstreamNames(routeAction).map(
@@ -101,7 +101,7 @@ const checkUpstreamNameLength = (route: WeightedRoute, serviceNames: ServiceName
       const port = findUpstreamPort(getBackendDestination(backend));
       const canaryUpstreamName = `${serviceNames.namespace}-${serviceNames.canaryService}-${port}`;
       if (port === undefined || canaryUpstreamName.length <= MAX_DISCOVERED_UPSTREAM_NAME_LENGTH) continue;
-      const message = `: ${rule.text} uses an Upstream. The discovered Upstream of Service ${serviceNames.canaryService} would get a truncated name that cannot be predicted`;
+      const message = `: ${rule.fieldPath} uses an Upstream. The discovered Upstream of Service ${serviceNames.canaryService} would get a truncated name that cannot be predicted`;
       const advice = 'Reference the Service directly with `kube: { ref: { name, namespace }, port }`.';
       report('gloo-upstream-name', { ...aboutRoute(route, message), advice });
     }
@@ -113,11 +113,11 @@ const checkGlooAffinityAndSubsets = (route: WeightedRoute, report: ReportFinding
   const glooRoutes = listGlooRoutes(route.object);
   for (const rule of route.rules.filter(hasStableBackend)) {
     if (isRecord(glooRoutes[rule.index]?.options?.lbHash))
-      reportPodAffinity(route, `${rule.text}.options.lbHash`, report);
+      reportPodAffinity(route, `${rule.fieldPath}.options.lbHash`, report);
     // Gloo rejects a route whose subset is not defined by its Upstream (translator/route_config.go,
     // checkThatSubsetMatchesUpstream).
     if (listBackendsByRole(rule, 'stable').some((backend) => isRecord(getBackendDestination(backend).subset))) {
-      const text = `: ${rule.text} routes to a subset of the Service. The canary's Upstream has subsets only if Service annotations define them`;
+      const text = `: ${rule.fieldPath} routes to a subset of the Service. The canary's Upstream has subsets only if Service annotations define them`;
       report('gloo-subset', {
         ...aboutRoute(route, text),
         advice: 'Route to the whole Service. The canary gets its own Service.',

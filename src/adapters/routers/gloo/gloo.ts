@@ -66,7 +66,7 @@ const describeGlooDestination = (
 /** Parses a route's `single` destination, which gets all traffic and has no weight field. */
 const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceNames: ServiceNames): Backend => {
   const { role, name, pairKey, key, identityPointers: members } = describeGlooDestination(single, '', serviceNames);
-  const identityTests = buildBackendIdentityTests(single, pointer, members);
+  const identityPreconditions = buildBackendIdentityTests(single, pointer, members);
   const fields = { destination: single };
   return {
     role,
@@ -77,7 +77,7 @@ const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceN
     weightPointer: `${pointer}/weight`,
     weight: 1,
     explicitWeight: 1,
-    identityTests,
+    identityPreconditions,
     fields,
   };
 };
@@ -100,16 +100,16 @@ const parseRouteActionBackends = (
 
 const parseGlooRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const list = locateGlooRouteList(object);
-  if (!Array.isArray(list.value)) return problem(`${list.text} is not a list`);
+  if (!Array.isArray(list.rawList)) return problem(`${list.fieldPath} is not a list`);
   return parseRouteRules(listGlooRoutes(object), (route, index) => {
     if (isGlooPreviewRoute(route)) return null;
-    const text = `${list.text}[${index}]`;
+    const fieldPath = `${list.fieldPath}[${index}]`;
     const action = route.routeAction ?? {};
     const backends = parseRouteActionBackends(action, `${list.pointer}/${index}/routeAction`, serviceNames);
     if (backends === null)
-      return `${text}.routeAction.multi.destinations is not a list of destinations with integer weights`;
+      return `${fieldPath}.routeAction.multi.destinations is not a list of destinations with integer weights`;
     const form = isRecord(action.single) ? 'single' : null;
-    return { index, text, matchKey: toCanonicalJson([route.name, route.matchers]), backends, form };
+    return { index, fieldPath, matchKey: toCanonicalJson([route.name, route.matchers]), backends, form };
   });
 };
 
@@ -170,19 +170,19 @@ const createGlooRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   // Envoy rejects a route whose weights add up to more than 4294967295. With each weight capped at 100,000,000, even
   // dozens of backends stay below that.
-  limits: { relative: { maxWeight: 100_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 100_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   parseRules: parseGlooRouteRules,
   insertCanaryBackend: insertCanaryDestination,
   insertSetsStableWeight: ({ form }) => form !== null,
-  remove: buildBackendRemoval,
+  removeBackend: buildBackendRemoval,
   restoreForm: restoreSingleDestination,
   pointBackendAtStable: pointDestinationAtStable,
   check: checkGlooRoute,
   readStatus: verifyGlooRouteStatus,
-  listWrittenFields: ({ text, form }, { service, canaryService }, isScaled) => {
-    if (form !== null) return [`${text}.routeAction.single`, `${text}.routeAction.multi`];
-    const list = `${text}.routeAction.multi.destinations`;
+  listWrittenFields: ({ fieldPath, form }, { service, canaryService }, isScaled) => {
+    if (form !== null) return [`${fieldPath}.routeAction.single`, `${fieldPath}.routeAction.multi`];
+    const list = `${fieldPath}.routeAction.multi.destinations`;
     return [`${list}[${canaryService}]`, isScaled ? `${list}[].weight` : `${list}[${service}].weight`];
   },
 });

@@ -146,7 +146,7 @@ const listPreviewRoutes: PreviewRulesAdapter['listRules'] = (object, service) =>
     const currentService = readPreviewRouteService(route, object.metadata.namespace ?? '');
     previewRules.push({
       service: currentService?.service ?? '',
-      identityTests: [JsonPatch.test(`${pointer}/name`, name)],
+      identityPreconditions: [JsonPatch.test(`${pointer}/name`, name)],
       pointAtService: (targetService) => {
         if (currentService === null) return [];
         const destination = currentService.withService(targetService);
@@ -174,5 +174,7 @@ export const glooPreviewAdapter: PreviewRulesAdapter = {
     return formatPublicAddress(getGlooSpec(object).virtualHost?.domains?.[0], matcher?.prefix || matcher?.exact);
   },
   listRules: listPreviewRoutes,
-  listWrittenFields: (object, service) => [`${locateGlooRouteList(object).text}[${PREVIEW_ROUTE_PREFIX}${service}]`],
+  listWrittenFields: (object, service) => [
+    `${locateGlooRouteList(object).fieldPath}[${PREVIEW_ROUTE_PREFIX}${service}]`,
+  ],
 };

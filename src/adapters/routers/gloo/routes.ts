@@ -60,21 +60,20 @@ export const getGlooSpec = (object: KubeObject): GlooSpec => asRecord(object['sp
 /** A RouteTable's or VirtualService's list of routes, and its location in the object. */
 interface GlooRouteList {
   /** The list's field path for messages, such as `spec.routes`. */
-  readonly text: string;
-  /** The JSON Pointer to the list. */
+  readonly fieldPath: string;
   readonly pointer: string;
-  /** The list's value, which has not been checked to be a list. */
-  readonly value: unknown;
+  readonly rawList: unknown;
 }
 
 export const locateGlooRouteList = (object: KubeObject): GlooRouteList => {
   const { routes, virtualHost } = getGlooSpec(object);
-  if (object.kind === 'RouteTable') return { text: 'spec.routes', pointer: '/spec/routes', value: routes ?? [] };
-  return { text: 'spec.virtualHost.routes', pointer: '/spec/virtualHost/routes', value: virtualHost?.routes ?? [] };
+  if (object.kind === 'RouteTable') return { fieldPath: 'spec.routes', pointer: '/spec/routes', rawList: routes ?? [] };
+  const rawList = virtualHost?.routes ?? [];
+  return { fieldPath: 'spec.virtualHost.routes', pointer: '/spec/virtualHost/routes', rawList };
 };
 
 export const listGlooRoutes = (object: KubeObject): readonly GlooRoute[] =>
-  asArray(locateGlooRouteList(object).value).map(asRecord);
+  asArray(locateGlooRouteList(object).rawList).map(asRecord);
 
 export const getBackendDestination = ({ fields }: Backend): GlooDestination => {
   const entry: GlooWeightedDestination = fields;

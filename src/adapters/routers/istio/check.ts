@@ -87,7 +87,7 @@ const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames, r
     if (delegate === undefined) continue;
     const name = truncateForMessage(delegate.name ?? '?');
     const namespace = truncateForMessage(delegate.namespace || route.ref.namespace);
-    const clause = `${rule.text} is delegated to VirtualService ${namespace}/${name}`;
+    const clause = `${rule.fieldPath} is delegated to VirtualService ${namespace}/${name}`;
     const routeInput = `virtualservice/${namespace === serviceNames.namespace ? '' : `${namespace}/`}${name}`;
     const advice = `If it routes to Service ${serviceNames.service}, add \`${routeInput}\` to \`route\`.`;
     if (route.rules.some(hasStableBackend)) {
@@ -106,7 +106,7 @@ const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames, r
 const checkAllZeroWeights = (route: WeightedRoute, report: ReportFinding): void => {
   for (const rule of route.rules) {
     if (rule.backends.length < 2 || rule.backends.some(({ weight }) => weight !== 0)) continue;
-    const text = `: ${rule.text} has several destinations and none has a weight above 0. Proxies reject it, which blocks all their route updates`;
+    const text = `: ${rule.fieldPath} has several destinations and none has a weight above 0. Proxies reject it, which blocks all their route updates`;
     report('istio-zero-weights', { ...aboutRoute(route, text), advice: 'Give one of them a weight.' });
   }
 };
@@ -124,7 +124,7 @@ const checkAmbiguousStableSubset = (
   const subsets = listRuleStableSubsets(rule);
   if (subsets.length < 2) return;
   const names = subsets.slice(0, 5).map((subset) => truncateForMessage(subset ?? 'none'));
-  const text = `: ${rule.text} splits Service ${service} between several subsets (${names.join(', ')}), so the stable subset is ambiguous`;
+  const text = `: ${rule.fieldPath} splits Service ${service} between several subsets (${names.join(', ')}), so the stable subset is ambiguous`;
   report('istio-several-subsets', {
     ...aboutRoute(route, text),
     advice: 'Give one subset all of the weight during the rollout, or move the other pods to their own Service.',
@@ -146,17 +146,17 @@ const checkSharedServiceSubsets = (
   if (subsets === undefined) return;
   if (listRuleStableSubsets(rule).some((subset) => subset === null || !subsets.stableOnly.includes(subset))) {
     report('istio-shared-service', {
-      ...aboutRoute(route, `: ${rule.text} routes to pods of Service ${service} that are not all stable's`),
+      ...aboutRoute(route, `: ${rule.fieldPath} routes to pods of Service ${service} that are not all stable's`),
       advice: `Set \`subset: ${truncateForMessage(subsets.stableOnly[0] ?? '')}\` on its destination.`,
     });
     return;
   }
-  if (serviceNames.preview === undefined && serviceNames.mirrors === undefined) return;
+  if (serviceNames.preview === undefined && serviceNames.mirrorsRequests === undefined) return;
   const otherBackend = rule.backends.find(
     (backend) => backend.weight > 0 && findOtherDeploymentSubset(route, backend, serviceNames) !== null,
   );
   if (otherBackend === undefined) return;
-  const text = `: ${rule.text} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`;
+  const text = `: ${rule.fieldPath} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`;
   report('istio-shared-service', {
     ...aboutRoute(route, text),
     advice: 'Use weights only, or give these pods their own Service.',
@@ -191,11 +191,11 @@ const checkExistingMirrors = (
     classifyHost(host, route.ref.namespace, serviceNames),
   );
   if (roles.includes('canary')) {
-    const text = `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`;
+    const text = `: ${rule.fieldPath} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`;
     report('istio-existing-mirror', { ...aboutRoute(route, text), advice: 'Remove the mirror.' });
   }
   if (roles.includes('stable')) {
-    const text = `: ${rule.text} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`;
+    const text = `: ${rule.fieldPath} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`;
     report('istio-existing-mirror', { ...aboutRoute(route, text), severity: 'warning' });
   }
 };
@@ -212,7 +212,7 @@ const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule, rep
     if (![2, 3].includes(host.split('.').length)) continue;
     const [name = ''] = host.split('.');
     const advice = `Use the short name \`${name}\` or the FQDN \`${name}.NAMESPACE.svc.cluster.local\`.`;
-    const text = `: ${rule.text} uses the host ${truncateForMessage(host)}, which istiod treats as an FQDN and may not resolve`;
+    const text = `: ${rule.fieldPath} uses the host ${truncateForMessage(host)}, which istiod treats as an FQDN and may not resolve`;
     report('istio-partial-host', { ...aboutRoute(route, text), advice });
   }
 };
@@ -220,11 +220,11 @@ const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule, rep
 const checkStableRule = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   checkPartiallyQualifiedHosts(route, rule, report);
   if (getVirtualServiceRuleFields(route, rule).fault !== undefined) {
-    const text = `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`;
+    const text = `: ${rule.fieldPath} injects faults. Proxy metrics count them as failures of both versions`;
     report('istio-fault-injection', aboutRoute(route, text));
   }
   if (rule.specField !== 'http') {
-    const text = `: ${rule.text} splits new connections only. Open connections stay on their current version`;
+    const text = `: ${rule.fieldPath} splits new connections only. Open connections stay on their current version`;
     report('route-splits-connections', aboutRoute(route, text));
   }
 };

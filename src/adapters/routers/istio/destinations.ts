@@ -121,8 +121,8 @@ interface SavedDestinationRuleSpec {
 
 /** Returns true if a DestinationRule that was copied for the canary Service defines this subset. */
 const hasCanarySubset = ({ namespace, canaryService, copiedResources }: ServiceNames, subset: string): boolean =>
-  copiedResources.some(({ ref, body }) => {
-    const { host, subsets }: SavedDestinationRuleSpec = asRecord(asRecord(body)['spec']);
+  copiedResources.some(({ ref, manifest }) => {
+    const { host, subsets }: SavedDestinationRuleSpec = asRecord(asRecord(manifest)['spec']);
     const service = parseServiceHost(asString(host) ?? '', namespace);
     return (
       ref.kind === 'DestinationRule' &&

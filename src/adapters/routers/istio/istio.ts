@@ -75,7 +75,7 @@ const parseVirtualServiceRules: RouteAdapter['parseRules'] = (object, serviceNam
     if (!Array.isArray(list)) return problem(`spec.${specField} is not a list`);
     for (const [index, rule] of listVirtualServiceRules(object, specField).entries()) {
       if (isIstioPreviewRule(rule)) continue;
-      const text = `spec.${specField}[${index}]`;
+      const fieldPath = `spec.${specField}[${index}]`;
       // A rule that redirects, responds directly or delegates has no `route` field.
       const route = isRecord(list[index]) ? (rule.route ?? []) : null;
       const pointer = `/spec/${specField}/${index}/route`;
@@ -86,11 +86,11 @@ const parseVirtualServiceRules: RouteAdapter['parseRules'] = (object, serviceNam
         DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
       );
       if (backends === null)
-        return problem(`${text}.route is not a list of destinations with non-negative integer weights`);
+        return problem(`${fieldPath}.route is not a list of destinations with non-negative integer weights`);
       routeRules.push({
         specField,
         index,
-        text,
+        fieldPath,
         matchKey: toCanonicalJson([specField, rule.name, rule.match]),
         backends: withSoleDestinationWeight(backends),
         form: null,
@@ -113,7 +113,7 @@ const virtualServiceAdapter: RouteAdapter = {
     aliases: ['virtualservice', 'virtualservices'],
     versions: ['v1', 'v1beta1', 'v1alpha3'],
   },
-  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   // The canary can stay in the rule at weight 0, because Istio then gives Envoy only the other destination.
   allowsZeroWeight: true,
   parseRules: parseVirtualServiceRules,
@@ -127,7 +127,7 @@ const virtualServiceAdapter: RouteAdapter = {
       }),
     ),
   ],
-  remove: buildBackendRemoval,
+  removeBackend: buildBackendRemoval,
   pointBackendAtStable: ({ pointer, fields }, { service, subsets }) => {
     const { host, subset } = parseIstioDestination(fields) ?? {};
     if (service === null || host === undefined) return [];
@@ -140,12 +140,12 @@ const virtualServiceAdapter: RouteAdapter = {
   check: checkIstioVirtualService,
   readStatus: verifyIstiodAnalysis,
   listWrittenFields: (rule, { canaryService }, isScaled) => {
-    const formatDestinationPath = (host: string): string => `${rule.text}.route[destination.host=${host}]`;
+    const formatDestinationPath = (host: string): string => `${rule.fieldPath}.route[destination.host=${host}]`;
     const hosts = [
       ...new Set(listBackendsByRole(rule, 'stable').flatMap(({ fields }) => parseIstioDestination(fields)?.host ?? [])),
     ];
     const canaryPaths = hosts.map((host) => formatDestinationPath(replaceServiceInHost(host, canaryService ?? '')));
-    if (isScaled) return [...canaryPaths, `${rule.text}.route[].weight`];
+    if (isScaled) return [...canaryPaths, `${rule.fieldPath}.route[].weight`];
     return [...canaryPaths, ...hosts.map((host) => `${formatDestinationPath(host)}.weight`)];
   },
 };

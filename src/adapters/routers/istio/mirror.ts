@@ -15,12 +15,9 @@ const readHttpRuleMirror = ({ rule, index, stable }: StableHttpRule, canaryServi
   if (mirrorIndex < 0)
     return {
       share: null,
-      identityTests: [],
+      identityPreconditions: [],
       setShare: (share) => {
-        const mirror = cloneWith({
-          destination: { ...destination, host },
-          percentage: { value: share / 100 },
-        });
+        const mirror = cloneWith({ destination: { ...destination, host }, percentage: { value: share / 100 } });
         return [mirrors.length === 0 ? JsonPatch.add(pointer, [mirror]) : JsonPatch.add(`${pointer}/-`, mirror)];
       },
       removeOperations: [],
@@ -28,7 +25,7 @@ const readHttpRuleMirror = ({ rule, index, stable }: StableHttpRule, canaryServi
   const mirrorPointer = `${pointer}/${mirrorIndex}`;
   return {
     share: Math.round((mirrors[mirrorIndex]?.percentage?.value ?? 100) * 100),
-    identityTests: [JsonPatch.test(`${mirrorPointer}/destination/host`, host)],
+    identityPreconditions: [JsonPatch.test(`${mirrorPointer}/destination/host`, host)],
     setShare: (share) => [JsonPatch.add(`${mirrorPointer}/percentage`, { value: share / 100 })],
     removeOperations: [JsonPatch.remove(mirrors.length === 1 ? pointer : mirrorPointer)],
   };

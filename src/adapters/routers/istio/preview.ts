@@ -98,7 +98,7 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
       const host = rule.route?.[0]?.destination?.host ?? '';
       previewRules.push({
         service: host.split('.')[0] ?? '',
-        identityTests: [JsonPatch.test(`${pointer}/name`, name)],
+        identityPreconditions: [JsonPatch.test(`${pointer}/name`, name)],
         pointAtService: (targetService) => [
           JsonPatch.add(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
         ],

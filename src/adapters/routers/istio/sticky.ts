@@ -16,7 +16,7 @@ const withFieldUnlessEmpty = (fields: UnknownRecord, field: string, value: Unkno
   return Object.keys(value).length === 0 ? others : { ...others, [field]: value };
 };
 
-const withSetCookieHeader: CookieRuleFormat['withCookie'] = (headers, value) => {
+const withSetCookieHeader: CookieRuleFormat['withSetCookieHeader'] = (headers, value) => {
   const { response = {} }: DestinationHeaders = asRecord(headers);
   const { 'set-cookie': _old, ...others } = response.add ?? {};
   const add = value === null ? others : { ...others, 'set-cookie': value };
@@ -39,11 +39,11 @@ export const createVirtualServiceStickyAdapter = (parseRules: RouteAdapter['pars
   createCookieRulesAdapter({
     parseRules,
     copy: buildCookieMatchRule,
-    withCookie: withSetCookieHeader,
+    withSetCookieHeader,
     kindsDescription: 'VirtualService',
     rulesField: 'http',
     matchesField: 'match',
-    headers: 'headers',
+    responseHeadersField: 'headers',
     insertPosition: 'before',
     check: (route, sources, report) => {
       if (sources.length > 0) return;
@@ -51,5 +51,6 @@ export const createVirtualServiceStickyAdapter = (parseRules: RouteAdapter['pars
       reportStickyUnsupported(route, reason, 'Remove `sticky`.', report);
     },
     formatFieldPath: (route) => `spec.http[${buildStickyRuleName(route)}]`,
-    backendField: ({ text }, { fields }) => `${text}.route[destination.host=${parseIstioDestination(fields)?.host}]`,
+    backendField: ({ fieldPath }, { fields }) =>
+      `${fieldPath}.route[destination.host=${parseIstioDestination(fields)?.host}]`,
   });

@@ -159,7 +159,7 @@ export const withStickyIngressCookie = (router: TrafficRouter): TrafficRouter =>
     const editedIngress = ingresses.find((ingress) => listUserCookieAnnotations(ingress).length > 0);
     if (editedIngress !== undefined)
       return problem(`${formatObjectRef(editedIngress.ref)}: its sticky session settings were changed`);
-    return ok(planCookieAroundWeight(ingresses, weightRequests.value, desiredTraffic.stickyCookieResets, guard));
+    return ok(planCookieAroundWeight(ingresses, weightRequests.value, desiredTraffic.cookieGeneration, guard));
   },
   restore: (cache, target, original, guard) => [
     ...router.restore(cache, target, original, guard),

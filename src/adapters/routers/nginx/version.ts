@@ -68,9 +68,9 @@ const WHOLE_PERCENT_ADVICE =
 
 const createWholePercentLimit = (versionClause: string): GranularityLimit => ({
   granularity: 100,
-  why: `ingress-nginx before 1.7.0 reads tenths of a percent as whole percents, and ${versionClause}`,
+  explanation: `ingress-nginx before 1.7.0 reads tenths of a percent as whole percents, and ${versionClause}`,
   advice: WHOLE_PERCENT_ADVICE,
-  allowName: 'canary-weight-total',
+  allowEntry: 'canary-weight-total',
 });
 
 /**

@@ -29,11 +29,11 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
   conditionAnnotation: SKIPPER_PREDICATE_ANNOTATION,
   buildPreviewRoute: (object, service, headerRouting) => {
     const { tls: _tls, defaultBackend: _default, ...spec } = getIngressSpec(object);
-    const groups = groupIngressBackendsByPath(object).filter(({ entries }) =>
-      entries.some((entry) => entry.service === service),
+    const groups = groupIngressBackendsByPath(object).filter(({ backends }) =>
+      backends.some((entry) => entry.service === service),
     );
     const ingressPredicates = object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '';
-    const maxBackends = Math.max(0, ...groups.map(({ entries }) => entries.length));
+    const maxBackends = Math.max(0, ...groups.map(({ backends }) => backends.length));
     if (groups.length === 0) return problem(`no path routes to Service ${service}`);
     if (hasPredicateOnPreviewHeader(ingressPredicates, headerRouting))
       return problem(`annotation ${SKIPPER_PREDICATE_ANNOTATION} already matches on the header ${headerRouting.name}`);

@@ -36,7 +36,7 @@ interface PathGroup {
   /** The path's location for messages, such as `spec.rules[0].http.paths[/]`. */
   readonly fieldPath: string;
   readonly matchKey: string;
-  readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: IngressPath }[];
+  readonly backends: readonly { readonly service: string; readonly at: string; readonly fields: IngressPath }[];
   /** A Service that is listed more than once for this path, or null. Only one of its entries would get the weight. */
   readonly duplicateService: string | null;
 }
@@ -52,12 +52,13 @@ export const groupIngressBackendsByPath = (object: KubeObject): readonly PathGro
   for (const { ruleIndex, host, service, pointer, rawPath } of listIngressPaths(object)) {
     if (service === undefined) continue;
     const { path = '' } = rawPath;
-    const entries = [...(groups.get(`${ruleIndex} ${path}`)?.entries ?? []), { service, at: pointer, fields: rawPath }];
+    const earlierBackends = groups.get(`${ruleIndex} ${path}`)?.backends ?? [];
+    const backends = [...earlierBackends, { service, at: pointer, fields: rawPath }];
     const fieldPath = `spec.rules[${ruleIndex}].http.paths[${path.slice(0, MAX_QUOTED_LENGTH)}]`;
-    groups.set(`${ruleIndex} ${path}`, { fieldPath, matchKey: toCanonicalJson([host, path]), entries });
+    groups.set(`${ruleIndex} ${path}`, { fieldPath, matchKey: toCanonicalJson([host, path]), backends });
   }
   return [...groups.values()].map((group) => {
-    const names = group.entries.map(({ service }) => service);
+    const names = group.backends.map(({ service }) => service);
     return { ...group, duplicateService: names.find((name, index) => names.indexOf(name) !== index) ?? null };
   });
 };
@@ -75,9 +76,9 @@ const findServicesSharingWeights = (
   if (canary !== null) services.add(canary);
   for (let previousSize = 0; previousSize < services.size; ) {
     previousSize = services.size;
-    for (const { entries } of groups)
-      if (entries.some(({ service }) => services.has(service)))
-        for (const { service } of entries) services.add(service);
+    for (const { backends } of groups)
+      if (backends.some(({ service }) => services.has(service)))
+        for (const { service } of backends) services.add(service);
   }
   return services;
 };
@@ -197,12 +198,12 @@ const listIngressPathBackends = (
   weights: ServiceWeights,
   serviceNames: ServiceNames,
 ): readonly Backend[] => {
-  const rolloutBackends = group.entries
+  const rolloutBackends = group.backends
     .filter(({ service }) => service === serviceNames.service || service === serviceNames.canaryService)
     .map(({ service, at, fields }) => ({
       ...buildWeightedBackend(service, service === serviceNames.service ? 'stable' : 'canary', weights),
       pointer: at,
-      identityTests: [JsonPatch.test(`${at}/backend/service/name`, service)],
+      identityPreconditions: [JsonPatch.test(`${at}/backend/service/name`, service)],
       fields,
     }));
   const otherServices = [...sharingServices].filter(
@@ -213,7 +214,7 @@ const listIngressPathBackends = (
     ...otherServices.map((service) => ({
       ...buildWeightedBackend(service, 'foreign', weights),
       pointer: buildServiceWeightPointer(service),
-      identityTests: [],
+      identityPreconditions: [],
       fields: {},
     })),
   ];
@@ -234,14 +235,14 @@ const parseSkipperIngressRules = (
   );
   if (duplicateGroup !== undefined)
     return problem(`${duplicateGroup.fieldPath} lists Service ${duplicateGroup.duplicateService} more than once`);
-  const rolloutGroups = groups.filter(({ entries }) =>
-    entries.some(({ service }) => service === serviceNames.service || service === serviceNames.canaryService),
+  const rolloutGroups = groups.filter(({ backends }) =>
+    backends.some(({ service }) => service === serviceNames.service || service === serviceNames.canaryService),
   );
   const text = object.metadata.annotations?.[BACKEND_WEIGHTS_ANNOTATION] ?? null;
   return ok(
     rolloutGroups.map((group, index) => ({
       index,
-      text: group.fieldPath,
+      fieldPath: group.fieldPath,
       matchKey: group.matchKey,
       backends: listIngressPathBackends(group, sharingServices, weights.value, serviceNames),
       form: { text },
@@ -309,7 +310,7 @@ const checkConsistentHashAnnotation = (route: WeightedRoute, report: ReportFindi
 /** Creates a function that counts the backends which share a rule's Ingress path. */
 const createPathBackendCounter = (object: KubeObject) => {
   const groups = groupIngressBackendsByPath(object);
-  return ({ matchKey }: RouteRule): number => groups.find((group) => group.matchKey === matchKey)?.entries.length ?? 1;
+  return ({ matchKey }: RouteRule): number => groups.find((group) => group.matchKey === matchKey)?.backends.length ?? 1;
 };
 
 const isSkipperIngress = (object: KubeObject): boolean =>
@@ -322,7 +323,7 @@ const isSkipperIngress = (object: KubeObject): boolean =>
 export const skipperIngressAdapter: RouteAdapter = {
   kind: createIngressKind('skipper'),
   // Skipper's weights are relative numbers. The rollout writes integers, because they are exact.
-  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseSkipperIngressRules,
@@ -331,8 +332,8 @@ export const skipperIngressAdapter: RouteAdapter = {
   insertCanaryBackend: (_rule, stable, { canary }, { canaryService }, object) => {
     if (canaryService === null) return [];
     const entries = groupIngressBackendsByPath(object).find((group) =>
-      group.entries.some(({ at }) => at === stable.pointer),
-    )?.entries;
+      group.backends.some(({ at }) => at === stable.pointer),
+    )?.backends;
     const { backend }: Partial<IngressPath> = stable.fields;
     const canaryBackend = { ...backend, service: { ...backend?.service, name: canaryService } };
     return [
@@ -342,7 +343,7 @@ export const skipperIngressAdapter: RouteAdapter = {
       JsonPatch.add(buildServiceWeightPointer(canaryService), canary),
     ];
   },
-  remove: (_rule, backend) => removeIngressPathAndWeight(backend),
+  removeBackend: (_rule, backend) => removeIngressPathAndWeight(backend),
   restoreForm: restoreWeightsAnnotation,
   pointBackendAtStable: ({ pointer }, { service }) =>
     service === null ? [] : [JsonPatch.add(`${pointer}/backend/service/name`, service)],
@@ -360,8 +361,8 @@ export const skipperIngressAdapter: RouteAdapter = {
     checkAnnotationRoutePriorities(route, createPathBackendCounter(route.object), report);
     checkConsistentHashAnnotation(route, report);
   },
-  listWrittenFields: ({ text }, { canaryService }) => [
-    `${text}[${canaryService}]`,
+  listWrittenFields: ({ fieldPath }, { canaryService }) => [
+    `${fieldPath}[${canaryService}]`,
     `metadata.annotations[${BACKEND_WEIGHTS_ANNOTATION}]`,
   ],
 };

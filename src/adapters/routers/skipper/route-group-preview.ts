@@ -98,16 +98,18 @@ const findRouteOutrankedByPreview = (
  */
 const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>): PreviewRule | null => {
   const routes = listRouteGroupRoutes(object);
-  const identityTests: PatchOperation[] = [];
+  const identityPreconditions: PatchOperation[] = [];
   const removeOperations: PatchOperation[] = [];
   for (const [index, route] of routes.entries()) {
     const pointer = `/spec/routes/${index}`;
     if (isAddedCatchAllRoute(route)) {
-      identityTests.push(JsonPatch.test(pointer, CATCH_ALL_ROUTE));
+      identityPreconditions.push(JsonPatch.test(pointer, CATCH_ALL_ROUTE));
       removeOperations.unshift(JsonPatch.remove(pointer));
     } else if (isRouteGroupPreviewRoute(route, previewNames)) {
       for (const [backendIndex, { backendName }] of (route.backends ?? []).entries()) {
-        identityTests.push(JsonPatch.test(`${pointer}/backends/${backendIndex}/backendName`, backendName ?? null));
+        identityPreconditions.push(
+          JsonPatch.test(`${pointer}/backends/${backendIndex}/backendName`, backendName ?? null),
+        );
       }
       removeOperations.unshift(JsonPatch.remove(pointer));
     }
@@ -115,7 +117,7 @@ const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>
   if (removeOperations.length === 0) return null;
   const hasOnlyAddedRoutes = removeOperations.length === routes.length;
   const remove = hasOnlyAddedRoutes ? [JsonPatch.remove('/spec/routes')] : removeOperations;
-  return { service: null, identityTests, pointAtService: () => [], removeOperations: remove };
+  return { service: null, identityPreconditions, pointAtService: () => [], removeOperations: remove };
 };
 
 const appendPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, targetService, headerRouting) => {
@@ -139,11 +141,7 @@ const appendPreviewRoutes: PreviewRulesAdapter['addRules'] = (object, service, t
   const operations: PatchOperation[] = [];
   for (const { name, rawEntry } of listStableBackendDefinitions(object, service)) {
     if (!usedNames.has(name)) continue;
-    const definition = cloneWith({
-      ...rawEntry,
-      name: toPreviewBackendName(name),
-      serviceName: targetService,
-    });
+    const definition = cloneWith({ ...rawEntry, name: toPreviewBackendName(name), serviceName: targetService });
     operations.push(JsonPatch.add('/spec/backends/-', definition));
   }
   const previewRoutes = stableRoutes.map((stableRoute) => buildPreviewRoute(stableRoute, headerRouting));
@@ -165,7 +163,7 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, 
     const pointer = `/spec/backends/${index}`;
     previewRules.push({
       service: serviceName ?? '',
-      identityTests: [JsonPatch.test(`${pointer}/name`, name)],
+      identityPreconditions: [JsonPatch.test(`${pointer}/name`, name)],
       pointAtService: (targetService) => [JsonPatch.add(`${pointer}/serviceName`, targetService)],
       removeOperations: [JsonPatch.remove(pointer)],
     });

@@ -111,7 +111,7 @@ const createRouteGroupBackendParser = (definitions: readonly BackendDefinition[]
 interface LocatedBackendList {
   readonly fieldPath: string;
   readonly pointer: string;
-  readonly list: readonly RouteGroupBackendReference[] | undefined;
+  readonly backends: readonly RouteGroupBackendReference[] | undefined;
   readonly conditions: unknown;
 }
 
@@ -126,7 +126,7 @@ const collectRouteGroupBackendLists = (
     lists.push({
       fieldPath: 'spec.defaultBackends',
       pointer: DEFAULT_BACKENDS_POINTER,
-      list: defaultBackends,
+      backends: defaultBackends,
       conditions: null,
     });
   }
@@ -135,7 +135,7 @@ const collectRouteGroupBackendLists = (
     lists.push({
       fieldPath: `spec.routes[${index}].backends`,
       pointer: buildRouteBackendsPointer(index),
-      list: route.backends,
+      backends: route.backends,
       conditions: [route.path, route.pathSubtree, route.pathRegexp, route.methods, route.predicates],
     });
   }
@@ -149,10 +149,10 @@ const parseRouteGroupRules = (object: KubeObject, serviceNames: ServiceNames): R
   if (routes !== undefined && !Array.isArray(routes)) return problem('spec.routes is not a list');
   const describeEntry = createRouteGroupBackendParser(classifyRouteGroupBackends(object, serviceNames));
   const lists = collectRouteGroupBackendLists(object, listPreviewBackendNames(object, serviceNames));
-  return parseRouteRules(lists, ({ fieldPath, pointer, list, conditions }, index) => {
+  return parseRouteRules(lists, ({ fieldPath, pointer, backends: list, conditions }, index) => {
     const backends = parseBackendList(list, pointer, describeEntry, BACKEND_LIST_FORMAT);
     if (backends === null) return `${fieldPath} is not a list of backends with integer weights`;
-    return { index, text: fieldPath, matchKey: toCanonicalJson(conditions), backends, form: null };
+    return { index, fieldPath, matchKey: toCanonicalJson(conditions), backends, form: null };
   });
 };
 
@@ -217,7 +217,7 @@ const checkConsistentHashBackends = (route: WeightedRoute, serviceNames: Service
 /** The adapter for Skipper's RouteGroups: https://opensource.zalando.com/skipper/kubernetes/routegroups/ */
 export const routeGroupAdapter: RouteAdapter = {
   kind: ROUTE_GROUP,
-  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   allowsZeroWeight: true,
   missingWeightIsZero: true,
   parseRules: parseRouteGroupRules,
@@ -227,7 +227,7 @@ export const routeGroupAdapter: RouteAdapter = {
       cloneWith(stable.fields, { backendName: toCanaryBackendName(stable.name), weight: canary }),
     ),
   ],
-  remove: buildBackendRemoval,
+  removeBackend: buildBackendRemoval,
   pointBackendAtStable: ({ pointer, pairKey }) => [JsonPatch.add(`${pointer}/backendName`, pairKey)],
   addDefinitions: addCanaryBackendDefinitions,
   removeDefinitions: removeCanaryBackendDefinitions,
@@ -242,8 +242,8 @@ export const routeGroupAdapter: RouteAdapter = {
     const stableNames = listBackendsByRole(rule, 'stable').map(({ name }) => name);
     return [
       ...stableNames.map((name) => `spec.backends[${toCanaryBackendName(name)}]`),
-      ...stableNames.map((name) => `${rule.text}[${toCanaryBackendName(name)}]`),
-      isScaled ? `${rule.text}[].weight` : `${rule.text}[${stableNames[0] ?? ''}].weight`,
+      ...stableNames.map((name) => `${rule.fieldPath}[${toCanaryBackendName(name)}]`),
+      isScaled ? `${rule.fieldPath}[].weight` : `${rule.fieldPath}[${stableNames[0] ?? ''}].weight`,
     ];
   },
 };

@@ -62,7 +62,7 @@ const checkTraefikSessionAffinity = (route: WeightedRoute, rule: RouteRule, repo
     .map(findSessionAffinitySetting)
     .find((setting) => setting !== null);
   if (affinitySetting === undefined) return;
-  const text = `: ${rule.text} pins users to a pod with ${affinitySetting}, but not to a version. A user's requests can go to either version, and may return to a different pod`;
+  const text = `: ${rule.fieldPath} pins users to a pod with ${affinitySetting}, but not to a version. A user's requests can go to either version, and may return to a different pod`;
   report('traefik-pod-affinity', {
     ...aboutRoute(route, text),
     advice: `Use a TraefikService with \`weighted.sticky.cookie\`. See ${DOCS_PAGE} for an example.`,
@@ -73,7 +73,7 @@ const checkTraefikSessionAffinity = (route: WeightedRoute, rule: RouteRule, repo
 const checkNodePortLoadBalancing = (route: WeightedRoute, rule: RouteRule, report: ReportFinding): void => {
   const entries = listBackendsByRole(rule, 'stable').map(getTraefikServiceEntry);
   if (!entries.some(({ nodePortLB }) => nodePortLB === true)) return;
-  const text = `: ${rule.text} has nodePortLB, but the canary Service has no node ports. Traefik could not reach it from outside the cluster`;
+  const text = `: ${rule.fieldPath} has nodePortLB, but the canary Service has no node ports. Traefik could not reach it from outside the cluster`;
   report('traefik-node-port', {
     ...aboutRoute(route, text),
     advice: 'Run Traefik where it can reach pod IPs, or use another route.',
@@ -139,7 +139,7 @@ const checkConflictingServiceSettings = (route: WeightedRoute, report: ReportFin
     const hasSoleBackendRule = [reference, earlierReference].some(({ rule }) => rule.backends.length === 1);
     const fields = listDifferingBalancerSettings(earlierReference.backend.fields, reference.backend.fields);
     if (!hasSoleBackendRule || fields.length === 0) continue;
-    const text = `: ${earlierReference.rule.text} and ${reference.rule.text} route to Service ${reference.backend.name} with different ${fields.join(', ')}. During the rollout, Traefik would apply one rule's settings to both`;
+    const text = `: ${earlierReference.rule.fieldPath} and ${reference.rule.fieldPath} route to Service ${reference.backend.name} with different ${fields.join(', ')}. During the rollout, Traefik would apply one rule's settings to both`;
     report('traefik-conflicting-settings', { ...aboutRoute(route, text), advice: BALANCER_CONFLICT_ADVICE });
   }
 };

@@ -66,14 +66,19 @@ const createTraefikBackendParser = (
 /** The adapter fields that all Traefik kinds share. Each has a list of weighted services, whose default weight is 1. */
 const commonAdapterFields: Pick<
   RouteAdapter,
-  'limits' | 'allowsZeroWeight' | 'insertCanaryBackend' | 'remove' | 'pointBackendAtStable' | 'listWrittenFields'
+  | 'weightLimits'
+  | 'allowsZeroWeight'
+  | 'insertCanaryBackend'
+  | 'removeBackend'
+  | 'pointBackendAtStable'
+  | 'listWrittenFields'
 > = {
-  limits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
+  weightLimits: { relative: { maxWeight: 1_000_000, weightTotal: 1000 }, maxBackends: null },
   // The canary is removed at weight 0, because it may be broken. A Traefik route fails entirely if any of its Services
   // has no ready endpoints, at any weight, unless `allowEmptyServices` is on
   // (pkg/provider/kubernetes/crd/kubernetes_http.go, "no servers found").
   allowsZeroWeight: false,
-  ...createListWriters('name', ({ text }) => text),
+  ...createListWriters('name', ({ fieldPath }) => fieldPath),
 };
 
 const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
@@ -127,15 +132,15 @@ const parseIngressRouteRules: RouteAdapter['parseRules'] = (object, serviceNames
   const list = getIngressRouteSpec(object).routes ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
   return parseRouteRules(listIngressRouteRules(object), ({ match, priority, services }, index) => {
-    const text = `spec.routes[${index}].services`;
+    const fieldPath = `spec.routes[${index}].services`;
     const entries = isRecord(list[index]) ? (services ?? []) : null;
     const backends = parseBackendList(
       entries,
       `/spec/routes/${index}/services`,
       createTraefikBackendParser(object, serviceNames),
     );
-    if (backends === null) return `${text} ${INVALID_SERVICES_REASON}`;
-    return { index, text, matchKey: toCanonicalJson([match, priority]), ...normaliseSoleBackendWeight(backends) };
+    if (backends === null) return `${fieldPath} ${INVALID_SERVICES_REASON}`;
+    return { index, fieldPath, matchKey: toCanonicalJson([match, priority]), ...normaliseSoleBackendWeight(backends) };
   });
 };
 
@@ -210,10 +215,10 @@ const parseTraefikServiceRules: RouteAdapter['parseRules'] = (object, serviceNam
     '/spec/weighted/services',
     createTraefikBackendParser(object, serviceNames),
   );
-  const text = 'spec.weighted.services';
+  const fieldPath = 'spec.weighted.services';
   return backends === null
-    ? problem(`${text} ${INVALID_SERVICES_REASON}`)
-    : ok([{ index: 0, text, matchKey: 'weighted', backends, form: null }]);
+    ? problem(`${fieldPath} ${INVALID_SERVICES_REASON}`)
+    : ok([{ index: 0, fieldPath, matchKey: 'weighted', backends, form: null }]);
 };
 
 /**

@@ -23,7 +23,7 @@ const DEFAULT_RETRIES = 2;
 
 export interface HttpSettings {
   /** The environment variables, of which HTTPS_PROXY, HTTP_PROXY, ALL_PROXY and NO_PROXY are read. */
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly env: Readonly<Record<string, string | undefined>>;
   readonly userAgent?: string;
   /** The DNS lookup function. Defaults to the system's resolver. */
   readonly lookup?: LookupFunction;
@@ -55,8 +55,8 @@ export const createHttpClient = (settings: HttpSettings): Http<string | Buffer> 
   };
 };
 
-const findSupportedProxy = (url: URL, { environment }: HttpSettings): string | null => {
-  const proxy = findProxyForUrl(url, environment);
+const findSupportedProxy = (url: URL, { env }: HttpSettings): string | null => {
+  const proxy = findProxyForUrl(url, env);
   if (proxy !== null && !/^https?:/.test(proxy))
     throw new Error(`${new URL(proxy).protocol}// proxies are not supported`);
   return proxy;

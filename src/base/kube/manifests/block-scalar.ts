@@ -5,8 +5,7 @@ import { RefusalError } from './refusal.ts';
 
 export interface BlockScalar {
   readonly value: string;
-  /** The offset of the first line after the scalar. */
-  readonly end: number;
+  readonly endOffset: number;
 }
 
 const BLOCK_SCALAR_HEADER = /([|>])([+-]?[1-9]?|[1-9][+-])[ \t]*(?:#[^\n]*)?\n/y;
@@ -74,5 +73,5 @@ export const readBlockScalar = (text: string, offset: number, parentIndent: numb
   let value = style === '|' ? content.join('\n') : foldBlockScalarLines(content);
   if (content.length > 0 && !indicators.includes('-')) value += '\n';
   if (indicators.includes('+')) value += '\n'.repeat(lines.length - content.length);
-  return { value, end };
+  return { value, endOffset: end };
 };

@@ -7,7 +7,6 @@ export type DocumentPath = readonly (string | number)[];
 export interface ListedObject {
   /** The object's content. It is not validated, so it may not be a Kubernetes object. */
   readonly content: unknown;
-  /** The path to the object within its document. */
   readonly path: DocumentPath;
 }
 

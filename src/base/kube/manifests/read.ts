@@ -26,7 +26,7 @@ export interface Location {
 }
 
 export interface ManifestDocument {
-  readonly source: DocumentText;
+  readonly documentText: DocumentText;
   /** The document's content, or null if the document is empty. */
   readonly value: Json;
   readonly duplicateKeys: readonly (DuplicateKey & Location)[];
@@ -38,7 +38,7 @@ export interface ManifestDocument {
 }
 
 export interface ManifestParseError extends Location {
-  readonly source: DocumentText;
+  readonly documentText: DocumentText;
   readonly kind: RefusalKind;
   /** The error as a lower-case clause. It never quotes the manifest. */
   readonly message: string;
@@ -97,21 +97,21 @@ const findOffsetAtPath = (root: ParsedNode | null, path: DocumentPath, part: 'ke
 };
 
 const readManifestDocument = (
-  source: DocumentText,
+  documentText: DocumentText,
   budget: AliasBudget,
   { fallbackJsonByText, mayRoundIntegers = false }: ReadOptions = {},
 ): Result<ManifestDocument, ManifestParseError> => {
-  const json = fallbackJsonByText?.get(source.text);
-  const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
+  const json = fallbackJsonByText?.get(documentText.text);
+  const parsedText: DocumentText = json === undefined ? documentText : { ...documentText, text: json, format: 'json' };
   // If the document was parsed from kubectl's or Helm's JSON conversion, its offsets do not match the user's file.
   // Every position then maps to the start of the document.
   const locateOffset =
-    json === undefined ? createOffsetToLineConverter(source) : () => ({ line: source.line, column: 1 });
+    json === undefined ? createOffsetToLineConverter(documentText) : () => ({ line: documentText.line, column: 1 });
   try {
     const parsed = parseDocumentToNodes(parsedText);
     const { value, duplicateKeys } = convertDocumentToJson(parsed, parsedText.format, budget, mayRoundIntegers);
     return ok({
-      source,
+      documentText,
       value,
       duplicateKeys: duplicateKeys.map((duplicate) => ({ ...duplicate, ...locateOffset(duplicate.offset) })),
       locate: (path, part = 'value') => locateOffset(findOffsetAtPath(parsed.root, path, part)),
@@ -119,7 +119,7 @@ const readManifestDocument = (
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
     const cause = error.kind === 'invalid' ? explainMergeConflictOrTemplate(parsedText.text, error.offset) : null;
-    return problem({ source, kind: error.kind, message: cause ?? error.message, ...locateOffset(error.offset) });
+    return problem({ documentText, kind: error.kind, message: cause ?? error.message, ...locateOffset(error.offset) });
   }
 };
 

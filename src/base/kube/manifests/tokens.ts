@@ -73,14 +73,14 @@ const sendBlockScalarToParser = (scan: ScanState): void => {
   const parent = scan.parser.stack.findLast((token) => token.type === 'block-map' || token.type === 'block-seq');
   const parentIndent = parent?.indent ?? -1;
   if (getCurrentColumn(scan) < parentIndent) throwSyntaxError(scan, '`|` or `>` is indented less than its key');
-  const { value, end } = readBlockScalar(text, offset, parentIndent);
-  rejectUnicodeLineSeparator(scan, text.slice(offset, end));
+  const { value, endOffset } = readBlockScalar(text, offset, parentIndent);
+  rejectUnicodeLineSeparator(scan, text.slice(offset, endOffset));
   scan.blockScalars.set(offset, value);
   queuePendingSpaces(scan, scan.pendingWhitespace.splice(0).join('').length);
   sendTextToYamlParser(scan, CST.SCALAR, '~');
-  queuePendingSpaces(scan, end - offset - 2);
+  queuePendingSpaces(scan, endOffset - offset - 2);
   scan.pendingWhitespace.push('\n');
-  scan.offset = end;
+  scan.offset = endOffset;
 };
 
 /** kubectl accepts the escape `\'`, which YAML does not have. */

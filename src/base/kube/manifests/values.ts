@@ -43,8 +43,7 @@ interface ConversionState {
 interface NodeContext {
   readonly depth: number;
   readonly parentKind: DuplicateKey['parentKind'];
-  /** The map key whose value is being converted. */
-  readonly key: string | null;
+  readonly mapKey: string | null;
   /** The offset of the outermost alias that is being expanded. */
   readonly aliasOffset: number | null;
 }
@@ -121,13 +120,13 @@ const resolveScalarNode = (conversion: ConversionState, node: Scalar.Parsed): Sc
   return conversion.format === 'json' && typeof value === 'string' ? Number(text) : value;
 };
 
-const convertScalarToJson = (conversion: ConversionState, node: Scalar.Parsed, { key }: NodeContext): Json => {
+const convertScalarToJson = (conversion: ConversionState, node: Scalar.Parsed, { mapKey }: NodeContext): Json => {
   const value = resolveScalarNode(conversion, node);
   if (
     typeof value === 'bigint' &&
     wouldIntegerLosePrecision(value) &&
     !conversion.mayRoundIntegers &&
-    !FLOAT_FIELDS.includes(key)
+    !FLOAT_FIELDS.includes(mapKey)
   )
     throwYamlNodeError(
       'unsupported',
@@ -220,7 +219,7 @@ const readMapEntries = (
       ...context,
       depth: context.depth + 1,
       parentKind: 'map',
-      key,
+      mapKey: key,
     });
     if (explicitValues.has(key) && context.aliasOffset === null) {
       const hasDifferentValues = toCanonicalJson(explicitValues.get(key)) !== toCanonicalJson(value);
@@ -247,7 +246,7 @@ const convertNodeToJson = (
   if (isScalar(node)) return convertScalarToJson(conversion, node, context);
   if (isMap(node))
     return Object.fromEntries([...readMapEntries(conversion, node, context)].map(([key, { value }]) => [key, value]));
-  const childContext: NodeContext = { ...context, depth: context.depth + 1, parentKind: 'list entry', key: null };
+  const childContext: NodeContext = { ...context, depth: context.depth + 1, parentKind: 'list entry', mapKey: null };
   return node.items.map((item) => convertNodeToJson(conversion, item, childContext));
 };
 
@@ -266,6 +265,6 @@ export const convertDocumentToJson = (
     aliasTargets: new Map(),
     duplicateKeys: [],
   };
-  const value = convertNodeToJson(conversion, root, { depth: 0, parentKind: 'root', key: null, aliasOffset: null });
+  const value = convertNodeToJson(conversion, root, { depth: 0, parentKind: 'root', mapKey: null, aliasOffset: null });
   return { value, duplicateKeys: conversion.duplicateKeys };
 };

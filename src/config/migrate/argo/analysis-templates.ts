@@ -16,7 +16,6 @@ export interface ArgoMetric {
   readonly isDryRun: boolean;
   /** The Rollout's analysis that runs this metric. */
   readonly analysis: SourceField;
-  /** Returns a field's text with the analysis arguments substituted. */
   readonly substituteArguments: (field: SourceField) => Result<string, string>;
 }
 

@@ -16,7 +16,7 @@ import { computeAnalysisDuration } from './analysis-timing.ts';
 /** One traffic weight, with the pauses, analyses and experiments that run before the next weight. */
 interface WeightStage extends ConvertedStep {
   /** The `setWeight` step that sets this weight. Null for the steps before the first `setWeight`. */
-  readonly field: SourceField | null;
+  readonly setWeightStep: SourceField | null;
   readonly pauses: readonly SourceField[];
 }
 
@@ -30,18 +30,18 @@ const groupStepsByWeight = (
   context: MigrationContext,
 ): readonly WeightStage[] => {
   const stages: WeightStage[] = [];
-  let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, pauses: [] };
+  let stage: WeightStage = { setWeightStep: null, weight: 0, intervalMs: 0, needsApproval: false, pauses: [] };
   for (const part of parts) {
     const setWeight = part.key === 'setWeight' ? part.number() : null;
     const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
     if (weight !== stage.weight) {
       stages.push(stage);
-      stage = { field: part, weight, intervalMs: 0, approval: false, pauses: [] };
+      stage = { setWeightStep: part, weight, intervalMs: 0, needsApproval: false, pauses: [] };
     } else if (HOLDING_STEP_TYPES.includes(part.key) && part.isSet()) {
       const durationMs =
         part.key === 'analysis' ? computeAnalysisDuration(part, context) : (part.duration('duration') ?? 0);
-      const approval = stage.approval || isIndefinitePause(part);
-      stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, pauses: [...stage.pauses, part] };
+      const needsApproval = stage.needsApproval || isIndefinitePause(part);
+      stage = { ...stage, intervalMs: stage.intervalMs + durationMs, needsApproval, pauses: [...stage.pauses, part] };
     }
   }
   return [...stages, stage];
@@ -114,12 +114,12 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
   const router = ['apisix', 'alb'].find((name) => canary.isSet('trafficRouting', name)) ?? '';
   const rows = parts.flatMap((part) => convertStepOtherThanWeightOrPause(part, router));
   const stages = groupStepsByWeight(parts, canary.number('trafficRouting', 'maxTrafficWeight') || 100, context);
-  const isAnyHeld = stages.some(({ field, pauses }) => field !== null && pauses.length > 0);
-  const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
+  const isAnyHeld = stages.some(({ setWeightStep, pauses }) => setWeightStep !== null && pauses.length > 0);
+  const hasPreview = rows.some(({ addedConfig = {} }) => 'preview' in addedConfig);
   const splitsByReplicas = !canary.isSet('trafficRouting');
   const steps: ConvertedStep[] = [];
   for (const stage of stages) {
-    const { field, weight, pauses: holds } = stage;
+    const { setWeightStep: field, weight, pauses: holds } = stage;
     const weightProblem =
       weight === steps.at(-1)?.weight
         ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
@@ -128,10 +128,10 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
     const isKept = !isSkipped && weightProblem === null && (weight > 0 || hasPreview);
     if (isKept) {
       steps.push(stage);
-    } else if (stage.approval) {
+    } else if (stage.needsApproval) {
       // If a dropped weight had an indefinite pause, the previous converted step requires approval instead.
       const previousStep = steps.pop();
-      if (previousStep !== undefined) steps.push({ ...previousStep, approval: true });
+      if (previousStep !== undefined) steps.push({ ...previousStep, needsApproval: true });
     }
     if (field !== null && isSkipped && weight < 100)
       rows.push(Row.changed(field, 'Not converted, because no pause or analysis holds this weight.'));

@@ -34,8 +34,7 @@ const normalizeArgoMetricCondition = (condition: string): string =>
 export interface MetricCondition {
   readonly limits: ThresholdRange;
   /** The path of the field under `result` that the condition compares, such as `.data.rate`. */
-  readonly path: string;
-  /** True if the condition handles missing data explicitly. */
+  readonly resultPath: string;
   readonly handlesNoData: boolean;
   /**
    * Whether all series or any one series must be within the limits. Unset if the Argo condition reads a single series.
@@ -103,10 +102,10 @@ export const parseArgoCondition = (condition: string, isFailureCondition: boolea
   if (value === undefined || others.length > 0 || limits.includes(null) || !isRange)
     return problem('its condition is not a numeric range that `min` and `max` can express');
   const handlesNoData = terms.length > comparisons.length || condition.includes('default(');
-  const path = value.replace(/^result(?:\[0\])?/, '');
+  const resultPath = value.replace(/^result(?:\[0\])?/, '');
   return ok({
     limits: Object.assign({}, ...limits),
-    path,
+    resultPath,
     handlesNoData,
     ...parseSeriesQuantifier(condition, isFailureCondition),
   });

@@ -62,7 +62,8 @@ const mergeMetricConditions = ({ metric, substituteArguments }: ArgoMetric): Res
   const second = conditions[1] ?? first;
   if (!first.ok) return first;
   if (!second.ok) return second;
-  if (first.value.path !== second.value.path) return problem('its conditions refer to two different values');
+  if (first.value.resultPath !== second.value.resultPath)
+    return problem('its conditions refer to two different values');
   const allLimits = [first.value.limits, second.value.limits];
   const mins = allLimits.flatMap(({ min }) => min ?? []);
   const maxes = allLimits.flatMap(({ max }) => max ?? []);
@@ -110,7 +111,7 @@ const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMe
   if (hasChildFields(sigv4)) {
     const text =
       'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.';
-    rows.push({ ...Row.manual(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
+    rows.push({ ...Row.manual(sigv4, text), addedInputs: { 'prometheus-login': 'aws' } });
   }
   rows.push(
     ...applyFieldMappings(provider, [
@@ -152,14 +153,14 @@ const convertMetricByProvider = (
   const unsupportedReason = type === 'prometheus' ? null : explainUnsupportedProvider(type);
   if (unsupportedReason !== null) return problem(unsupportedReason);
   if (!condition.ok) return condition;
-  const field = resolveProviderQuery(provider);
-  const query = substituteArguments(field);
+  const queryField = resolveProviderQuery(provider);
+  const query = substituteArguments(queryField);
   if (!query.ok) return query;
 
   const thresholdMetric: ThresholdMetric = {
     ...condition.value,
     name: metric.text('name'),
-    field,
+    queryField,
     query: query.value,
     timingConfig: buildMetricTimingConfig(argoMetric),
     isDryRun,
@@ -212,7 +213,7 @@ export const convertArgoAnalyses = (
     const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
     const metricRows = collected.metrics.flatMap((argoMetric) => convertArgoMetric(argoMetric, conversionContext));
     rows.push(...collected.rows, ...metricRows);
-    const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
+    const hasLimits = metricRows.some(({ addedConfig = {} }) => 'metrics' in addedConfig);
     if (hasLimits) rows.push(...buildDelayedAnalysisWarnings(analysis));
   }
   const [first] = [...analyses, ...experiments];

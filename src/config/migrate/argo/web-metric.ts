@@ -55,7 +55,7 @@ const convertWebMetricThresholds = (
   condition: Result<MetricCondition, string>,
 ): Result<ConfigValues, string> => {
   const root = `$${readMetricSetting(argoMetric, 'provider', 'web', 'jsonPath').replace(/^\{?\$?|\}$/g, '')}`;
-  if (condition.ok) return ok({ query: `${root}${condition.value.path}`, ...condition.value.limits });
+  if (condition.ok) return ok({ query: `${root}${condition.value.resultPath}`, ...condition.value.limits });
   const [, path, expectedText] =
     EQUALITY_CONDITION_PATTERN.exec(readMetricSetting(argoMetric, 'successCondition')) ?? [];
   if (path === undefined) return condition;

@@ -142,15 +142,15 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
     getDestinationRuleSettings(rollout).text('name'),
   );
   const stable = rule === null ? '' : (getSpecField(rule).text('host').split('.')[0] ?? '');
-  const canary = getRolloutStrategy(rollout).text('canaryService');
+  const canaryService = getRolloutStrategy(rollout).text('canaryService');
   // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
   const routes = listRouteObjectsToMigrate(context).filter(
     (route) => !(isSourceOwnedBy(route, rollout) && route.groupKind.startsWith('Ingress.')),
   );
   const routePatches = buildCutoverRoutePatches(routes, {
-    from: stable,
-    to: stable,
-    canary,
+    oldService: stable,
+    newService: stable,
+    canaryService,
     canarySubset: getDestinationRuleSettings(rollout).text('canarySubsetName'),
   });
   // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
@@ -160,8 +160,8 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   const hasRouter = getRolloutStrategy(rollout).isSet('trafficRouting');
   const isUnusedCanaryService = (source: SourceObject): boolean =>
     isSourceOfKind(source, SERVICE) &&
-    source.name === canary &&
-    explainRemainingServiceReference(routePatches, canary) === null;
+    source.name === canaryService &&
+    explainRemainingServiceReference(routePatches, canaryService) === null;
   return {
     rollout,
     deployment: {

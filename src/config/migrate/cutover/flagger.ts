@@ -241,9 +241,9 @@ export const planFlaggerCutover = (
   if (blocker !== null) return problem(blocker);
 
   const rerouting = {
-    from: `${getApexServiceName(spec)}-primary`,
-    to: getServiceNameAfterCutover(spec, provider),
-    canary: `${getApexServiceName(spec)}-canary`,
+    oldService: `${getApexServiceName(spec)}-primary`,
+    newService: getServiceNameAfterCutover(spec, provider),
+    canaryService: `${getApexServiceName(spec)}-canary`,
   };
   // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
   const canaryRoutes = listRouteObjectsToMigrate(context).filter(
@@ -258,7 +258,7 @@ export const planFlaggerCutover = (
   if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(routePatches).length === 0)
     return problem(NO_ROUTE_REASON);
 
-  const services = [rerouting.canary, rerouting.from].filter((name) => name !== rerouting.to);
+  const services = [rerouting.canaryService, rerouting.oldService].filter((name) => name !== rerouting.newService);
   const unreferencedServices = services.filter((name) => explainRemainingServiceReference(routePatches, name) === null);
   const unusedObjects = [
     ...canaryRoutes,
@@ -275,7 +275,7 @@ export const planFlaggerCutover = (
   return ok({
     manualTasksBefore: [
       ...buildSuspendSyncNotes([canary, target]),
-      `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
+      `Find everything other than this namespace's routes that refers to \`${rerouting.oldService}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
     ],
     steps: buildFlaggerCutoverSteps({ canary, target, primary, sources, routePatches, unusedObjects }),
     manualTasksAfter: [

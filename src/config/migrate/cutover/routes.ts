@@ -7,12 +7,12 @@ import { formatKubectlPatch } from './script.ts';
 
 export interface BackendRewrite {
   /**
-   * The Service that currently gets the traffic. `to` is the Service that gets it after the migration from Flagger or
-   * Argo Rollouts.
+   * The Service that currently gets the traffic. `newService` is the Service that gets it after the migration from
+   * Flagger or Argo Rollouts.
    */
-  readonly from: string;
-  readonly to: string;
-  readonly canary: string;
+  readonly oldService: string;
+  readonly newService: string;
+  readonly canaryService: string;
   /** The canary's subset. Set only if both versions are subsets of one Service. */
   readonly canarySubset?: string;
 }
@@ -36,7 +36,7 @@ const listBackendFields = (field: SourceField): readonly SourceField[] =>
 
 const buildBackendPatchOperations = (
   backend: SourceField,
-  { from, to, canary, canarySubset }: BackendRewrite,
+  { oldService, newService, canaryService, canarySubset }: BackendRewrite,
   isSoleBackend: boolean,
 ): readonly PatchOperation[] => {
   const field = BACKEND_NAME_PATHS.map((path) => backend.get(...path)).find((candidate) => candidate.text() !== '');
@@ -47,13 +47,14 @@ const buildBackendPatchOperations = (
 
   const guard = JsonPatch.test(toFieldJsonPointer(field), field.text());
   const isCanary =
-    service.name === canary || (service.name === from && backend.text('destination', 'subset') === canarySubset);
+    service.name === canaryService ||
+    (service.name === oldService && backend.text('destination', 'subset') === canarySubset);
   if (isCanary) {
     if (isSoleBackend || (backend.number('weight') ?? 0) > 0) return [];
     return [guard, JsonPatch.remove(toFieldJsonPointer(backend))];
   }
-  if (service.name !== from || from === to) return [];
-  return [guard, JsonPatch.add(toFieldJsonPointer(field), replaceServiceInHost(field.text(), to))];
+  if (service.name !== oldService || oldService === newService) return [];
+  return [guard, JsonPatch.add(toFieldJsonPointer(field), replaceServiceInHost(field.text(), newService))];
 };
 
 /**
@@ -63,8 +64,8 @@ const buildBackendPatchOperations = (
 const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
   path.at(-2) !== 'alternateBackends' && getRootField(source).items(...path.slice(0, -1)).length === 1;
 
-export const listRouteObjectsToMigrate = ({ sources, catalogue }: MigrationContext): readonly SourceObject[] =>
-  sources.filter(({ groupKind }) => catalogue.routeKinds.some(({ kind, group }) => groupKind === `${kind}.${group}`));
+export const listRouteObjectsToMigrate = ({ sources, catalog }: MigrationContext): readonly SourceObject[] =>
+  sources.filter(({ groupKind }) => catalog.routeKinds.some(({ kind, group }) => groupKind === `${kind}.${group}`));
 
 /**
  * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.

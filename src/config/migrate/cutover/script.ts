@@ -19,7 +19,6 @@ export interface CutoverPlan {
    * afterwards.
    */
   readonly manualTasksBefore: readonly string[];
-  /** The steps of the cutover script, in order. */
   readonly steps: readonly CutoverStep[];
   readonly manualTasksAfter: readonly string[];
 }

@@ -90,10 +90,10 @@ export const getCanaryAnalysisField = (spec: SourceField): SourceField => {
   return !analysis.isSet() && legacyAnalysis.isSet() ? legacyAnalysis : analysis;
 };
 
-const convertBooleanField = (field: SourceField, text: string, inputs: StepInputValues = {}): readonly Row[] => {
+const convertBooleanField = (field: SourceField, text: string, addedInputs: StepInputValues = {}): readonly Row[] => {
   if (!field.isSet()) return [];
   if (!field.isTrue()) return [Row.converted(field, 'Disabled.')];
-  return [{ ...Row.changed(field, text), inputs }];
+  return [{ ...Row.changed(field, text), addedInputs }];
 };
 
 const convertCanarySpec = (spec: SourceField, context: MigrationContext): readonly Row[] => {

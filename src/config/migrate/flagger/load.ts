@@ -126,7 +126,7 @@ const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: nu
   if (tasks.length === 0) return Row.changed(hook, text, config);
   return {
     ...Row.manual(hook, [...tasks, text].join(' '), config),
-    ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
+    ...(hasHeaders && { addedInputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
   };
 };
 

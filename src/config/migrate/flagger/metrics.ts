@@ -154,7 +154,7 @@ const convertBuiltInMetrics = (metrics: readonly SourceField[], context: Flagger
  */
 const buildThresholdMetric = (
   metric: SourceField,
-  field: SourceField,
+  queryField: SourceField,
   context: FlaggerAnalysisContext,
 ): Result<ThresholdMetric, string> => {
   const { spec, names } = context;
@@ -167,14 +167,14 @@ const buildThresholdMetric = (
     route: spec.text('routeRef', 'name') || names.deployment,
     interval: '{{window}}',
   };
-  const query = substituteTemplateVariables(field.text(), (name) => {
+  const query = substituteTemplateVariables(queryField.text(), (name) => {
     const templateVariable = metric.get('templateVariables', name.replace(/^variables\./, ''));
     return getOwnProperty(values, name) ?? (templateVariable.isSet() ? templateVariable.text() : null);
   });
   if (!query.ok) return query;
   return ok({
     name: metric.text('name'),
-    field,
+    queryField,
     query: query.value,
     limits: readMetricThresholds(metric),
     timingConfig: buildMetricTimingConfig(context),
@@ -261,7 +261,9 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
   // A metric without a MetricTemplate queries Flagger's metrics server. If the server's address is unknown, the
   // address from a MetricTemplate is used.
   const usesMetricsServer = metrics.some((metric) => !metric.isSet('templateRef'));
-  const hasTemplateAddress = customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
+  const hasTemplateAddress = customRows.some(
+    ({ addedConfig, addedInputs }) => 'prometheus' in { ...addedConfig, ...addedInputs },
+  );
   if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {
     rows.push(convertAddress(spec.get('metricsServer'), server));
   } else {
@@ -280,7 +282,7 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
 const EXTERNAL_QUERY_PATTERN = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
 const convertExternalMetric = (
-  { name, field, query, limits, timingConfig }: ThresholdMetric,
+  { name, queryField, query, limits, timingConfig }: ThresholdMetric,
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
   const [, external, search] = EXTERNAL_QUERY_PATTERN.exec(query) ?? [];
@@ -293,5 +295,5 @@ const convertExternalMetric = (
   const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...timingConfig }];
   const text =
     "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-  return validateConvertedMetric([Row.changed(field, text, { metrics })], conversionContext);
+  return validateConvertedMetric([Row.changed(queryField, text, { metrics })], conversionContext);
 };

@@ -23,7 +23,7 @@ const hasApprovalGate = (webhookTypes: readonly string[]): boolean =>
   webhookTypes.some((type) => GATE_WEBHOOK_TYPES.includes(type));
 
 interface StepConversion {
-  readonly steps: readonly Omit<ConvertedStep, 'approval'>[];
+  readonly steps: readonly Omit<ConvertedStep, 'needsApproval'>[];
   readonly rows: readonly Row[];
 }
 
@@ -147,7 +147,7 @@ const convertRouterBasedSteps = (
     iterations > 0 ? convertIterations(analysis, iterations, provider) : convertStepWeights(analysis);
   const gatedSteps = steps.map((step, index) => ({
     ...step,
-    approval:
+    needsApproval:
       webhookTypes.includes('confirm-traffic-increase') ||
       (index === steps.length - 1 && webhookTypes.includes('confirm-promotion')),
   }));

@@ -29,7 +29,7 @@ export const convertAddress = (field: SourceField, address: string = field.text(
     ? 'The URL may contain credentials'
     : 'The sources do not show how a runner can reach Prometheus';
   const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
-  return { ...Row.manual(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
+  return { ...Row.manual(field, text), addedInputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
 };
 
 export const buildHeadersRow = (field: SourceField): Row => ({
@@ -37,7 +37,7 @@ export const buildHeadersRow = (field: SourceField): Row => ({
     field,
     'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.',
   ),
-  inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
+  addedInputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
 });
 
 /**

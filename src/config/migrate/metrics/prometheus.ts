@@ -52,7 +52,7 @@ const restoreOriginalQueryRange = (query: string, range: string | undefined): st
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
 const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Row => {
-  const { name, field, limits, timingConfig, queryWindow, series } = metric;
+  const { name, queryField, limits, timingConfig, queryWindow, series } = metric;
   const query = restoreOriginalQueryRange(sourceQuery, queryWindow);
   const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
   const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
@@ -62,10 +62,10 @@ const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): Row
     ...timingConfig,
     ...buildDryRunConfig(metric),
   }));
-  if (isSingleSeries || series !== undefined) return Row.converted(field, '`query`', { metrics });
+  if (isSingleSeries || series !== undefined) return Row.converted(queryField, '`query`', { metrics });
   const severalSeriesNote =
     'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
-  return Row.changed(field, severalSeriesNote, { metrics });
+  return Row.changed(queryField, severalSeriesNote, { metrics });
 };
 
 const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null =>
@@ -76,7 +76,7 @@ const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null 
  * query. A ratio of two totals is not converted either, because it changes with the canary weight.
  */
 const convertCanaryToStableRatio = (metric: ThresholdMetric, { names }: MetricConversionContext): Row | null => {
-  const { name, field, query, limits, timingConfig, queryWindow } = metric;
+  const { name, queryField, query, limits, timingConfig, queryWindow } = metric;
   const { min, max } = limits;
   const root = stripParentheses(parseRootExpression(query));
   if (names.switchesSelector === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null) return null;
@@ -104,7 +104,7 @@ const convertCanaryToStableRatio = (metric: ThresholdMetric, { names }: MetricCo
     },
   ];
   return Row.changed(
-    field,
+    queryField,
     `The ratio of canary to stable is now ${formatBacktickList(Object.keys(keys))}, on one query for both versions.`,
     { metrics },
   );
@@ -114,7 +114,7 @@ export const convertPrometheusMetric = (
   metric: ThresholdMetric,
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
-  const { name, field, limits, series, appliesAfterFirstWeight } = metric;
+  const { name, queryField, limits, series, appliesAfterFirstWeight } = metric;
   const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
   if (ratioRow !== null) return validateConvertedMetric([ratioRow], conversionContext);
   const rewrittenQuery = rewriteQueryWithVersionPlaceholders(metric.query, conversionContext.names);
@@ -136,12 +136,12 @@ export const convertPrometheusMetric = (
   } else {
     const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
     const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
-    rows.push(Row.changed(field, text, { metrics }));
+    rows.push(Row.changed(queryField, text, { metrics }));
   }
   if (replacedLabels.length > 0) {
     const text = `The query now selects each version by pod or workload instead of ${formatBacktickList(replacedLabels)}. The plan checks that your series have that label.`;
-    rows.push(Row.changed(field, text));
+    rows.push(Row.changed(queryField, text));
   }
-  if (includedStable) rows.push(Row.changed(field, NARROWED_TO_CANARY_NOTE));
+  if (includedStable) rows.push(Row.changed(queryField, NARROWED_TO_CANARY_NOTE));
   return validateConvertedMetric(rows, conversionContext);
 };

@@ -18,8 +18,7 @@ export type MetricConversion = Result<readonly Row[], string>;
 /** A metric with one value that is checked against thresholds, as in Flagger and Argo Rollouts. */
 export interface ThresholdMetric {
   readonly name: string;
-  /** The source field that contains the query. */
-  readonly field: SourceField;
+  readonly queryField: SourceField;
   /** The query, with the controller's template variables substituted. */
   readonly query: string;
   readonly limits: ThresholdRange;
@@ -58,7 +57,7 @@ export const validateConvertedMetric = (
 ): MetricConversion => {
   const { config, inputs } = mergeConversionRowsIntoConfig(rows);
   const baseConfig = { deployment: names.deployment, prometheus: 'https://example.com' };
-  const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, migrationContext.catalogue).issues;
+  const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, migrationContext.catalog).issues;
   return issue === undefined ? ok(rows) : problem(issue.message);
 };
 

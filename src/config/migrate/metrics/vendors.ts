@@ -147,9 +147,9 @@ export const convertVendorMetric = (
     return problem(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
   const { every: _, ...timingConfig } = metric.timingConfig;
   const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
-  const inputs = { store, ...vendor.convertInputs(provider) };
+  const addedInputs = { store, ...vendor.convertInputs(provider) };
   const secrets =
-    Object.values(inputs)
+    Object.values(addedInputs)
       .join()
       .match(/(?<=secrets\.)\w+/g) ?? [];
   const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
@@ -158,8 +158,8 @@ export const convertVendorMetric = (
     metric.query.includes(name),
   );
   const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
-  const rows: Row[] = [{ ...Row.changed(metric.field, text, { metrics }), inputs }];
-  if (includedStable) rows.push(Row.changed(metric.field, NARROWED_TO_CANARY_NOTE));
+  const rows: Row[] = [{ ...Row.changed(metric.queryField, text, { metrics }), addedInputs }];
+  if (includedStable) rows.push(Row.changed(metric.queryField, NARROWED_TO_CANARY_NOTE));
   if (secrets.length > 0) {
     const secretsNote = `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`;
     rows.push(Row.remark(Row.manual(provider.field, secretsNote)));

@@ -13,7 +13,6 @@ export interface CanaryIdentifiers {
   readonly services: readonly string[];
   /** The label values that select the workload's pods. The app's name may differ from the workload's name. */
   readonly appLabelValues: readonly string[];
-  /** The labels that only the canary's pods have. */
   readonly canaryOnlyLabels: Readonly<Record<string, string>>;
   /** True if one Service selects both versions, so that only pod labels distinguish them. */
   readonly sharesOneService: boolean;
@@ -32,7 +31,7 @@ export interface SourceLabelMatcher {
   readonly operator: string;
   /** The matcher's value as written between its quotes, without unescaping. */
   readonly value: string;
-  readonly quote: string;
+  readonly quoteCharacter: string;
 }
 
 export type QuerySyntaxNode = ReturnType<typeof parseTreeWithPlaceholders>['top'];
@@ -50,12 +49,12 @@ export const parseLabelMatcherNode = (node: QuerySyntaxNode, query: string): Sou
     label: getSyntaxNodeText(node.firstChild, query),
     operator,
     value: literal.slice(1, -1),
-    quote: literal.charAt(0),
+    quoteCharacter: literal.charAt(0),
   };
 };
 
-export const formatSourceLabelMatcher = ({ label, operator, value, quote }: SourceLabelMatcher): string =>
-  `${label}${operator}${quote}${value}${quote}`;
+export const formatSourceLabelMatcher = ({ label, operator, value, quoteCharacter }: SourceLabelMatcher): string =>
+  `${label}${operator}${quoteCharacter}${value}${quoteCharacter}`;
 
 const POD_LABEL_PATTERN = /(?:^|_)pod(?:_name)?$/;
 const WORKLOAD_LABEL_PATTERN = /(?:workload|deployment)(?:_name)?$/;

@@ -23,9 +23,9 @@ export interface ValidatedRows {
   readonly warnings: readonly string[];
 }
 
-const getConversionRowSettings = (row: Row): ConfigValues => ({ ...row.config, ...row.inputs });
+const getConversionRowSettings = (row: Row): ConfigValues => ({ ...row.addedConfig, ...row.addedInputs });
 
-const toManualStepRow = (row: Row, text: string): Row => ({ ...row, ...Row.manual(row.field, text), inputs: {} });
+const toManualStepRow = (row: Row, text: string): Row => ({ ...row, ...Row.manual(row.field, text), addedInputs: {} });
 
 /**
  * Keeps the first value of each setting, and reports later fields with a different value as manual steps. Flagger and
@@ -53,8 +53,8 @@ const withoutConflictingSettings = (rows: readonly Row[]): readonly Row[] => {
  * first router is kept.
  */
 const withSingleRouter = (rows: readonly Row[], { routeKinds }: AdapterCatalog): readonly Row[] => {
-  const findRowRouter = ({ config = {} }: Row): string | undefined =>
-    routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
+  const findRowRouter = ({ addedConfig = {} }: Row): string | undefined =>
+    routeKinds.find(({ aliases }) => aliases.includes(String(addedConfig['route']).split('/')[0] ?? ''))?.routerName;
   const firstRouter = rows.map(findRowRouter).find((router) => router !== undefined);
   const text = `Not converted. A rollout uses one router, here \`${firstRouter}\`. Requests through this route stay on stable. See the plan for what that requires.`;
   return rows.map((row) => ((findRowRouter(row) ?? firstRouter) === firstRouter ? row : toManualStepRow(row, text)));
@@ -94,8 +94,8 @@ const withoutMetricLanguage = (config: ConfigValues): ConfigValues => {
 };
 
 export const mergeConversionRowsIntoConfig = (rows: readonly Row[]): MergedSettings => {
-  const config = mergeSettings(rows.map((row) => row.config ?? {}));
-  const inputs = mergeSettings(rows.map((row) => row.inputs ?? {})) as StepInputValues;
+  const config = mergeSettings(rows.map((row) => row.addedConfig ?? {}));
+  const inputs = mergeSettings(rows.map((row) => row.addedInputs ?? {})) as StepInputValues;
   const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
   const { prometheus, ...rest } = fullConfig;
   // If Prometheus needs credentials, its URL goes into the workflow instead of the config file. Otherwise anyone who

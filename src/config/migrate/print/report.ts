@@ -135,7 +135,9 @@ const renderMigrationReportBlocks = (result: MigrationResult, isForLog: boolean)
   const blocks = [`⚪ **${formatMigrationHeadline(result)}**`];
   for (const migration of migrations) blocks.push(renderConvertedRelease(migration, isForLog));
   if (skipped.length > 0) {
-    const lines = skipped.map(({ place, why }) => `- ${toMarkdownInlineCode(place)}: ${toMarkdownProse(why)}`);
+    const lines = skipped.map(
+      ({ location, reason }) => `- ${toMarkdownInlineCode(location)}: ${toMarkdownProse(reason)}`,
+    );
     blocks.push(`### Not converted\n\n${lines.join('\n')}`);
   }
   if (migrations.some(needsControllerCutover)) {

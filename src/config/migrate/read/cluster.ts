@@ -77,7 +77,7 @@ const flattenListedObjects = (listings: readonly KindListing[]): readonly Source
 const describeFailedListings = (listings: readonly KindListing[]): readonly SkippedSource[] => {
   const skipped: SkippedSource[] = [];
   for (const { resource, problem } of listings) {
-    if (problem !== null) skipped.push({ place: resource, why: `Could not be listed: ${problem.message}` });
+    if (problem !== null) skipped.push({ location: resource, reason: `Could not be listed: ${problem.message}` });
   }
   return skipped;
 };

@@ -55,8 +55,8 @@ export const formatKindWithGroup = (type: Pick<ResourceKind, 'apiVersion' | 'kin
 
 /** An object or a file that `migrate` found but did not convert, with the reason. */
 export interface SkippedSource {
-  readonly place: string;
-  readonly why: string;
+  readonly location: string;
+  readonly reason: string;
 }
 
 export interface SourceReadResult {
@@ -118,14 +118,14 @@ interface ParsedDocument {
 
 interface ParseError {
   readonly line: number;
-  readonly why: string;
+  readonly reason: string;
 }
 
 /** GitHub reads workflows as YAML 1.2, in which the key `on` is a string and not a boolean. */
 const parseWorkflowDocument = (file: string, text: string): Result<ParsedDocument, ParseError> => {
   const { tree, issues } = parseYaml(file, text, '');
   const [issue] = issues;
-  if (issue !== undefined) return problem({ line: issue.position.line ?? 1, why: issue.message });
+  if (issue !== undefined) return problem({ line: issue.position.line ?? 1, reason: issue.message });
   if (tree === null) return ok({ content: null, findLine: () => 1 });
   return ok({ content: toPlainData(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
 };
@@ -135,7 +135,8 @@ const parseWorkflowDocument = (file: string, text: string): Result<ParsedDocumen
  */
 const parseManifestDocument = (source: DocumentText): Result<ParsedDocument, ParseError> => {
   const document = readSingleManifestDocument({ ...source, line: 1 });
-  if (!document.ok) return problem({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
+  if (!document.ok)
+    return problem({ line: document.problem.line, reason: `Invalid YAML: ${document.problem.message}` });
   return ok({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
 };
 
@@ -143,9 +144,11 @@ const parseMigrationSourcesFromYamlDocument = (file: string, source: DocumentTex
   const { text } = source;
   const lineOffset = source.line - 1;
   const uncommentedText = text.replace(/^[ \t]*#.*$/gm, '');
-  const skip = (line: number, why: string): SourceReadResult => ({
+  const skip = (line: number, reason: string): SourceReadResult => ({
     sources: [],
-    skipped: CONVERTIBLE_SOURCE_PATTERN.test(uncommentedText) ? [{ place: `${file}:${lineOffset + line}`, why }] : [],
+    skipped: CONVERTIBLE_SOURCE_PATTERN.test(uncommentedText)
+      ? [{ location: `${file}:${lineOffset + line}`, reason }]
+      : [],
   });
   if (!mayContainMigrationSource(uncommentedText) || CRD_PATTERN.test(uncommentedText))
     return { sources: [], skipped: [] };
@@ -158,7 +161,7 @@ const parseMigrationSourcesFromYamlDocument = (file: string, source: DocumentTex
     ? parseWorkflowDocument(file, text)
     : parseManifestDocument(source);
   if (!parseResult.ok) {
-    const { line, why } = parseResult.problem;
+    const { line, reason: why } = parseResult.problem;
     return skip(line, /\{[{%]/.test(text.split('\n')[line - 1] ?? '') ? RENDER_TEMPLATE_ADVICE : why);
   }
   const { content, findLine } = parseResult.value;

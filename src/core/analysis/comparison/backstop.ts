@@ -22,10 +22,7 @@ const NO_DIFFERENCE: RiskDifference = { weight: 0, sum: 0 };
 export const addRiskDifference = (
   before: RiskDifference | undefined,
   { weight, sum }: RiskDifference,
-): RiskDifference => ({
-  weight: (before?.weight ?? 0) + weight,
-  sum: (before?.sum ?? 0) + sum,
-});
+): RiskDifference => ({ weight: (before?.weight ?? 0) + weight, sum: (before?.sum ?? 0) + sum });
 
 /**
  * Compares both versions' error rates over one time range, and gives the difference a Mantel-Haenszel weight. Totals

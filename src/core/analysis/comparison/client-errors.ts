@@ -114,7 +114,7 @@ export const findClientErrorEvidence = (
     signal: 'client-errors',
     evidenceScore: comparisons.reduce((sum, { evidenceScore }) => sum + evidenceScore, 0) / symptoms.length,
     failures: finding.canary.failures,
-    text: `the canary returns ${findMostFrequentStatus(canary, symptom)}${where} where stable succeeds. Share of all requests: ${formatFailureRates(shown)}`,
+    explanation: `the canary returns ${findMostFrequentStatus(canary, symptom)}${where} where stable succeeds. Share of all requests: ${formatFailureRates(shown)}`,
     symptom,
   };
 };

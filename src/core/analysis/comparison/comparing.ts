@@ -30,7 +30,7 @@ import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from '
 const NO_RECENT_READINGS: RecentReadings = {
   readings: { stable: [], canary: [] },
   openReadings: [],
-  uncovered: [],
+  uncoveredReadings: [],
   settled: null,
 };
 
@@ -64,10 +64,10 @@ export const withoutRecentScrapes = ({
   shareMeasurement: _unsaved,
   ...metric
 }: MetricState): MetricState => {
-  const { uncovered = [] } = recentScrapes ?? {};
+  const { uncoveredReadings = [] } = recentScrapes ?? {};
   const withUncoveredCounts = (stream: EvidenceStream, index: number): EvidenceStream =>
-    addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncovered, index));
-  return uncovered.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
+    addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncoveredReadings, index));
+  return uncoveredReadings.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
 };
 
 export interface ScrapedReadings {
@@ -93,8 +93,8 @@ export const compareCanaryAndStableScrapes = (
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
   const { warmUp, labelled } = trackPodWarmUp(rollout, metric.warmUp, scraped[subject].readings, now);
-  const step = getEvidenceStepIndex(rollout, subject);
-  const open = [...before.openReadings, ...labelled.map((reading) => ({ ...reading, step }))];
+  const stepIndex = getEvidenceStepIndex(rollout, subject);
+  const open = [...before.openReadings, ...labelled.map((reading) => ({ ...reading, stepIndex }))];
   const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
@@ -105,16 +105,16 @@ export const compareCanaryAndStableScrapes = (
     };
   }
   const aligned = alignCanaryAndStableScrapes(open, {
-    subject: readings[subject],
-    reference: readings[getOtherVersion(subject)],
+    testedReadings: readings[subject],
+    referenceReadings: readings[getOtherVersion(subject)],
     referenceTargetCount: scraped[getOtherVersion(subject)].targetCount,
     scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
   });
-  const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settled);
+  const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settledPairs);
   const { streams, responsesByStep, latencyProfiles } = settled;
-  const settledState = aligned.provisional.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
+  const settledState = aligned.provisionalPairs.length === 0 ? null : { streams, responsesByStep, latencyProfiles };
   return {
-    ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisional),
+    ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisionalPairs),
     recentScrapes: dropExpiredScrapes(rollout, readings, aligned, settledState),
   };
 };
@@ -129,12 +129,12 @@ const toUnalignedScrapeCounts = (
 ): readonly ReadingPair[] => {
   const noCounts = { requests: 0, failures: [], counts: {} };
   const noReference = { reference: null, worstCaseReference: null, totalReferenceRequests: 0 };
-  const step = open.at(-1)?.step ?? 0;
+  const stepIndex = open.at(-1)?.stepIndex ?? 0;
   return [
     ...reference.map(
       (reading): ReadingPair => ({
         ...noReference,
-        step,
+        stepIndex,
         warmUpPhase: 'cold',
         to: reading.to,
         subject: noCounts,
@@ -145,7 +145,7 @@ const toUnalignedScrapeCounts = (
     ...open.map(
       (reading): ReadingPair => ({
         ...noReference,
-        step: reading.step,
+        stepIndex: reading.stepIndex,
         warmUpPhase: reading.warmUpPhase,
         to: reading.to,
         subject: reading,
@@ -157,14 +157,15 @@ const toUnalignedScrapeCounts = (
 const dropExpiredScrapes = (
   rollout: Rollout,
   readings: RecentReadings['readings'],
-  { openReadings, uncovered }: Pick<RecentReadings, 'openReadings' | 'uncovered'>,
+  { openReadings, uncoveredReadings }: Pick<RecentReadings, 'openReadings' | 'uncoveredReadings'>,
   settled: ComparisonState | null,
 ): RecentReadings => {
   const newest = Math.max(readings.stable.at(-1)?.to ?? 0, readings.canary.at(-1)?.to ?? 0);
   const oldest = openReadings.reduce((at, { from }) => Math.min(at, from), newest - getScrapeRetentionMs(rollout));
   const keepRecent = (version: VersionRole): readonly ScrapeReading[] =>
     readings[version].filter(({ to }) => to >= oldest);
-  return { readings: { stable: keepRecent('stable'), canary: keepRecent('canary') }, openReadings, uncovered, settled };
+  const recentReadings = { stable: keepRecent('stable'), canary: keepRecent('canary') };
+  return { readings: recentReadings, openReadings, uncoveredReadings, settled };
 };
 
 const addScrapePairsToEvidence = (
@@ -196,7 +197,7 @@ const addScrapePairsToEvidence = (
               sumScrapedCounts([pair.worstCaseReference], index),
             );
       return isAnalysed
-        ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.step, sumRecentReferenceCounts(index))
+        ? addPendingCountsToEvidence(rollout, spec, withBothCounts, pair.stepIndex, sumRecentReferenceCounts(index))
         : withBothCounts;
     }, stream),
   );
@@ -253,7 +254,7 @@ const addPendingCountsToEvidence = (
     ? estimateIdleVersionFailureRatio(stream.total[getOtherVersion(subject)], recentReference, calibration.dispersion)
     : null;
   const tick = { step, subject: subjectCounts, reference: referenceCounts ?? NO_REQUEST_COUNTS, referenceUpperLimit };
-  const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.bound);
+  const settings = buildEvidenceSettings(spec, calibration, countAnalysedSteps(rollout, subject), stream.latencyBound);
   const evidence = isVersionWithoutUsers(rollout, spec, getOtherVersion(subject))
     ? compareWithStableBaseline(rescaledStream, tick, settings)
     : updateEvidence(rescaledStream.evidence, tick, settings);

@@ -18,7 +18,7 @@ export const markStepStartInTotals = (stream: EvidenceStream, step: number): Evi
   const { totalsBeforeStep = [], total, evidence } = stream;
   if (totalsBeforeStep.some((entry) => entry.step === step)) return stream;
   // An earlier version of the action analysed this step, and did not record where it began.
-  if (evidence.starts.some((start) => start.step === step)) return stream;
+  if (evidence.starts.some((start) => start.startStep === step)) return stream;
   return { ...stream, totalsBeforeStep: [...totalsBeforeStep, { step, total }] };
 };
 
@@ -58,8 +58,8 @@ export const selectShownCounts = (
   const warmUpNote =
     analysis.ignoreFirstMs > 0 ? ` without each pod's first ${formatDuration(analysis.ignoreFirstMs)}` : '';
   const [firstStart] = stream.evidence.starts;
-  const firstStep = Math.min(firstStart?.step ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
-  const sinceStep = start === null || start === firstStart ? firstStep : start.step;
+  const firstStep = Math.min(firstStart?.startStep ?? step, stream.totalsBeforeStep?.[0]?.step ?? step);
+  const sinceStep = start === null || start === firstStart ? firstStep : start.startStep;
   const counts = countRequestsSinceStep(stream, sinceStep);
   if (counts === null) return { counts: stream.total, periodText: `${step > 0 ? ' over all steps' : ''}${warmUpNote}` };
 

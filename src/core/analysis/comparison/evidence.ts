@@ -16,7 +16,6 @@ export interface EvidenceObservation {
 }
 
 export interface EvidenceSettings {
-  /** The number of steps in the plan. */
   readonly stepCount: number;
   /** The version under test may fail this many times as often as the reference version. */
   readonly tolerance: number;
@@ -104,7 +103,7 @@ export const updateEvidence = (
       : addLogRatios(logs, repeatLogRatios(computeOneSampleLogRatios(tally, limit, dispersion), starts.length));
   return {
     starts: starts.map((start) => ({
-      step: start.step,
+      startStep: start.startStep,
       logRatios: addLogRatios(start.logRatios, logRatios),
       testedCounts: addRequestCounts(start.testedCounts, subject),
       referenceCounts: addRequestCounts(start.referenceCounts, reference),
@@ -130,15 +129,15 @@ export const updateEvidence = (
  */
 const startSequentialTestForNewStep = (
   { starts }: Evidence,
-  step: number,
+  startStep: number,
   { stepCount }: EvidenceSettings,
 ): Evidence['starts'] =>
-  starts.some((start) => start.step === step) || starts.length >= Math.max(1, stepCount)
+  starts.some((start) => start.startStep === startStep) || starts.length >= Math.max(1, stepCount)
     ? starts
     : [
         ...starts,
         {
-          step,
+          startStep,
           logRatios: createZeroArray(ALTERNATIVE_RATIOS),
           testedCounts: ZERO_COUNTS,
           referenceCounts: ZERO_COUNTS,

@@ -20,8 +20,8 @@ const MIN_LOG_ODDS_TO_WAIT = Math.log(10);
 const MAX_DRIFT_FACTOR = 1.5;
 const MIN_LOG_ODDS_TO_RECHECK = Math.log(1000);
 
-const findLastStepTraffic = ({ stage }: Rollout, { traffic, isPartial }: MetricState): StepTraffic | undefined =>
-  hasStageFlag(stage, 'isFullLoad') && isPartial !== true ? traffic?.steps.at(-1) : undefined;
+const findLastStepTraffic = ({ stage }: Rollout, metric: MetricState): StepTraffic | undefined =>
+  hasStageFlag(stage, 'isFullLoad') && !metric.hasUncountedRequests ? metric.traffic?.countsByStep.at(-1) : undefined;
 
 /**
  * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The

@@ -3,7 +3,7 @@ import {
   formatLoadRequest,
   LOAD_ROUND_MS,
   LOAD_SIGNALS,
-  type LoadResult,
+  type LoadRequestResult,
   type LoadRound,
   type LoadSignal,
   type LoadState,
@@ -85,7 +85,7 @@ export const INITIAL_LOAD_STATE: LoadState = {
 /** Describes why a response counts as failed, or returns null if it succeeded. The response body is never quoted. */
 export const describeLoadError = (
   { expectedStatus, timeoutMs }: PlannedRequest,
-  response: LoadResult['response'],
+  response: LoadRequestResult['response'],
 ): string | null => {
   if (response.kind !== 'response')
     return response.kind === 'timeout' ? `no response within ${formatDuration(timeoutMs)}` : 'connection error';
@@ -114,7 +114,8 @@ const computeMinBodySize = ({ minResponseBytes }: PlannedRequest, { stableSizes 
     : Math.max(1, Math.min(Math.ceil(stableMedian / SHRUNK_BODY.factor), stableMedian - SHRUNK_BODY.bytes));
 };
 
-const getResponseBytes = ({ response }: LoadResult): number => (response.kind === 'response' ? response.bytes : 0);
+const getResponseBytes = ({ response }: LoadRequestResult): number =>
+  response.kind === 'response' ? response.bytes : 0;
 
 export interface LoadAnalysisOptions {
   readonly load: PlannedLoad;
@@ -127,8 +128,8 @@ const addLoadResultsToEvidence = (
   evidence: Evidence,
   signal: LoadSignal,
   { step }: LoadAnalysisOptions,
-  results: readonly LoadResult[],
-  isFailure: (result: LoadResult) => boolean,
+  results: readonly LoadRequestResult[],
+  isFailure: (result: LoadRequestResult) => boolean,
 ): Evidence => {
   const countResults = (version: VersionRole): RequestCounts => {
     const versionResults = results.filter((result) => result.version === version);
@@ -150,11 +151,11 @@ const addLoadResultsToEvidence = (
 const updateLoadRequestState = (
   before: RequestState,
   request: PlannedRequest,
-  results: readonly LoadResult[],
+  results: readonly LoadRequestResult[],
   options: LoadAnalysisOptions,
 ): RequestState => {
-  const describeFailure = ({ response }: LoadResult): string | null => describeLoadError(request, response);
-  const isFailure = (result: LoadResult): boolean => describeFailure(result) !== null;
+  const describeFailure = ({ response }: LoadRequestResult): string | null => describeLoadError(request, response);
+  const isFailure = (result: LoadRequestResult): boolean => describeFailure(result) !== null;
   const successes = results.filter((result) => !isFailure(result));
   const stableSuccesses = successes.filter(({ version }) => version === 'stable');
   const state = {
@@ -170,13 +171,13 @@ const updateLoadRequestState = (
   if (maxLatencyMs !== null) {
     // A new pod is slow until its caches and its JIT compiler are warm.
     const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.minRounds * LOAD_ROUND_MS) / 2);
-    const isTooSlow = ({ latencyMs }: LoadResult): boolean => latencyMs > maxLatencyMs;
+    const isTooSlow = ({ latencyMs }: LoadRequestResult): boolean => latencyMs > maxLatencyMs;
     state.latency = addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, isTooSlow);
   }
 
   const minBytes = computeMinBodySize(request, state);
   if (minBytes !== null) {
-    const isTooSmall = (result: LoadResult): boolean => getResponseBytes(result) < minBytes;
+    const isTooSmall = (result: LoadRequestResult): boolean => getResponseBytes(result) < minBytes;
     state.size = addLoadResultsToEvidence(state.size, 'size', options, successes, isTooSmall);
   }
 
@@ -186,19 +187,19 @@ const updateLoadRequestState = (
 };
 
 interface SignalScore {
-  readonly index: number;
+  readonly requestIndex: number;
   readonly signal: LoadSignal;
   readonly evidence: Evidence;
-  readonly odds: number;
+  readonly evidenceScore: number;
 }
 
 const computeLoadTestEvidenceScores = (requests: readonly RequestState[]): readonly SignalScore[] =>
-  requests.flatMap((state, index) =>
+  requests.flatMap((state, requestIndex) =>
     LOAD_SIGNALS.map((signal) => ({
-      index,
+      requestIndex,
       signal,
       evidence: state[signal],
-      odds: computeEvidenceScore(state[signal], buildLoadTestSettings(signal)),
+      evidenceScore: computeEvidenceScore(state[signal], buildLoadTestSettings(signal)),
     })),
   );
 
@@ -221,11 +222,13 @@ const findLoadTestFailure = (
   { load, analysis }: LoadAnalysisOptions,
 ): LoadState['failure'] => {
   const scores = computeLoadTestEvidenceScores(requests).map((score) =>
-    score.evidence.subject.failures < analysis.minFailures ? { ...score, odds: Math.min(1, score.odds) } : score,
+    score.evidence.subject.failures < analysis.minFailures
+      ? { ...score, evidenceScore: Math.min(1, score.evidenceScore) }
+      : score,
   );
-  const odds = scores.reduce((sum, score) => sum + score.odds, 0) / scores.length;
-  const [worst] = scores.toSorted((a, b) => b.odds - a.odds);
-  const [request, state] = [load.requests[worst?.index ?? 0], requests[worst?.index ?? 0]];
+  const odds = scores.reduce((sum, score) => sum + score.evidenceScore, 0) / scores.length;
+  const [worst] = scores.toSorted((a, b) => b.evidenceScore - a.evidenceScore);
+  const [request, state] = [load.requests[worst?.requestIndex ?? 0], requests[worst?.requestIndex ?? 0]];
   if (odds < analysis.rollbackOdds || worst === undefined || request === undefined || state === undefined) return null;
   const counts = formatFailureRates({ canary: worst.evidence.subject, stable: worst.evidence.reference });
   return {
@@ -236,7 +239,7 @@ const findLoadTestFailure = (
 
 export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options: LoadAnalysisOptions): LoadState => {
   const { load, analysis } = options;
-  const describeFailure = ({ requestIndex, response }: LoadResult): string | null => {
+  const describeFailure = ({ requestIndex, response }: LoadRequestResult): string | null => {
     const plannedRequest = load.requests[requestIndex];
     return plannedRequest === undefined ? 'an unknown request' : describeLoadError(plannedRequest, response);
   };
@@ -253,8 +256,9 @@ export const analyseLoadTestRound = (state: LoadState, round: LoadRound, options
     return updateLoadRequestState(state.requests[index] ?? INITIAL_REQUEST_STATE, request, requestResults, options);
   });
   const isSuspect = computeLoadTestEvidenceScores(requests).some(
-    ({ index, signal, evidence, odds }) =>
-      odds >= HOLD_LIMITS.odds && evidence.subject.failures > (state.requests[index]?.[signal].subject.failures ?? 0),
+    ({ requestIndex, signal, evidence, evidenceScore }) =>
+      evidenceScore >= HOLD_LIMITS.odds &&
+      evidence.subject.failures > (state.requests[requestIndex]?.[signal].subject.failures ?? 0),
   );
   const hasAnswered = results.some((result) => result.version === 'canary' && describeFailure(result) === null);
   return {

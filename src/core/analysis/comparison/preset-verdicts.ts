@@ -24,7 +24,7 @@ interface SignalInput {
   readonly rollout: Rollout;
   readonly spec: EvidenceSpec;
   readonly signals: Signals;
-  readonly metric: MetricState;
+  readonly metricState: MetricState;
 }
 
 type SignalCheck = (input: SignalInput) => MetricVerdict | null;
@@ -45,7 +45,7 @@ const MAX_STRAY_PROBES = 3;
 /**
  * Prevents a pass if hardly any canary request succeeded, even when there are too few requests for a statistical test.
  */
-const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: { counts } }) => {
+const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metricState: { counts } }) => {
   if (counts === undefined || !isPresetCheckEnabled(signals, 'client-errors')) return null;
   const countUnsuccessful = (versionCounts: RouteCounts): RequestCounts => ({
     requests: countAllRequests(versionCounts),
@@ -75,9 +75,10 @@ const checkCanaryServesUsers: SignalCheck = ({
     record: { steps },
   },
   signals,
-  metric: { traffic, isPartial },
+  metricState: { traffic, hasUncountedRequests },
 }) => {
-  const isApplicable = traffic !== undefined && isPartial !== true && isPresetCheckEnabled(signals, 'unanswered');
+  const isApplicable =
+    traffic !== undefined && hasUncountedRequests !== true && isPresetCheckEnabled(signals, 'unanswered');
   const silence = isApplicable ? findCanaryIdlePeriod(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.durationMs)}, although about ${formatCount(silence.expectedRequests)} were expected`;
@@ -89,7 +90,7 @@ const checkCanaryServesUsers: SignalCheck = ({
     const shouldHaveClients = (steps[step]?.weight ?? 0) >= MIN_STICKY_HOLD_WEIGHT && !awaitsSplit;
     if (step < plan.steps.length - 1 && !shouldHaveClients) return null;
     const idleText = `the canary served no user requests for ${formatDuration(silence.durationMs)}. Either it hangs, or all clients are pinned to stable`;
-    const stepMs = traffic?.steps.find((entry) => entry.step === step)?.ms ?? 0;
+    const stepMs = traffic?.countsByStep.find((entry) => entry.step === step)?.ms ?? 0;
     return Math.min(silence.durationMs, stepMs) < plan.timings.noDataTimeoutMs
       ? { kind: 'held', evidenceScore: null, explanation: idleText }
       : buildFailedPresetCheckVerdict('no-users', idleText);
@@ -113,21 +114,22 @@ const areHangsRechecked = ({ spec, signals }: SignalInput): boolean =>
   isPresetCheckEnabled(signals, 'unanswered') && !spec.dryRun && spec.provider === undefined;
 
 const checkHangsAtFullLoad: SignalCheck = (input) =>
-  areHangsRechecked(input) ? checkResponsesAtFullLoad(input.rollout, input.metric) : null;
+  areHangsRechecked(input) ? checkResponsesAtFullLoad(input.rollout, input.metricState) : null;
 
 /** Asks once for a recheck if holding the weight has not told hangs from requests that bypass the route. */
 const checkUndecidedHangs: SignalCheck = (input) => {
   if (!areHangsRechecked(input)) return null;
-  const { rollout, metric } = input;
-  if (!canRecheck(rollout) || findExplainingRecheck(rollout, metric.name, 'unanswered') !== undefined) return null;
-  const stepMs = metric.traffic?.steps.find(({ step }) => step === rollout.record.steps.length - 1)?.ms ?? 0;
-  const evidence = stepMs < MAX_UNDECIDED_HANGS_MS ? null : findUnansweredEvidence(rollout, metric);
+  const { rollout, metricState } = input;
+  if (!canRecheck(rollout) || findExplainingRecheck(rollout, metricState.name, 'unanswered') !== undefined) return null;
+  const stepMs =
+    metricState.traffic?.countsByStep.find(({ step }) => step === rollout.record.steps.length - 1)?.ms ?? 0;
+  const evidence = stepMs < MAX_UNDECIDED_HANGS_MS ? null : findUnansweredEvidence(rollout, metricState);
   if (evidence?.needsMoreTime !== true) return null;
-  return { ...buildFailedPresetCheckVerdict('unanswered', evidence.text), recheckCause: evidence.symptom };
+  return { ...buildFailedPresetCheckVerdict('unanswered', evidence.explanation), recheckCause: evidence.symptom };
 };
 
-const checkBothVersionsDegraded: SignalCheck = ({ rollout, spec, metric }) =>
-  checkSharedDegradation(rollout, spec, metric);
+const checkBothVersionsDegraded: SignalCheck = ({ rollout, spec, metricState }) =>
+  checkSharedDegradation(rollout, spec, metricState);
 
 const ERROR_METRIC_CHECKS = [
   checkCanaryServesUsers,
@@ -145,12 +147,13 @@ const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held'
 export const applyPresetChecks = (
   rollout: Rollout,
   spec: EvidenceSpec,
-  metric: MetricState,
+  metricState: MetricState,
   verdict: MetricVerdict,
 ): MetricVerdict => {
   const { signals } = spec;
-  if (signals === undefined || metric.streams.length === 0 || metric.versionUnderTest !== 'canary') return verdict;
-  const input = { rollout, spec, signals, metric };
+  if (signals === undefined || metricState.streams.length === 0 || metricState.versionUnderTest !== 'canary')
+    return verdict;
+  const input = { rollout, spec, signals, metricState };
   if (verdict.kind === 'failed')
     return spec.kind === 'counted' && verdict.cause === undefined ? appendWorstRouteToVerdict(input, verdict) : verdict;
   const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkBothVersionsDegraded]).flatMap(
@@ -167,16 +170,16 @@ export const applyPresetChecks = (
  * half of the canary's requests, and at least three times its overall error rate.
  */
 const appendWorstRouteToVerdict = (input: SignalInput, verdict: MetricVerdict): MetricVerdict => {
-  const { rollout, signals, metric } = input;
+  const { rollout, signals, metricState } = input;
   if (!isPresetCheckEnabled(signals, 'per-route')) return verdict;
-  const worst = findWorstRoute(metric.responsesByStep ?? [], getCurrentDispersion(rollout, metric));
-  const canaryTotals = metric.streams[0]?.evidence.subject;
+  const worst = findWorstRoute(metricState.responsesByStep ?? [], getCurrentDispersion(rollout, metricState));
+  const canaryTotals = metricState.streams[0]?.evidence.subject;
   if (worst === null || canaryTotals === undefined || 2 * worst.canary.requests > canaryTotals.requests) return verdict;
   const isWorst = worst.canary.failures * canaryTotals.requests >= 3 * canaryTotals.failures * worst.canary.requests;
   return isWorst && worst.canary.failures > 1
     ? {
         ...verdict,
-        explanation: `${verdict.explanation}. Error rate ${formatRouteErrorRates(metric.counts, worst.route)}`,
+        explanation: `${verdict.explanation}. Error rate ${formatRouteErrorRates(metricState.counts, worst.route)}`,
       }
     : verdict;
 };

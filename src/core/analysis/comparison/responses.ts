@@ -16,18 +16,18 @@ export const addStepResponses = (
   pairs: readonly ReadingPair[],
 ): readonly StepResponses[] => {
   let steps = before;
-  for (const { step, subject, worstCaseReference: reference, totalReferenceRequests } of pairs) {
-    const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
+  for (const { stepIndex, subject, worstCaseReference: reference, totalReferenceRequests } of pairs) {
+    const weight = (plan.steps[stepIndex]?.weight ?? 0) / ALL_TRAFFIC;
     if (reference === null || weight === 1) continue;
-    const existing = steps.find((entry) => entry.step === step);
+    const existing = steps.find((entry) => entry.stepIndex === stepIndex);
     const updated = {
-      step,
+      stepIndex,
       canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
       stable: addRouteCounts([existing?.stable ?? {}, reference.counts]),
       expectedRequests: (existing?.expectedRequests ?? 0) + (totalReferenceRequests * weight) / (1 - weight),
     };
     const otherSteps = steps.filter((entry) => entry !== existing);
-    steps = [...otherSteps, updated].sort((a, b) => a.step - b.step).slice(-MAX_STORED_STEPS);
+    steps = [...otherSteps, updated].sort((a, b) => a.stepIndex - b.stepIndex).slice(-MAX_STORED_STEPS);
   }
   return steps;
 };

@@ -80,7 +80,7 @@ export const findRouteErrorEvidence = (
     signal: 'per-route',
     evidenceScore: worst.evidenceScore,
     failures: worst.canary.failures,
-    text: `error rate ${formatRouteErrorRates(counts, worst.route)}`,
+    explanation: `error rate ${formatRouteErrorRates(counts, worst.route)}`,
     symptom: { signal: 'errors', countKind: FAILED_KEY, route: worst.route },
   };
 };

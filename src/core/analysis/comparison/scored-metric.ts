@@ -26,7 +26,7 @@ export interface MetricInput {
 }
 
 /** One of a preset's further signals, with its weight in the metric's evidence score. */
-export interface ScoredSignal extends Pick<SignalEvidence, 'signal' | 'evidenceScore' | 'text'> {
+export interface ScoredSignal extends Pick<SignalEvidence, 'signal' | 'evidenceScore' | 'explanation'> {
   readonly needsMoreTime: boolean;
   readonly scoreWeight: number;
   readonly rollbackScore: number;
@@ -44,7 +44,7 @@ export interface AnalysisContext {
   /** The step index under which the canary is analysed with all traffic. Unset in a forecast or a backtest. */
   readonly fullLoadStep?: number;
   /** True if the weight has already been held for the maximum time while waiting for evidence. */
-  readonly isHeldLongEnough: boolean;
+  readonly hasReachedMaxHold: boolean;
   /** True if the current step is the last one, in which `require-evidence` must be satisfied. */
   readonly isLastStep: boolean;
   /** The number of canary pods, used to distinguish one bad pod from a bad version. */
@@ -57,8 +57,7 @@ export interface AnalysisContext {
  */
 export interface ScoredMetric extends MetricInput {
   readonly calibration: Calibration;
-  /** The settings of the test with the strongest evidence. */
-  readonly settings: EvidenceSettings;
+  readonly evidenceSettings: EvidenceSettings;
   readonly streams: readonly EvidenceStream[];
   /**
    * The test with the strongest evidence of a regression. A latency metric has one test for each bound, and
@@ -77,8 +76,7 @@ export interface ScoredMetric extends MetricInput {
   readonly obviousFailureStart: EvidenceStart | null;
   /** Whether the error rate or the latency may have another cause than the new version. */
   readonly assessment: SymptomAssessment;
-  /** True if the mean latency contributes more to the score than the histogram's bounds. */
-  readonly isMeanStrongest: boolean;
+  readonly isMeanLatencyStrongest: boolean;
   /** The further signal that contributes most to the score, or null if the error rate does. */
   readonly strongestSignal: ScoredSignal | null;
   /**

@@ -17,8 +17,7 @@ export interface SignalEvidence {
   readonly failures: number;
   /** True if the signal is undecided, and more time at the current weight will decide it. The weight is then held. */
   readonly needsMoreTime?: boolean;
-  /** The finding with its numbers, for the verdict. */
-  readonly text: string;
+  readonly explanation: string;
   /** The symptom to assess. A signal that has measured the symptom's levels itself gives a `Doubt`. */
   readonly symptom: Symptom | Doubt;
 }

@@ -16,7 +16,7 @@ import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEY
 import { scorePoissonExcess } from './poisson.ts';
 
 /**
- * A slowdown matters if latency is multiplied by at least `factor` and also rises by at least `ms` milliseconds. A
+ * A slowdown matters if latency is multiplied by at least `minFactor` and also rises by at least `ms` milliseconds. A
  * slowdown by a factor of `gross` or more can fail the analysis before the pods have fully warmed up.
  */
 export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;
@@ -38,7 +38,7 @@ const SPREAD_WITHOUT_BUCKETS = 1;
 
 export type Slowdown =
   /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
-  | { readonly kind: 'mean'; readonly route: string; readonly subjectMean: number; readonly referenceMean: number }
+  | { readonly kind: 'mean'; readonly route: string; readonly testedMean: number; readonly referenceMean: number }
   /** Too many requests exceed a latency bound that the other version's requests stay below. */
   | { readonly kind: 'tail' };
 
@@ -67,10 +67,10 @@ export const getMsPerHistogramUnit = ({ unit, histogram }: LatencySpec): number 
 
 /** True for a latency metric without histogram buckets, of which only the means are compared. */
 export const hasOnlyMeanLatency = (spec: MetricSpec, { streams }: Pick<MetricState, 'streams'>): boolean =>
-  spec.kind === 'latency' && streams[0]?.bound === null;
+  spec.kind === 'latency' && streams[0]?.latencyBound === null;
 
 interface SlowdownThreshold {
-  readonly factor: number;
+  readonly minFactor: number;
   /** The minimum latency increase, in the histogram's unit. */
   readonly minIncrease: number;
   /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
@@ -89,7 +89,7 @@ const NO_REPAIRS: RepairedShares = new Map();
 interface MeanLatencyComparison {
   readonly route: string;
   readonly requests: number;
-  readonly subjectMean: number;
+  readonly testedMean: number;
   readonly referenceMean: number;
   /** The variance of the difference between the two mean latencies. */
   readonly variance: number;
@@ -117,7 +117,7 @@ const compareRouteMeanLatency = (profile: RouteCounts, route: string): MeanLaten
   const variance =
     Math.max(subjectVariance, referenceVariance) / requests +
     (referenceVariance * getRouteCount(profile, REFERENCE_VARIANCE_WEIGHT_KEY, route)) / requests ** 2;
-  return { route, requests, subjectMean: subjectStats?.mean ?? 0, referenceMean: referenceStats?.mean ?? 0, variance };
+  return { route, requests, testedMean: subjectStats?.mean ?? 0, referenceMean: referenceStats?.mean ?? 0, variance };
 };
 
 const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLatencyComparison => {
@@ -128,7 +128,7 @@ const combineRouteLatencies = (routes: readonly MeanLatencyComparison[]): MeanLa
   return {
     route: '',
     requests,
-    subjectMean: computeWeightedMean((route) => route.subjectMean),
+    testedMean: computeWeightedMean((route) => route.testedMean),
     referenceMean: computeWeightedMean((route) => route.referenceMean),
     explainedIncrease: computeWeightedMean((route) => route.explainedIncrease ?? 0),
     variance,
@@ -146,7 +146,9 @@ export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison 
   return routes.length === 0 ? null : combineRouteLatencies(routes);
 };
 
-/** A request that stable failed may take a second on the canary, or this multiple of stable's mean if that is longer. */
+/**
+ * A request that stable failed may take a second on the canary, or this multiple of stable's mean if that is longer.
+ */
 const MAX_REPAIRED_LATENCY = { ms: 1_000, factor: 10 } as const;
 /** If stable fails this share of a route, its mean there says nothing about how long a success takes. */
 const MIN_SHARE_OF_BROKEN_ROUTE = 0.5;
@@ -174,20 +176,20 @@ const findMeanLatencySlowdown = (
   threshold: SlowdownThreshold,
   byRoute: boolean,
 ): Slowdown | null => {
-  const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const { minFactor, minIncrease, needsSignificance, repairedShares } = threshold;
   const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, threshold);
   const routes = listRouteMeanLatencies(profile)
     .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
     .map((route) => ({ ...route, explainedIncrease: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
   const isSlower = ({
     requests,
-    subjectMean,
+    testedMean,
     referenceMean,
     variance,
     explainedIncrease = 0,
   }: MeanLatencyComparison): boolean => {
-    const minDifference = Math.max(minIncrease, (factor - 1) * referenceMean);
-    const increase = subjectMean - referenceMean - explainedIncrease;
+    const minDifference = Math.max(minIncrease, (minFactor - 1) * referenceMean);
+    const increase = testedMean - referenceMean - explainedIncrease;
     const lowerConfidenceBound = increase - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
     return (
       increase >= minDifference &&
@@ -204,7 +206,7 @@ const findMeanLatencySlowdown = (
     : {
         kind: 'mean',
         route: comparison.route,
-        subjectMean: comparison.subjectMean,
+        testedMean: comparison.testedMean,
         referenceMean: comparison.referenceMean,
       };
 };
@@ -221,13 +223,13 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
  * has above a much lower bound. A small shift across one bucket boundary cannot cause that.
  */
 const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
-  const { factor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const { minFactor, minIncrease, needsSignificance, repairedShares } = threshold;
   const requests = sumOverRoutes(profile, REQUESTS_KEY);
   const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests);
   const isSlower = (bound: number): boolean => {
     const slowRequests = getRouteCount(profile, toSlowCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
-      const isApart = bound >= factor * lower && bound - lower >= minIncrease;
+      const isApart = bound >= minFactor * lower && bound - lower >= minIncrease;
       const expected = countReferenceMisses(profile, lower, repairedShares);
       // The allowance is at most 2% of all requests, because long polls can make `expected` very large.
       const allowed = expected + Math.min(expected / 2, requests / 50) + 1;
@@ -265,7 +267,7 @@ const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShare
   const minIncrease = ms === null ? 0 : RELEVANT_SLOWDOWN.ms / ms;
   const maxRepairedLatency = ms === null ? 0 : MAX_REPAIRED_LATENCY.ms / ms;
   return {
-    factor: RELEVANT_SLOWDOWN.factor,
+    minFactor: RELEVANT_SLOWDOWN.factor,
     minIncrease,
     needsSignificance: true,
     repairedShares,
@@ -301,15 +303,14 @@ export const findReportableSlowdown = (spec: LatencySpec, { afterShortWarmUp }: 
   findMeanLatencySlowdown(afterShortWarmUp, buildSlowdownThreshold(spec, NO_REPAIRS), false);
 
 export interface SlowdownContext {
-  /** The latency bounds that are analysed. */
-  readonly bounds: readonly (number | null)[];
+  readonly latencyBounds: readonly (number | null)[];
   /**
    * True when the updated stable is tested. It runs the same image as the canary, so even a severe slowdown is put down
    * to cold pods until the full warm-up time has passed.
    */
   readonly isSameImage: boolean;
   /** True if a suspect metric has already delayed the next step for the maximum time. */
-  readonly isHeldLongEnough: boolean;
+  readonly hasReachedMaxHold: boolean;
   readonly repairedShares?: RepairedShares | undefined;
 }
 
@@ -322,27 +323,27 @@ const hasStayedAsSlow = (cold: RouteCounts, overdue: RouteCounts): boolean => {
   const [first, later] = [compareMeanLatency(cold), compareMeanLatency(overdue)];
   if (first === null || later === null || Math.min(first.requests, later.requests) < MIN_REQUESTS_FOR_TREND)
     return false;
-  const computeExtraShare = ({ subjectMean, referenceMean }: MeanLatencyComparison): number =>
-    subjectMean / referenceMean - 1;
+  const computeExtraShare = ({ testedMean, referenceMean }: MeanLatencyComparison): number =>
+    testedMean / referenceMean - 1;
   return computeExtraShare(later) >= MAX_REMAINING_SHARE_WHILE_WARMING * computeExtraShare(first);
 };
 
 export const classifySlowdown = (
   spec: LatencySpec,
   { decayedCounts, afterShortWarmUp, afterLongWarmUp, duringShortWarmUp = {}, afterDoubleWarmUp = {} }: LatencyProfiles,
-  { bounds, isSameImage, isHeldLongEnough, repairedShares = NO_REPAIRS }: SlowdownContext,
+  { latencyBounds, isSameImage, hasReachedMaxHold, repairedShares = NO_REPAIRS }: SlowdownContext,
 ): SlowdownState => {
   const { bound } = spec;
   const relevant = buildSlowdownThreshold(spec, repairedShares);
   const findRelevantSlowdown = (profile: RouteCounts, threshold = relevant): Slowdown | null => {
     const slowdownAboveBound = bound === null ? null : findSlowdownAboveBound(profile, bound, threshold);
-    const isOnlyUserBound = bound !== null && bounds.every((streamBound) => streamBound === bound);
+    const isOnlyUserBound = bound !== null && latencyBounds.every((streamBound) => streamBound === bound);
     return slowdownAboveBound ?? (isOnlyUserBound ? null : findMeanOrTailSlowdown(spec, profile, threshold));
   };
   const severeSlowdown =
     isSameImage || findRelevantSlowdown(afterShortWarmUp) === null
       ? null
-      : findMeanOrTailSlowdown(spec, afterShortWarmUp, { ...relevant, factor: RELEVANT_SLOWDOWN.gross });
+      : findMeanOrTailSlowdown(spec, afterShortWarmUp, { ...relevant, minFactor: RELEVANT_SLOWDOWN.gross });
   const overdueSlowdown = hasStayedAsSlow(duringShortWarmUp, afterDoubleWarmUp)
     ? findRelevantSlowdown(afterDoubleWarmUp)
     : null;
@@ -350,7 +351,7 @@ export const classifySlowdown = (
   if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
   if (overdueSlowdown !== null) return { kind: 'lasting', slowdown: overdueSlowdown, isWarmUpCutShort: true };
   // The weight is also held while it is unclear whether repaired requests explain a slowdown.
-  const suspected = isHeldLongEnough ? relevant : { ...relevant, minUnrepairedScore: 0 };
+  const suspected = hasReachedMaxHold ? relevant : { ...relevant, minUnrepairedScore: 0 };
   const looksSlow = (profile: RouteCounts): boolean =>
     findRelevantSlowdown(profile, { ...suspected, needsSignificance: false }) !== null;
   const slowdown =
@@ -358,5 +359,5 @@ export const classifySlowdown = (
     (looksSlow(decayedCounts) ? findRelevantSlowdown(afterShortWarmUp, suspected) : null);
   if (slowdown === null) return { kind: 'none' };
   const wasFastWhenWarm = sumOverRoutes(afterLongWarmUp, REQUESTS_KEY) >= 100 && !looksSlow(afterLongWarmUp);
-  return { kind: isHeldLongEnough && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
+  return { kind: hasReachedMaxHold && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
 };

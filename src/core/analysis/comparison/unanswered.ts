@@ -44,11 +44,8 @@ export const countExpectedRequests = (
   traffic: TrafficCounts,
   plan: Pick<Plan, 'steps'>,
 ): { readonly answered: number; readonly due: number } => {
-  const steps = attachStepWeights(traffic.steps, plan);
-  return {
-    answered: sumOverSteps(steps, ({ canary }) => canary),
-    due: sumOverSteps(steps, estimateCanaryRequests),
-  };
+  const steps = attachStepWeights(traffic.countsByStep, plan);
+  return { answered: sumOverSteps(steps, ({ canary }) => canary), due: sumOverSteps(steps, estimateCanaryRequests) };
 };
 
 export interface CanaryIdlePeriod {
@@ -67,7 +64,7 @@ export const findCanaryIdlePeriod = (
   plan: Pick<Plan, 'steps' | 'timings'>,
   { probes }: Signals,
 ): CanaryIdlePeriod | null => {
-  const { silence, steps } = traffic;
+  const { silence, countsByStep } = traffic;
   const { answered, due: totalExpected } = countExpectedRequests(traffic, plan);
   const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
   const expectedRequests =
@@ -79,7 +76,7 @@ export const findCanaryIdlePeriod = (
     (sum, { intervalMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / intervalMs),
     0,
   );
-  const interval = plan.steps[steps.at(-1)?.step ?? 0]?.intervalMs ?? 0;
+  const interval = plan.steps[countsByStep.at(-1)?.step ?? 0]?.intervalMs ?? 0;
   const isLong = silence.ms >= Math.min(MIN_IDLE_SHARE_OF_INTERVAL * interval, plan.timings.noDataTimeoutMs);
   return isLong && expectedRequests >= MIN_EXPECTED_REQUESTS + 2 * subtractedProbes
     ? { durationMs: silence.ms, expectedRequests, hasAnswered }
@@ -90,8 +87,8 @@ export const findCanaryIdlePeriod = (
  * True if the canary's requests are counted completely, and follow its weight. Counter drops, unmonitored periods and
  * `ignore-first` leave served requests uncounted. With `sticky`, the canary's share lags behind its weight.
  */
-const areRequestCountsReliable = ({ plan, analysis }: Rollout, { isPartial }: MetricState): boolean =>
-  isPartial !== true &&
+const areRequestCountsReliable = ({ plan, analysis }: Rollout, { hasUncountedRequests }: MetricState): boolean =>
+  hasUncountedRequests !== true &&
   analysis.unanalysedPeriods.length === 0 &&
   plan.analysis.ignoreFirstMs === 0 &&
   plan.target.sticky === undefined;
@@ -103,7 +100,7 @@ const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;
 export const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
   if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
   if (hasStickySessions(rollout.plan.target)) return null;
-  const steps = attachStepWeights(metric.traffic.steps, rollout.plan);
+  const steps = attachStepWeights(metric.traffic.countsByStep, rollout.plan);
   const expected = sumOverSteps(steps, ({ canary, stable, weight }) => weight * (canary + stable));
   if (expected < MIN_REQUESTS_FOR_ROUTED_SHARE) return null;
   return Number(Math.min(1, sumOverSteps(steps, ({ canary }) => canary) / expected).toFixed(2));
@@ -164,7 +161,7 @@ export const findUnansweredEvidence = (
   const routedShare = plan.serviceProfile?.routedShare ?? 1;
   // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
-  const steps = attachStepWeights(metric.traffic.steps, plan)
+  const steps = attachStepWeights(metric.traffic.countsByStep, plan)
     .filter(({ step }) => (rollout.record.steps[step]?.startedAt ?? 0) >= (recheck?.startedAt ?? 0))
     .map((step) => ({ ...step, weight: step.weight * routedShare }));
   const answered = sumOverSteps(steps, ({ canary }) => canary);
@@ -216,7 +213,7 @@ export const findUnansweredEvidence = (
     evidenceScore: Math.exp(Math.min(isTotalMeasured ? MAX_LOG_ODDS : 0, logOdds)),
     needsMoreTime: rollout.phase === 'progressing' && !isShortfallExpected && logOdds > -MIN_LOG_ODDS_OF_BYPASS,
     failures: due - answered,
-    text: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
+    explanation: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
     symptom: {
       signal: 'unanswered',
       countKind: REQUESTS_KEY,

@@ -183,7 +183,7 @@ export const applyUncountedErrors = (
   const threshold = THRESHOLD_FACTOR * rollbackOdds;
   const explanation = `5xx responses that \`failures\` does not count: ${formatFailureRates({ canary, stable })}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}. Check the \`failures\` selector`;
   if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
-  return evidenceScore >= holdOdds && analysis.suspectedMs < plan.timings.noDataTimeoutMs
+  return evidenceScore >= holdOdds && analysis.stepExtensionMs < plan.timings.noDataTimeoutMs
     ? { kind: 'held', evidenceScore, explanation }
     : verdict;
 };

@@ -67,7 +67,7 @@ const formatRateComparison = (
 ): string => {
   const { counts, periodText } = selectShownCounts(stream, start, context);
   const unit = spec.kind === 'latency' ? (spec.unit ?? '') : '';
-  const boundText = stream.bound === null ? '' : ` slower than ${formatNumber(stream.bound, unit)}`;
+  const boundText = stream.latencyBound === null ? '' : ` slower than ${formatNumber(stream.latencyBound, unit)}`;
   const bucketsNote = state.lacksLatencyBound ? ` (${OTHER_BUCKETS_NOTE})` : '';
   const stepPeriod =
     context.versionUnderTest === 'canary' ? describePartOfStep(counts, state.step, context.step ?? 0) : '';
@@ -80,8 +80,8 @@ const formatRateComparison = (
  */
 const describeRegressionRates = (metric: ScoredMetric, context: AnalysisContext): string => {
   const { strongestStream, strongestSignal } = metric;
-  if (strongestSignal !== null) return strongestSignal.text;
-  if (metric.isMeanStrongest) return `mean latency${formatMeanLatencies(metric, context)}`;
+  if (strongestSignal !== null) return strongestSignal.explanation;
+  if (metric.isMeanLatencyStrongest) return `mean latency${formatMeanLatencies(metric, context)}`;
   const start = findStepWithStrongestEvidence(
     strongestStream.evidence,
     context.stepCount,
@@ -115,10 +115,10 @@ const describeEvidenceScore = (
 };
 
 /** True if the evidence score would be less than half as high without the ceiling test. */
-const isEvidenceMainlyFromCeiling = ({ settings, strongestStream }: ScoredMetric): boolean =>
-  settings.ceiling !== null &&
-  computeEvidenceScore(strongestStream.evidence, { ...settings, ceiling: null }) <
-    computeEvidenceScore(strongestStream.evidence, settings) / 2;
+const isEvidenceMainlyFromCeiling = ({ evidenceSettings, strongestStream }: ScoredMetric): boolean =>
+  evidenceSettings.ceiling !== null &&
+  computeEvidenceScore(strongestStream.evidence, { ...evidenceSettings, ceiling: null }) <
+    computeEvidenceScore(strongestStream.evidence, evidenceSettings) / 2;
 
 const formatCeiling = ({ spec }: ScoredMetric): string => {
   const ceiling = formatRatio(spec.ceiling ?? 1);
@@ -163,13 +163,13 @@ const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: Analysi
     ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
   const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
   const [canary, stable] =
-    versionUnderTest === 'canary' ? [means.subjectMean, means.referenceMean] : [means.referenceMean, means.subjectMean];
+    versionUnderTest === 'canary' ? [means.testedMean, means.referenceMean] : [means.referenceMean, means.testedMean];
   return `${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
 };
 
 /** Returns a sentence to append to the rates of slow requests, if the mean is also higher. */
 const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): string =>
-  metric.isMeanStrongest || findMeanSlowdown(metric) === null
+  metric.isMeanLatencyStrongest || findMeanSlowdown(metric) === null
     ? ''
     : `. Mean latency${formatMeanLatencies(metric, context)}`;
 
@@ -249,7 +249,7 @@ export const buildHeldVerdict = (
       : `${describeWeightHold(metric, context)}, because a rollback needs at least ${minFailures} ${getFailuresOrSlowRequestsLabel(metric)}`;
   // Possible hangs hold the weight on their own evidence, while the combined score is still low.
   if (metric.strongestSignal !== null && evidenceScore < context.analysis.holdOdds)
-    return { kind: 'held', evidenceScore, explanation: `${metric.strongestSignal.text}. ${holdReason}` };
+    return { kind: 'held', evidenceScore, explanation: `${metric.strongestSignal.explanation}. ${holdReason}` };
   const explanation = `${describeRegressionRates(metric, context)}. ${describeEvidenceScore(metric, evidenceScore, otherMetricCount, context)}${describeFailureBurstAllowance(metric)}. ${holdReason}`;
   return { kind: 'held', evidenceScore, explanation };
 };
@@ -312,8 +312,8 @@ export const buildPassOrPendingVerdict = (
 };
 
 /** Explains why a suspect metric does not delay the next step. */
-const explainWhyWeightIsNotHeld = (otherMetricCount: number, { isHeldLongEnough }: AnalysisContext): string => {
-  if (isHeldLongEnough) return 'The maximum hold time has elapsed';
+const explainWhyWeightIsNotHeld = (otherMetricCount: number, { hasReachedMaxHold }: AnalysisContext): string => {
+  if (hasReachedMaxHold) return 'The maximum hold time has elapsed';
   return `Combined with the other ${otherMetricCount === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
 };
 
@@ -355,11 +355,11 @@ const formatConfidenceBound = (bound: number, subject: VersionRole): string =>
 
 /** Describes how confident a passing verdict is, or that there was too little data for a confidence bound. */
 const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext): string => {
-  const { mostInformativeStream, calibration, spec, settings, strongestStream } = metric;
+  const { mostInformativeStream, calibration, spec, evidenceSettings, strongestStream } = metric;
   const { versionUnderTest, analysis } = context;
   const { evidence } = mostInformativeStream;
   if (metric.assessment.kind === 'explained') return 'The service had as many without the canary';
-  const hasEvidence = computeEvidenceScore(strongestStream.evidence, settings) >= analysis.holdOdds;
+  const hasEvidence = computeEvidenceScore(strongestStream.evidence, evidenceSettings) >= analysis.holdOdds;
   if (hasEvidence && metric.assessment.kind === 'too-small' && metric.slowdown?.kind !== 'none')
     return "The service's total has not risen enough to blame the new version";
   const repairNote = metric.repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
@@ -368,8 +368,8 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
       ? 'Requests no longer exceed `bound` more often'
       : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms${repairNote}`;
   const isBelowFloor =
-    settings.floor !== null &&
-    computeEvidenceScore(strongestStream.evidence, { ...settings, floor: null }) >= analysis.holdOdds;
+    evidenceSettings.floor !== null &&
+    computeEvidenceScore(strongestStream.evidence, { ...evidenceSettings, floor: null }) >= analysis.holdOdds;
   if (isBelowFloor)
     return `Worse than ${formatVersionName(getOtherVersion(versionUnderTest))}, but not significantly above the floor of ${formatRatio(spec.floor ?? 0)}`;
   if (metric.state.lacksLatencyBound) return 'No slowdown was found';
@@ -390,7 +390,7 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
   const countedEvidence = updateEvidence(
     NO_EVIDENCE,
     { ...shown, step: 0, referenceUpperLimit: null },
-    { ...settings, dispersion },
+    { ...evidenceSettings, dispersion },
   );
   const bound = Math.max(...[evidence, countedEvidence].map((each) => findRiskRatioUpperBound(each) ?? Infinity));
   if (bound > MAX_REPORTED_RISK_RATIO) return describeTooFewFailures(metric);
@@ -452,7 +452,8 @@ const describeMissingStepRequests = (
     `${formatVersionName(versionUnderTest)} had ${formatCount(count)} of the ${formatCount(minRequests)} requests that a step needs`;
   if (stepRequests < minRequests) return describeShortage(stepRequests);
   if (evidence.reference.requests === 0) return `${reference} had no requests to compare with`;
-  const current = step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.step === step);
+  const current =
+    step === undefined ? evidence.starts.at(-1) : evidence.starts.find((start) => start.startStep === step);
   const analysedRequests = current?.testedCounts.requests ?? 0;
   if (analysedRequests >= minRequests) return null;
   if (ignoreFirstMs > 0)

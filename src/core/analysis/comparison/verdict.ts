@@ -111,7 +111,7 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
       return buildFailedVerdict(metric, rollbackScore, otherMetricCount, context);
     if (metric.obviousFailureStart !== null)
       return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
-    if (context.isHeldLongEnough) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
+    if (context.hasReachedMaxHold) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
     if (metric.sharedCeilingStream !== null)
       return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
     const isSuspect = metric.spec.dryRun
@@ -134,8 +134,8 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   const { analysis, stepCount } = context;
   const calibration = getMetricCalibration(analysis, input.spec.name);
   const { streams } = input.state;
-  const getFullSettings = ({ bound }: EvidenceStream): EvidenceSettings =>
-    buildEvidenceSettings(input.spec, calibration, stepCount, bound);
+  const getFullSettings = ({ latencyBound }: EvidenceStream): EvidenceSettings =>
+    buildEvidenceSettings(input.spec, calibration, stepCount, latencyBound);
   const isSharedCeilingBreach = (stream: EvidenceStream): boolean =>
     !isCanaryStillFailingEverything(stream, context) &&
     areBothVersionsAboveCeiling(stream.evidence, getFullSettings(stream), context);
@@ -172,7 +172,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   const streamsScore = computeWeightedMean(computeStreamScore);
   const obviousFailure =
     input.spec.kind === 'counted' ? findObviousFailure(strongestStream.evidence, input.spec.floor) : null;
-  const isMeanStrongest = meanWeight * meanScore > (1 - meanWeight) * streamsScore;
+  const isMeanLatencyStrongest = meanWeight * meanScore > (1 - meanWeight) * streamsScore;
   const suspectIndexes = streams.flatMap((stream, index) => {
     const isSuspect = obviousFailure !== null || computeStreamScore(stream) >= analysis.holdOdds;
     return isSuspect ? [index] : [];
@@ -204,7 +204,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
   return {
     ...input,
     calibration,
-    settings: getStreamSettings(strongestStream),
+    evidenceSettings: getStreamSettings(strongestStream),
     streams,
     strongestStream,
     mostInformativeStream,
@@ -219,7 +219,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     unadjustedScore: mainWeight * capHoldScore(computeWeightedMean(computeUnadjustedScore)),
     obviousFailureStart: canFailRollout(assessment) ? obviousFailure : null,
     assessment,
-    isMeanStrongest,
+    isMeanLatencyStrongest,
     strongestSignal: isSignalStrongest ? strongestSignal : (undecidedSignal ?? null),
     sharedCeilingStream,
     slowdown,
@@ -255,8 +255,8 @@ const scoreSignals = (input: MetricInput, { minFailures }: PlannedAnalysis): rea
       canFailRollout(assessment) && (evidence?.failures ?? 0) >= minFailures
         ? evidenceScore
         : Math.min(1, evidenceScore);
-    const { text = '', needsMoreTime = false } = evidence ?? {};
-    return { signal: cause, scoreWeight, evidenceScore, rollbackScore, assessment, text, needsMoreTime };
+    const { explanation = '', needsMoreTime = false } = evidence ?? {};
+    return { signal: cause, scoreWeight, evidenceScore, rollbackScore, assessment, explanation, needsMoreTime };
   });
 
 /** The part of a latency metric's weight that the test of the mean gets. The histogram's bounds share the rest. */
@@ -290,13 +290,13 @@ const listMainSymptoms = (
 
 const classifyMetricSlowdown = (
   { spec, state, repairedShares }: MetricInput,
-  { versionUnderTest, isHeldLongEnough }: AnalysisContext,
+  { versionUnderTest, hasReachedMaxHold }: AnalysisContext,
 ): SlowdownState | null => {
   if (spec.kind !== 'latency' || state.latencyProfiles === undefined) return null;
   return classifySlowdown(spec, state.latencyProfiles, {
-    bounds: state.streams.map(({ bound }) => bound),
+    latencyBounds: state.streams.map(({ latencyBound }) => latencyBound),
     isSameImage: versionUnderTest === 'stable',
-    isHeldLongEnough,
+    hasReachedMaxHold,
     repairedShares,
   });
 };
@@ -315,7 +315,7 @@ const areBothVersionsAboveCeiling = (
   context: AnalysisContext,
 ): boolean => {
   const { ceiling } = settings;
-  const { analysis, stepCount, isHeldLongEnough } = context;
+  const { analysis, stepCount, hasReachedMaxHold } = context;
   if (ceiling === null || computeEvidenceOfExceedingCeiling(evidence, 'subject', stepCount) < analysis.rollbackOdds)
     return false;
   const start = findStepWithStrongestEvidence(evidence, stepCount, 'ceiling');
@@ -325,7 +325,7 @@ const areBothVersionsAboveCeiling = (
     { ...evidence, starts: [start] },
     { ...settings, stepCount: 1, ceiling: null, floor: null },
   );
-  return !isHeldLongEnough && relativeScore < analysis.holdOdds;
+  return !hasReachedMaxHold && relativeScore < analysis.holdOdds;
 };
 
 /**
@@ -340,16 +340,16 @@ const TOTAL_FAILURE_RATIO = 0.9;
  * is no fix.
  */
 const isCanaryStillFailingEverything = (
-  { bound, evidence: { subject } }: EvidenceStream,
+  { latencyBound, evidence: { subject } }: EvidenceStream,
   context: AnalysisContext,
 ): boolean =>
-  context.isHeldLongEnough &&
+  context.hasReachedMaxHold &&
   context.versionUnderTest === 'canary' &&
-  bound === null &&
+  latencyBound === null &&
   subject.failures >= TOTAL_FAILURE_RATIO * subject.requests;
 
 const EMPTY_STREAM: EvidenceStream = {
-  bound: null,
+  latencyBound: null,
   pending: { stable: null, canary: null },
   total: { stable: ZERO_COUNTS, canary: ZERO_COUNTS },
   evidence: NO_EVIDENCE,
@@ -358,9 +358,9 @@ const EMPTY_STREAM: EvidenceStream = {
 /** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
 const computeLatencyBoundWeights = ({ spec, state }: MetricInput): readonly number[] => {
   const count = state.streams.length;
-  const hasUserBound = state.streams.some(({ bound }) => isUserLatencyBound(bound, spec));
+  const hasUserBound = state.streams.some(({ latencyBound }) => isUserLatencyBound(latencyBound, spec));
   if (!hasUserBound || count === 1) return state.streams.map(() => 1 / count);
-  return state.streams.map(({ bound }) => (isUserLatencyBound(bound, spec) ? 0.5 : 0.5 / (count - 1)));
+  return state.streams.map(({ latencyBound }) => (isUserLatencyBound(latencyBound, spec) ? 0.5 : 0.5 / (count - 1)));
 };
 
 const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =>
@@ -370,5 +370,7 @@ const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =
  * Ranks a latency bound by how many requests of both versions exceeded it, because rare events reveal little. The
  * user's `bound` always ranks first.
  */
-const rankLatencyBoundBySlowRequests = ({ bound, evidence }: EvidenceStream, spec: EvidenceSpec): number =>
-  isUserLatencyBound(bound, spec) ? Number.POSITIVE_INFINITY : evidence.subject.failures + evidence.reference.failures;
+const rankLatencyBoundBySlowRequests = ({ latencyBound, evidence }: EvidenceStream, spec: EvidenceSpec): number =>
+  isUserLatencyBound(latencyBound, spec)
+    ? Number.POSITIVE_INFINITY
+    : evidence.subject.failures + evidence.reference.failures;

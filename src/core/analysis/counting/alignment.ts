@@ -13,7 +13,7 @@ import type { Ms } from '../../../base/util/units.ts';
 type ReadingCounts = Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 
 /** The counts of both versions over the same time range. */
-export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmUpPhase' | 'to'> {
+export interface ReadingPair extends Pick<OpenReading, 'stepIndex' | 'warmUpPhase' | 'to'> {
   readonly subject: ReadingCounts;
   /** The counts of the version that serves as the reference. Null if it has no scrape for this time range. */
   readonly reference: ReadingCounts | null;
@@ -30,21 +30,21 @@ export interface AlignedReadings {
   /**
    * The pairs of canary and stable counts that are final, because no further scrape is expected for their time range.
    */
-  readonly settled: readonly ReadingPair[];
+  readonly settledPairs: readonly ReadingPair[];
   /**
    * The pairs of canary and stable counts that still lack some scrape targets. They let the analysis detect a bad
    * version without waiting for those targets.
    */
-  readonly provisional: readonly ReadingPair[];
+  readonly provisionalPairs: readonly ReadingPair[];
   readonly openReadings: readonly OpenReading[];
   /** The scrape intervals of the version under test for which the other version has no counts yet. */
-  readonly uncovered: readonly OpenReading[];
+  readonly uncoveredReadings: readonly OpenReading[];
 }
 
 interface AlignmentOptions {
   /** Each version's counts in its recent scrape intervals, oldest first. */
-  readonly subject: readonly ScrapeReading[];
-  readonly reference: readonly ScrapeReading[];
+  readonly testedReadings: readonly ScrapeReading[];
+  readonly referenceReadings: readonly ScrapeReading[];
   /** The number of scrape targets of the reference version, which is usually stable. */
   readonly referenceTargetCount: number;
   readonly scrapeMs: Ms;
@@ -52,8 +52,8 @@ interface AlignmentOptions {
 
 interface ProrationOptions {
   /** The part of the reference version's counts that goes to one scrape target of the version under test. */
-  readonly share: number;
-  readonly isCautious: boolean;
+  readonly referenceShare: number;
+  readonly assumesWorstCase: boolean;
 }
 
 /** Scrapes that are at most this far apart count as simultaneous. */
@@ -109,28 +109,28 @@ const prorateScrapeIntervalCounts = (
   reading: ScrapeReading,
   previous: ScrapeReading | undefined,
   timeFraction: number,
-  { share, isCautious }: ProrationOptions,
+  { referenceShare, assumesWorstCase }: ProrationOptions,
 ): ReadingCounts => {
   const prorateFailures = (count: number, previousCount: number | undefined, maxCount: number): number => {
     const isUneven =
-      isCautious &&
+      assumesWorstCase &&
       hasFailureRateChanged(count, reading.requests, previousCount ?? 0, previous?.requests ?? reading.requests);
     return (
-      share *
+      referenceShare *
       (isUneven ? Math.max(count * timeFraction, Math.min(count, maxCount * timeFraction)) : count * timeFraction)
     );
   };
   const counts: RouteCounts = Object.fromEntries(
     Object.entries(reading.counts).map(([key, count]) => {
       const [countName, route] = parseCountKey(key);
-      if (countName !== FAILED_KEY && !isClientError(countName)) return [key, share * count * timeFraction];
+      if (countName !== FAILED_KEY && !isClientError(countName)) return [key, referenceShare * count * timeFraction];
       return [key, prorateFailures(count, previous?.counts[key], reading.counts[toCountKey(REQUESTS_KEY, route)] ?? 0)];
     }),
   );
   const failures = reading.failures.map((count, index) =>
     prorateFailures(count, previous?.failures[index], reading.requests),
   );
-  return { requests: share * reading.requests * timeFraction, failures, counts };
+  return { requests: referenceShare * reading.requests * timeFraction, failures, counts };
 };
 
 /** Returns the index of the first scrape interval that ends after the time `at`. */
@@ -174,7 +174,10 @@ const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.a
  */
 const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
   [
-    ...Map.groupBy(pairs, ({ step, warmUpPhase, to }) => `${step} ${warmUpPhase} ${Math.round(to / 1000)}`).values(),
+    ...Map.groupBy(
+      pairs,
+      ({ stepIndex, warmUpPhase, to }) => `${stepIndex} ${warmUpPhase} ${Math.round(to / 1000)}`,
+    ).values(),
   ].flatMap(([first, ...rest]) => {
     if (first === undefined) return [];
     const group = [first, ...rest];
@@ -189,24 +192,25 @@ const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly R
 
 export const alignCanaryAndStableScrapes = (
   open: readonly OpenReading[],
-  { subject, reference, referenceTargetCount, scrapeMs }: AlignmentOptions,
+  { testedReadings, referenceReadings, referenceTargetCount, scrapeMs }: AlignmentOptions,
 ): AlignedReadings => {
-  const [subjectTargets, referenceTargets] = [groupByScrapeTarget(subject), groupByScrapeTarget(reference)];
+  const subjectTargets = groupByScrapeTarget(testedReadings);
+  const referenceTargets = groupByScrapeTarget(referenceReadings);
   const pairings = open.map((reading) => {
-    const { from, to, step, warmUpPhase } = reading;
+    const { from, to, stepIndex, warmUpPhase } = reading;
     // The other version's counts are divided among the scrape targets of the version under test, so that no request
     // counts twice.
     const isActiveTarget = (targetReadings: readonly ScrapeReading[]): boolean =>
       (targetReadings[0]?.from ?? to) < to &&
       getLastScrapeTime(targetReadings) > to - MAX_SCRAPE_INTERVALS_APART * scrapeMs;
-    const share = 1 / Math.max(1, subjectTargets.filter(isActiveTarget).length);
+    const referenceShare = 1 / Math.max(1, subjectTargets.filter(isActiveTarget).length);
     const coveringTargets = referenceTargets.filter(
       (readings) => getLastScrapeTime(readings) >= to - Math.min(SIMULTANEOUS_SCRAPE_MS, scrapeMs / 2),
     );
-    const sumReferenceSince = (start: Ms, isCautious = false): ReadingCounts | null => {
+    const sumReferenceSince = (start: Ms, assumesWorstCase = false): ReadingCounts | null => {
       const parts = coveringTargets.flatMap((readings) => {
         const lagMs = Math.max(0, to - getLastScrapeTime(readings));
-        return prorateScrapesToTimeRange(readings, start - lagMs, to - lagMs, { share, isCautious });
+        return prorateScrapesToTimeRange(readings, start - lagMs, to - lagMs, { referenceShare, assumesWorstCase });
       });
       return sumCountsIfAny(parts);
     };
@@ -214,16 +218,16 @@ export const alignCanaryAndStableScrapes = (
     // The first scrape of the version under test is compared with one extra, earlier scrape interval of the other
     // version. This is only done if the other version has no failures, which shows that it is not in an incident.
     const hasLeadIn =
-      from <= (subject[0]?.from ?? 0) && sameRangeCounts?.failures.every((count) => count === 0) === true;
+      from <= (testedReadings[0]?.from ?? 0) && sameRangeCounts?.failures.every((count) => count === 0) === true;
     const referenceCounts = hasLeadIn ? sumReferenceSince(from - scrapeMs) : sameRangeCounts;
     const worstCaseReference = sumReferenceSince(hasLeadIn ? from - scrapeMs : from, true);
     const isSettled =
       coveringTargets.length >= Math.max(1, referenceTargetCount) ||
-      getLastScrapeTime(reference) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
+      getLastScrapeTime(referenceReadings) >= to + MAX_SCRAPE_INTERVALS_APART * scrapeMs;
     const totalReferenceRequests =
       (sameRangeCounts?.requests ?? 0) * Math.max(1, referenceTargetCount / Math.max(1, coveringTargets.length));
     const pair = {
-      step,
+      stepIndex,
       warmUpPhase,
       to,
       subject: reading,
@@ -235,11 +239,11 @@ export const alignCanaryAndStableScrapes = (
   });
   const unsettled = pairings.filter(({ isSettled }) => !isSettled);
   return {
-    settled: mergeSimultaneousScrapePairs(pairings.filter(({ isSettled }) => isSettled).map(({ pair }) => pair)),
-    provisional: mergeSimultaneousScrapePairs(
+    settledPairs: mergeSimultaneousScrapePairs(pairings.filter(({ isSettled }) => isSettled).map(({ pair }) => pair)),
+    provisionalPairs: mergeSimultaneousScrapePairs(
       unsettled.map(({ pair }) => pair).filter((pair) => pair.reference !== null),
     ),
     openReadings: unsettled.map(({ reading }) => reading),
-    uncovered: unsettled.filter(({ pair }) => pair.reference === null).map(({ reading }) => reading),
+    uncoveredReadings: unsettled.filter(({ pair }) => pair.reference === null).map(({ reading }) => reading),
   };
 };

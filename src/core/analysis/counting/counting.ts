@@ -37,8 +37,7 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
    */
   readonly readings: readonly ScrapeReading[];
   readonly analysedReadings: readonly ScrapeReading[];
-  /** The routes that are counted under their own name. */
-  readonly routes: readonly string[];
+  readonly listedRoutes: readonly string[];
   /**
    * This poll's requests and failures. For a latency metric, failures are the requests slower than its first bound.
    * `stepCounts` counts only the scrapes since the step began, and `totals` counts every scrape.
@@ -47,12 +46,11 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
   readonly totals: RequestCounts;
   /** The requests that were subtracted as scrapes, without proof that the app counts its scrapes. */
   readonly assumedScrapes: number;
-  /** The number of pods that are currently being scraped. */
   readonly scrapedPodCount: number;
   /** The time up to which every current pod has been scraped. Null if there are no pods. */
   readonly scrapedUntil: Ms | null;
   /** Whether requests are missing because a request counter decreased. */
-  readonly gap: CountingGap;
+  readonly counterGap: CountingGap;
   readonly failuresByPod: Readonly<Record<string, number>>;
   /** The pods whose counters decreased although they did not restart. */
   readonly podsWithCounterDrop: readonly string[];
@@ -61,14 +59,14 @@ export interface PollCounts extends Pick<MetricState, 'directScrapeSums'> {
 export interface CountingOptions extends NewSeriesOptions {
   readonly version: VersionRole;
   /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
-  readonly bounds: readonly (number | null)[];
+  readonly latencyBounds: readonly (number | null)[];
   /**
    * The time from which the step's requests are counted. A series that was not read before is also counted from this
    * time.
    */
-  readonly since: Ms;
+  readonly countFrom: Ms;
   /**
-   * The time from which requests count towards the current step, if that is later than `since`. This applies to
+   * The time from which requests count towards the current step, if that is later than `countFrom`. This applies to
    * a metrics provider that reports in time buckets, and after a period without a job.
    */
   readonly stepSince?: Ms;
@@ -76,7 +74,7 @@ export interface CountingOptions extends NewSeriesOptions {
   readonly ignoreFirstMs: Ms;
   /** A pod that first appears after this time is assumed to have started counting at zero. */
   readonly newPodsSince?: Ms | undefined;
-  /** Only scrapes after this time are analysed. Defaults to `since`. */
+  /** Only scrapes after this time are analysed. Defaults to `countFrom`. */
   readonly analysedSince?: Ms;
   /**
    * The preset's settings for the checks beyond the error rate, such as its route and status labels. Unset if the
@@ -106,8 +104,8 @@ export const countVersionRequests = (
   providerSample: CounterSample,
   options: CountingOptions,
 ): PollCounts => {
-  const { version, since, stepSince = since, analysedSince = since, bounds, signals } = options;
-  const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, since);
+  const { version, countFrom, stepSince = countFrom, analysedSince = countFrom, latencyBounds, signals } = options;
+  const sample = withZeroStartOfSeriesCountedAhead(metric, providerSample, countFrom);
   const groups = groupSeriesByRole(sample);
   const decreases = classifyCounterDecreases(metric, groups, options);
   const extracted = extractIncrementsOfAllSeries(
@@ -120,8 +118,8 @@ export const countVersionRequests = (
     increments: extracted.sides.map((side) => side.increments),
     cursors: extracted.cursors,
   });
-  const routes = metric.routes ?? signals?.routes ?? [];
-  const converted = mergeIncrementsByScrape(sample, increments, { bounds, signals, routes });
+  const listedRoutes = metric.listedRoutes ?? signals?.busiestRoutes ?? [];
+  const converted = mergeIncrementsByScrape(sample, increments, { latencyBounds, signals, listedRoutes });
   const { generatedRequests, kind } = sample;
   const load = { version, signals, generatedRequests: generatedRequests ?? [], series: groups[0]?.series ?? [] };
   const userTraffic = withoutGeneratedLoad(converted.readings, progress.cursors, {
@@ -148,7 +146,7 @@ export const countVersionRequests = (
     analysedReadings: readings.filter(
       (reading) => reading.to > analysedSince && shouldAnalyseScrape(reading, cursors, options),
     ),
-    routes: converted.routes,
+    listedRoutes: converted.routes,
     stepCounts: sumScrapedCounts(readings.filter(({ to }) => to > stepSince)),
     totals:
       signals === undefined && generatedRequests === undefined
@@ -157,11 +155,11 @@ export const countVersionRequests = (
     assumedScrapes,
     scrapedPodCount: scrapes.length,
     scrapedUntil: scrapes.length === 0 ? null : Math.min(...scrapes),
-    gap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
+    counterGap: detectCountingGap(metric.cursors, cursors, groups[0]?.series ?? [], {
       keyPrefix: `requests|${version}`,
       decreasesByPod: decreases,
     }),
-    failuresByPod: bounds[0] === null ? sumFailuresByPod(readings) : {},
+    failuresByPod: latencyBounds[0] === null ? sumFailuresByPod(readings) : {},
     podsWithCounterDrop: [...decreases].flatMap(([pod, decrease]) => (decrease === 'drop' ? [pod] : [])),
   };
 };
@@ -200,10 +198,10 @@ const classifyCounterDecreases = (
   groups: readonly SeriesGroup[],
   options: CountingOptions,
 ): CounterDecreasesByPod => {
-  const { version, since } = options;
+  const { version, countFrom } = options;
   const counterGroups = groups.filter(({ role }) => role !== 'sums');
   const drops = counterGroups.flatMap(({ role, series }) =>
-    findCounterDrops(metric.cursors, series, { keyPrefix: `${role}|${version}`, since }),
+    findCounterDrops(metric.cursors, series, { keyPrefix: `${role}|${version}`, countFrom }),
   );
   const classify = (pod: string): CounterDecrease => {
     const deep = hasCounterDroppedByHalf(drops, pod);
@@ -227,7 +225,7 @@ const isResetByRouter = (
 ): boolean => {
   const podDrops = drops.filter((drop) => drop.pod === pod);
   if (podDrops.some(({ gapMs }) => gapMs > 1.5 * scrapeMs)) return true;
-  const largestDropped = Math.max(...podDrops.map(({ before }) => before));
+  const largestDropped = Math.max(...podDrops.map(({ valueBefore }) => valueBefore));
   const podSeries = groups.flatMap(({ series }) => series).filter((series) => (series.pod ?? '') === pod);
   const lastPoints = podSeries.flatMap(({ points }) => points.slice(-1));
   const lastScrapeAt = lastPoints.reduce((latest, [at]) => Math.max(latest, at), 0);
@@ -315,7 +313,7 @@ const hasCounterDroppedByHalf = (drops: readonly CounterDrop[], pod: string): bo
   const podDrops = drops.filter((drop) => drop.pod === pod);
   const sumDrops = (getValue: (drop: CounterDrop) => number): number =>
     podDrops.reduce((sum, drop) => sum + getValue(drop), 0);
-  return sumDrops(({ after }) => after) * 2 < sumDrops(({ before }) => before);
+  return sumDrops(({ valueAfter }) => valueAfter) * 2 < sumDrops(({ valueBefore }) => valueBefore);
 };
 
 /**

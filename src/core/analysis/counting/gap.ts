@@ -35,9 +35,10 @@ export const closeUncountedGap = (
   const isCovered =
     samples === 'no-users' ||
     samples.flatMap(listRequestSeries).some(({ points }) => (points[0]?.[0] ?? Infinity) <= since);
-  return { ...metric, uncountedSince: { ...uncountedSince, [version]: null }, ...(!isCovered && { isGapLost: true }) };
+  const closed = { ...metric, uncountedSince: { ...uncountedSince, [version]: null } };
+  return isCovered ? closed : { ...closed, lacksHistoryBetweenJobs: true };
 };
 
 /** True if the canary's totals lack requests that it served while no job ran the rollout. */
-export const hasUncountedCanaryGap = ({ uncountedSince, isGapLost }: MetricState): boolean =>
-  isGapLost === true || uncountedSince?.canary != null;
+export const hasUncountedCanaryGap = ({ uncountedSince, lacksHistoryBetweenJobs }: MetricState): boolean =>
+  lacksHistoryBetweenJobs === true || uncountedSince?.canary != null;

@@ -7,7 +7,6 @@ export interface Increment {
   readonly to: Ms;
   readonly amount: number;
   readonly pod: string | null;
-  /** The id of the series that increased. */
   readonly seriesId: string;
 }
 
@@ -25,7 +24,7 @@ export interface IncrementOptions {
   readonly keyPrefix: string;
   readonly podKeyPrefix: string;
   /** A series that was not read before is counted from its last point before this time. */
-  readonly since: Ms;
+  readonly countFrom: Ms;
   readonly scrapeMs: Ms;
   readonly decreasesByPod: CounterDecreasesByPod;
   /**
@@ -34,7 +33,8 @@ export interface IncrementOptions {
    */
   readonly newPodsSince?: Ms | undefined;
   /**
-   * Returns true if a series without a point before `since` started at zero in this rollout. Unset if that is unknown.
+   * Returns true if a series without a point before `countFrom` started at zero in this rollout. Unset if that is
+   * unknown.
    */
   readonly isNew?: (series: Series) => boolean;
   /**
@@ -84,7 +84,7 @@ export const extractCounterIncrements = (
     const { id, pod, points: allPoints } = currentSeries;
     const key = `${options.keyPrefix}|${id}`;
     const decrease = options.decreasesByPod.get(pod ?? '') ?? 'drop';
-    const points = decrease === 'wait' ? [] : listUnprocessedPoints(allPoints, next[key], options.since);
+    const points = decrease === 'wait' ? [] : listUnprocessedPoints(allPoints, next[key], options.countFrom);
     const first = points[0];
     if (first === undefined) continue;
     const startPoint =
@@ -198,8 +198,8 @@ export const detectCountingGap = (
 /** The values of a pod's counter before and after a decrease. */
 export interface CounterDrop {
   readonly pod: string;
-  readonly before: number;
-  readonly after: number;
+  readonly valueBefore: number;
+  readonly valueAfter: number;
   /** The time between the two values. */
   readonly gapMs: Ms;
   /** True if a single query result shows the counter high, and then low for several scrapes. */
@@ -210,20 +210,20 @@ export interface CounterDrop {
 export const findCounterDrops = (
   cursors: Cursors,
   series: readonly Series[],
-  { keyPrefix, since }: Pick<IncrementOptions, 'keyPrefix' | 'since'>,
+  { keyPrefix, countFrom }: Pick<IncrementOptions, 'keyPrefix' | 'countFrom'>,
 ): readonly CounterDrop[] => {
   const drops: CounterDrop[] = [];
   for (const { id, pod, points } of series) {
     const cursor = cursors[`${keyPrefix}|${id}`];
-    const newPoints = [...listUnprocessedPoints(points, cursor, since)];
+    const newPoints = [...listUnprocessedPoints(points, cursor, countFrom)];
     if (cursor !== undefined) newPoints.unshift(cursor);
     const index = newPoints.findIndex(([, value], at) => value < (newPoints[at - 1]?.[1] ?? 0));
     const [before, after] = [newPoints[index - 1], newPoints[index]];
     if (before === undefined || after === undefined) continue;
     drops.push({
       pod: pod ?? '',
-      before: before[1],
-      after: after[1],
+      valueBefore: before[1],
+      valueAfter: after[1],
       gapMs: after[0] - before[0],
       hasSustainedDrop: findCounterRestartPoint(points, cursor) !== null,
     });
@@ -286,7 +286,7 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
     const first = listUnprocessedPoints(
       currentSeries.points,
       cursors[`${options.keyPrefix}|${currentSeries.id}`],
-      options.since,
+      options.countFrom,
     )[0];
     const earliest = firstSeenByPod[podKey];
     const firstSeenAt = first === undefined ? undefined : (inferCounterStartOfNewPod(first, options)?.[0] ?? first[0]);
@@ -298,7 +298,7 @@ const recordNewPodsFirstSeen = (cursors: Cursors, series: readonly Series[], opt
 
 /**
  * Lists the points of a series that were not processed yet. A series that is read for the first time starts at its last
- * point before `since`.
+ * point before `countFrom`.
  */
 const listUnprocessedPoints = (
   points: Series['points'],
@@ -327,7 +327,7 @@ const inferCounterStartOnKnownPod = (
   podFirstSeen !== undefined && first[0] - podFirstSeen[0] > 1.5 * scrapeMs ? [podFirstSeen[0], 0] : null;
 
 const isSeriesNewInRollout = (series: Series, [at]: Point, options: IncrementOptions): boolean =>
-  at > options.since && options.isNew?.(series) === true;
+  at > options.countFrom && options.isNew?.(series) === true;
 
 const inferCounterStartOfNewSeries = (series: Series, first: Point, options: IncrementOptions): Point | null =>
   options.firstValueSince !== undefined && isSeriesNewInRollout(series, first, options)

@@ -22,10 +22,10 @@ const NO_REQUESTS: ShareMeasurement['earlierRequests'] = { canary: 0, stable: 0 
 /**
  * Estimates each version's requests in a period from the request rates of its pods. Returns zeros if a pod is missing.
  */
-const estimatePeriodRequests = ({ readyPods: ready, tallies }: SharePeriod): ShareMeasurement['earlierRequests'] => {
+const estimatePeriodRequests = ({ readyPods: ready, podTallies }: SharePeriod): ShareMeasurement['earlierRequests'] => {
   const rates = { canary: 0, stable: 0 };
   for (const version of VERSIONS) {
-    const pods = tallies.filter((tally) => tally.version === version);
+    const pods = podTallies.filter((tally) => tally.version === version);
     const servingPods = pods.filter(({ requests }) => requests > 0).length;
     const readyPods = ready[version];
     // More serving pods than ready ones means that a pod was replaced, and that its traffic would count twice.
@@ -33,7 +33,7 @@ const estimatePeriodRequests = ({ readyPods: ready, tallies }: SharePeriod): Sha
     for (const { requests, from, to } of pods) rates[version] += requests / (to - from);
   }
   // The pod with the shortest measurement limits how precise the period is, and so how much it counts.
-  const ms = Math.min(...tallies.map(({ from, to }) => to - from));
+  const ms = Math.min(...podTallies.map(({ from, to }) => to - from));
   return { canary: rates.canary * ms, stable: rates.stable * ms };
 };
 
@@ -59,7 +59,7 @@ const mergeTalliesByPod = (tallies: readonly PodRequestTally[]): readonly PodReq
 const countReadyPods = (observation: Observation, version: VersionRole, firstScrapes: readonly Ms[]): number | null => {
   if (firstScrapes.length === 0) return null;
   const { ready = 0, replicas = 0 } = observation[version] ?? {};
-  const newPods = firstScrapes.filter((at) => at > observation.at).length;
+  const newPods = firstScrapes.filter((at) => at > observation.polledAt).length;
   return Math.max(ready, Math.min(replicas, firstScrapes.length, ready + newPods));
 };
 
@@ -84,7 +84,7 @@ const hasClusterChanged = (period: SharePeriod, observation: Observation, ready:
 export const updateShareMeasurement = (
   rollout: Rollout,
   metric: MetricState,
-  polls: Readonly<Record<VersionRole, Pick<PollCounts, 'readings' | 'gap'> | null>>,
+  polls: Readonly<Record<VersionRole, Pick<PollCounts, 'readings' | 'counterGap'> | null>>,
 ): MetricState => {
   const { observation, stage } = rollout;
   if (observation === null || stage.verifiedAt === null || hasStageFlag(stage, 'isRecheck')) return metric;
@@ -92,12 +92,12 @@ export const updateShareMeasurement = (
   const readyPods = countReadyPodsByVersion(observation, firstScrapes);
   const before = metric.shareMeasurement;
   let earlierRequests = before?.earlierRequests ?? NO_REQUESTS;
-  let period = before?.period ?? { readyPods, since: stage.verifiedAt, tallies: [], talliesSincePoll: [] };
-  const areRequestsLost = VERSIONS.some((version) => polls[version]?.gap === 'lost');
+  let period = before?.period ?? { readyPods, since: stage.verifiedAt, podTallies: [], talliesSincePoll: [] };
+  const areRequestsLost = VERSIONS.some((version) => polls[version]?.counterGap === 'lost');
   if (hasClusterChanged(period, observation, readyPods) || areRequestsLost || stage.verifiedAt > period.since) {
     if (!areRequestsLost) earlierRequests = sumMeasuredRequests({ earlierRequests, period });
-    const since = Math.max(observation.at, stage.verifiedAt, ...firstScrapes.canary, ...firstScrapes.stable);
-    period = { readyPods, since, tallies: [], talliesSincePoll: [] };
+    const since = Math.max(observation.polledAt, stage.verifiedAt, ...firstScrapes.canary, ...firstScrapes.stable);
+    period = { readyPods, since, podTallies: [], talliesSincePoll: [] };
   }
 
   const scrapes = [...period.talliesSincePoll];
@@ -109,12 +109,12 @@ export const updateShareMeasurement = (
         scrapes.push({ version, pod, from, to, requests });
     }
   }
-  const isConfirmed = ({ to }: PodRequestTally): boolean => to <= observation.at;
-  const tallies = mergeTalliesByPod([...period.tallies, ...scrapes.filter(isConfirmed)]);
+  const isConfirmed = ({ to }: PodRequestTally): boolean => to <= observation.polledAt;
+  const podTallies = mergeTalliesByPod([...period.podTallies, ...scrapes.filter(isConfirmed)]);
   const talliesSincePoll = scrapes.filter((scrape) => !isConfirmed(scrape));
   return {
     ...metric,
-    shareMeasurement: { earlierRequests, period: { readyPods, since: period.since, tallies, talliesSincePoll } },
+    shareMeasurement: { earlierRequests, period: { readyPods, since: period.since, podTallies, talliesSincePoll } },
   };
 };
 
@@ -138,9 +138,9 @@ export const computeMeasuredShare = (rollout: Rollout, metric: MetricState): Bas
   const { earlierRequests, period } = metric.shareMeasurement;
   // A step does not wait for another poll, so its last scrapes count unless the cluster may have changed.
   const latest = mayClusterHaveChanged(rollout, metric, period) ? [] : period.talliesSincePoll;
-  const tallies = mergeTalliesByPod([...period.tallies, ...latest]);
+  const podTallies = mergeTalliesByPod([...period.podTallies, ...latest]);
   return (
-    toCanaryShare(sumMeasuredRequests({ earlierRequests, period: { ...period, tallies } })) ??
+    toCanaryShare(sumMeasuredRequests({ earlierRequests, period: { ...period, podTallies } })) ??
     toCanaryShare(sumMeasuredRequests(metric.shareMeasurement))
   );
 };

@@ -33,8 +33,8 @@ export const createMetricState = (name: string, bounds: readonly (number | null)
   pendingShare: NO_PENDING_SHARE,
   idleScrapes: 0,
   sampledAt: null,
-  value: { stable: null, canary: null },
-  measurements: 0,
+  lastValues: { stable: null, canary: null },
+  measurementsInStep: 0,
   failedInStep: 0,
   failedInRollout: 0,
   noDataSince: null,
@@ -44,18 +44,18 @@ export const createMetricState = (name: string, bounds: readonly (number | null)
   restartFingerprints: {},
 });
 
-export const createSequentialTestState = (bound: number | null): EvidenceStream => ({
-  bound,
+export const createSequentialTestState = (latencyBound: number | null): EvidenceStream => ({
+  latencyBound,
   pending: { stable: null, canary: null },
   total: ZERO_COUNTS_BY_VERSION,
   evidence: NO_EVIDENCE,
 });
 
 /** Clears the evidence of one error or latency test. The request totals and the learned burst size are kept. */
-const resetSequentialTestEvidence = ({ bound, total, overdispersion }: EvidenceStream): EvidenceStream => ({
-  ...createSequentialTestState(bound),
+const resetSequentialTestEvidence = ({ latencyBound, total, overdispersion }: EvidenceStream): EvidenceStream => ({
+  ...createSequentialTestState(latencyBound),
   total,
-  ...(overdispersion !== undefined && { overdispersion: { ...overdispersion, failures: 0, bursts: 0 } }),
+  ...(overdispersion !== undefined && { overdispersion: { ...overdispersion, testedFailures: 0, testedBursts: 0 } }),
 });
 
 /**
@@ -85,8 +85,8 @@ export const resetMetricForNewStep = (metric: MetricState, now: Ms): MetricState
   pendingShare: NO_PENDING_SHARE,
   shareMeasurement: undefined,
   idleScrapes: 0,
-  value: { stable: null, canary: null },
-  measurements: 0,
+  lastValues: { stable: null, canary: null },
+  measurementsInStep: 0,
   failedInStep: 0,
   noDataSince: null,
   noDataReason: null,

@@ -46,8 +46,8 @@ export const wasPodScrapedBetween = (series: readonly Series[], pod: string | nu
  * True if the canary may have had requests from smoke tests, workflows, generated load or a preview before its first
  * user.
  */
-const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, step }: Rollout): boolean =>
-  step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.pod === null);
+const hasCanaryHadTestTraffic = ({ plan: { smokeTests, workflows, load, target }, step }: Rollout): boolean =>
+  step <= 0 && ((smokeTests ?? workflows ?? load) !== undefined || target.preview?.pod === null);
 
 export interface NewSeriesOptions {
   readonly isNew?: (series: Series) => boolean;

@@ -44,10 +44,9 @@ export const groupSeriesByRole = (sample: CounterSample): readonly SeriesGroup[]
 };
 
 interface ReadingOptions {
-  readonly bounds: readonly (number | null)[];
+  readonly latencyBounds: readonly (number | null)[];
   readonly signals: Signals | undefined;
-  /** The routes that are already counted under their own name. */
-  readonly routes: readonly string[];
+  readonly listedRoutes: readonly string[];
 }
 
 interface DraftReading {
@@ -104,13 +103,13 @@ const addSlowRequestCounts = (
   route: string,
   requests: number,
   bucketCounts: ReadonlyMap<number, number>,
-  { bounds }: ReadingOptions,
+  { latencyBounds }: ReadingOptions,
 ): void => {
   const seriesBounds = [...bucketCounts.keys()].sort((a, b) => a - b);
   const countSlowerThan = (bound: number | undefined): number =>
     bound === undefined ? 0 : Math.max(0, requests - (bucketCounts.get(bound) ?? 0));
   for (const bound of seriesBounds) addRouteCount(draft, toSlowCountKey(bound), route, countSlowerThan(bound));
-  for (const [index, bound] of bounds.entries()) {
+  for (const [index, bound] of latencyBounds.entries()) {
     const nextBound = bound === null ? undefined : seriesBounds.find((seriesBound) => seriesBound >= bound);
     draft.failures[index] = (draft.failures[index] ?? 0) + countSlowerThan(nextBound);
   }
@@ -146,7 +145,7 @@ export const mergeIncrementsByScrape = (
   const [drafts, labelsById, namedRoutes] = [
     new Map<string, DraftReading>(),
     new Map<string, RouteAndStatus>(),
-    new Set(options.routes),
+    new Set(options.listedRoutes),
   ];
   const addIncrements = (
     increments: readonly Increment[],
@@ -159,7 +158,7 @@ export const mergeIncrementsByScrape = (
         from,
         to,
         requests: 0,
-        failures: options.bounds.map(() => 0),
+        failures: options.latencyBounds.map(() => 0),
         counts: {},
       };
       // A series that has just appeared has no earlier scrape, so the scrape interval starts at the latest start among

@@ -16,7 +16,9 @@ const NO_SILENCE: TrafficCounts['silence'] = { ms: 0, expectedRequests: 0, answe
  */
 const MAX_STRAY_REQUEST_SHARE = 0.03;
 
-/** Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods. */
+/**
+ * Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods.
+ */
 export const listFirstPodScrapeTimes = (
   { plan: { target } }: Rollout,
   { cursors }: MetricState,
@@ -127,7 +129,7 @@ const addRequestsToStepTraffic = (
 ): TrafficCounts => {
   const { step, weight } = slice;
   const ms = slice.to - slice.from;
-  const existing: StepTraffic = before.steps.find((entry) => entry.step === step) ?? {
+  const existing: StepTraffic = before.countsByStep.find((entry) => entry.step === step) ?? {
     step,
     ms: 0,
     canary: 0,
@@ -141,7 +143,7 @@ const addRequestsToStepTraffic = (
   };
   return {
     ...before,
-    steps: [...before.steps.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS),
+    countsByStep: [...before.countsByStep.filter((entry) => entry !== existing), next].slice(-MAX_STORED_STEPS),
     silence: isCanaryStillIdle(silence, isSticky) ? silence : NO_SILENCE,
   };
 };
@@ -169,18 +171,19 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
   // scrape, so the canary would otherwise appear to serve too few.
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
-  const until = Math.min(
+  const countedUntil = Math.min(
     getTimeAllTargetsWereScraped(canary, timings.counterIntervalMs),
     getTimeAllTargetsWereScraped(stable, timings.counterIntervalMs),
   );
-  const before = metric.traffic ?? { until: 0, steps: [], silence: NO_SILENCE };
-  const from = Math.max(before.until, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
+  const before = metric.traffic ?? { countedUntil: 0, countsByStep: [], silence: NO_SILENCE };
+  const from = Math.max(before.countedUntil, canary[0]?.from ?? 0, stable[0]?.from ?? 0);
   // In the first scrape interval, some of stable's pods have no counts yet, and the total would come out too low.
   const newest = Math.max(canary.at(-1)?.to ?? 0, stable.at(-1)?.to ?? 0);
-  if (until <= from || (metric.traffic === undefined && newest < from + timings.counterIntervalMs)) return metric;
+  if (countedUntil <= from || (metric.traffic === undefined && newest < from + timings.counterIntervalMs))
+    return metric;
   const periods = listCanaryWeightTimeRanges(rollout);
   const traffic = periods
-    .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(until, period.to) }))
+    .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(countedUntil, period.to) }))
     .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
     .reduce(
       (accumulated, slice) =>
@@ -195,5 +198,5 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
         ),
       before,
     );
-  return { ...metric, traffic: { ...traffic, until } };
+  return { ...metric, traffic: { ...traffic, countedUntil } };
 };

@@ -43,7 +43,7 @@ export const addScrapesToTimeline = (
 export const addMeasurementToTimeline = (
   { intervalMs: everyMs, provider }: MeasuredSpec,
   { timeline, sampledAt }: MetricState,
-  values: MetricState['value'],
+  values: MetricState['lastValues'],
   now: Ms,
 ): MetricTimeline => {
   const intervalMs = Math.max(everyMs, provider?.bucketMs ?? 0);

@@ -76,7 +76,7 @@ export const updateCounterMetric = (
   const metric = { ...current, streams: current.streams.map((stream) => markStepStartInTotals(stream, step)) };
   const poll = {
     spec,
-    since: {
+    countFrom: {
       canary: getCountingStartTime(rollout, before, 'canary'),
       stable: getCountingStartTime(rollout, before, 'stable'),
     },
@@ -86,7 +86,7 @@ export const updateCounterMetric = (
   const canary = updateVersionCounts(rollout, metric, 'canary', poll);
   const stable = updateVersionCounts(rollout, canary.metric, 'stable', poll);
   const measured = updateShareMeasurement(rollout, stable.metric, { canary: canary.counts, stable: stable.counts });
-  const withObservedShare = updateObservedTrafficShare(measured, [canary.gap, stable.gap]);
+  const withObservedShare = updateObservedTrafficShare(measured, [canary.counterGap, stable.counterGap]);
   const withEvidence = compareCanaryAndStableScrapes(rollout, spec, withObservedShare, { canary, stable }, now);
   const updatedMetric = trackSharedDegradation(rollout, spec, countStepTraffic(rollout, spec, withEvidence));
   const noDataReason =
@@ -102,7 +102,7 @@ export const updateCounterMetric = (
 interface Poll {
   readonly spec: EvidenceSpec;
   readonly getSample: SampleLookup;
-  readonly since: Readonly<Record<VersionRole, Ms>>;
+  readonly countFrom: Readonly<Record<VersionRole, Ms>>;
   readonly now: Ms;
 }
 
@@ -154,19 +154,19 @@ const buildCountingOptions = (
   rollout: Rollout,
   metric: MetricState,
   version: VersionRole,
-  { spec, getSample, since: { [version]: stepSince }, now }: Poll,
+  { spec, getSample, countFrom: { [version]: stepSince }, now }: Poll,
 ): CountingOptions => {
   const since = getTotalsStartTime(metric, version, stepSince);
   const { plan, observation } = rollout;
-  const { smoke } = rollout.checks;
+  const { smokeTestResult } = rollout.checks;
   const { signals } = spec;
   const isScrapedCanary = version === 'canary' && spec.provider === undefined;
   const areStepsOver = rollout.promotion.committedAt !== null || rollout.phase === 'rolling-back';
   const mayHaveHadWeightZero = rollout.analysis.rechecks !== undefined || (version === 'stable' && areStepsOver);
   return {
     version: version,
-    bounds: metric.streams.map(({ bound }) => bound),
-    since,
+    latencyBounds: metric.streams.map(({ latencyBound }) => latencyBound),
+    countFrom: since,
     stepSince,
     scrapeMs: plan.timings.counterIntervalMs,
     ignoreFirstMs: plan.analysis.ignoreFirstMs,
@@ -177,11 +177,14 @@ const buildCountingOptions = (
     ...(version === 'stable' && buildUpdatedStableSeriesOptions(rollout, metric, { since, signals })),
     ...(spec.provider === undefined && { analysedSince: getAnalysisStartTime(rollout, stepSince) }),
     signals,
-    smokeRequests: isScrapedCanary && smoke !== undefined ? { at: smoke.at, requests: plan.smoke ?? [] } : undefined,
+    smokeRequests:
+      isScrapedCanary && smokeTestResult !== undefined
+        ? { at: smokeTestResult.at, requests: plan.smokeTests ?? [] }
+        : undefined,
     stableUpdate: findStableUpdateWindow(rollout, metric, version),
     mayRouterResetCounters: signals?.podLabel === null && mayHaveHadWeightZero,
     podStatus: observation?.[version] ?? null,
-    podStatusAt: observation?.at ?? 0,
+    podStatusAt: observation?.polledAt ?? 0,
     ...buildTimeBucketCountingOptions(rollout, metric, version),
     now,
   };
@@ -202,12 +205,14 @@ const hasRouterDeletedIdleSeries = (rollout: Rollout, version: VersionRole, { sp
 
 const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
   sample.kind === 'buckets' &&
-  streams.some(({ bound }) => bound !== null && !sample.buckets.some((bucket) => bucket.bound === bound));
+  streams.some(
+    ({ latencyBound }) => latencyBound !== null && !sample.buckets.some((bucket) => bucket.bound === latencyBound),
+  );
 
 interface VersionUpdate extends MetricUpdate, ScrapedReadings {
   /** Why the version has no usable data, or null if it has. */
   readonly noDataReason: string | null;
-  readonly gap: CountingGap;
+  readonly counterGap: CountingGap;
   readonly counts: PollCounts | null;
 }
 
@@ -218,19 +223,21 @@ const updateVersionCounts = (
   poll: Poll,
 ): VersionUpdate => {
   const sample = poll.getSample(version);
-  if (isVersionWithoutUsers(rollout, poll.spec, version))
-    return { ...NOT_SCRAPED, metric: closeUncountedGap(metric, version, 'no-users'), noDataReason: null, gap: 'none' };
+  if (isVersionWithoutUsers(rollout, poll.spec, version)) {
+    const withoutGap = closeUncountedGap(metric, version, 'no-users');
+    return { ...NOT_SCRAPED, metric: withoutGap, noDataReason: null, counterGap: 'none' };
+  }
   if (
     hasRouterDeletedIdleSeries(rollout, version, poll) ||
     (sample?.kind === 'counters' && sample.requests === NO_REQUESTS.requests)
   )
-    return { ...NOT_SCRAPED, metric, noDataReason: null, gap: 'none' };
+    return { ...NOT_SCRAPED, metric, noDataReason: null, counterGap: 'none' };
   const noDataReason =
     describeUnusableSample(sample, version) ??
     describeMissingCounters(poll.spec, version, sample) ??
     describeFallingCounters(rollout, metric, version, sample);
   if (noDataReason !== null || (sample?.kind !== 'counters' && sample?.kind !== 'buckets'))
-    return { ...NOT_SCRAPED, metric, noDataReason: noDataReason ?? '', gap: 'open' };
+    return { ...NOT_SCRAPED, metric, noDataReason: noDataReason ?? '', counterGap: 'open' };
   const pollCounts = countVersionRequests(metric, sample, buildCountingOptions(rollout, metric, version, poll));
   const { verifiedAt } = rollout.stage;
   const verifiedReadings = verifiedAt === null ? [] : pollCounts.readings.filter(({ from }) => from >= verifiedAt);
@@ -243,14 +250,14 @@ const updateVersionCounts = (
   const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysedReadings: [] } : pollCounts;
   const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
   const samples = [poll.getSample('canary'), poll.getSample('stable')];
-  let next = pollCounts.gap === 'open' ? counted : closeUncountedGap(counted, version, samples);
+  let next = pollCounts.counterGap === 'open' ? counted : closeUncountedGap(counted, version, samples);
   if (version === metric.versionUnderTest && lacksLatencyBound(metric, sample))
     next = { ...next, lacksLatencyBound: true };
   return {
     noDataReason: null,
     counts: pollCounts,
     podsWithCounterDrop: pollCounts.podsWithCounterDrop,
-    gap: pollCounts.gap,
+    counterGap: pollCounts.counterGap,
     readings: pollCounts.analysedReadings,
     targetCount: pollCounts.scrapedPodCount,
     metric: {
@@ -333,7 +340,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   cursors: pollCounts.cursors,
   suspectedResets: pollCounts.suspectedResets,
   restartFingerprints: pollCounts.restartFingerprints,
-  routes: pollCounts.routes,
+  listedRoutes: pollCounts.listedRoutes,
   ...(pollCounts.directScrapeSums && { directScrapeSums: pollCounts.directScrapeSums }),
   streams: metric.streams.map((stream, index) => ({
     ...stream,
@@ -345,7 +352,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.stepCounts) },
   total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.totals) },
   ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
-  ...(pollCounts.podsWithCounterDrop.length > 0 && { isPartial: true }),
+  ...(pollCounts.podsWithCounterDrop.length > 0 && { hasUncountedRequests: true }),
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
   ...(version === 'canary' &&
     pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),
@@ -424,10 +431,10 @@ const buildTimeBucketCountingOptions = (
 ): Partial<CountingOptions> => {
   const provider = rollout.plan.metrics.find((spec) => spec.name === name)?.provider;
   if (provider === undefined) return {};
-  const since = Math.max(getFirstBucketStart(rollout, provider), bucketsReadUntil?.[version] ?? 0);
+  const countFrom = Math.max(getFirstBucketStart(rollout, provider), bucketsReadUntil?.[version] ?? 0);
   return {
-    since,
-    stepSince: Math.max(since, rollout.record.steps.at(-1)?.startedAt ?? 0),
+    countFrom,
+    stepSince: Math.max(countFrom, rollout.record.steps.at(-1)?.startedAt ?? 0),
     scrapeMs: provider.bucketMs,
     ignoreFirstMs: getNextTimeBucketBoundary(provider, rollout.plan.analysis.ignoreFirstMs),
     newPodsSince: undefined,

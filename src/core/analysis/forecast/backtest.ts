@@ -33,7 +33,7 @@ export const hasTooManyFalsePositives = (rolledBack: number, releases: number): 
 export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPlan): Backtest => {
   const grid = divideHistoryIntoTimeSlots(history, plan);
   if (grid === null) return { kind: 'impossible', why: 'short' };
-  if (grid.pods.length < 2) return { kind: 'impossible', why: 'pods' };
+  if (grid.podNames.length < 2) return { kind: 'impossible', why: 'pods' };
   const trials = listBacktestTrials(grid, plan);
   if (trials.length === 0) return { kind: 'impossible', why: 'short' };
   const verdicts = trials.map((trial) => ({ trial, ...replayBacktestTrial(grid, history, plan, trial) }));
@@ -41,11 +41,11 @@ export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPla
   const isTooMany = hasTooManyFalsePositives(rolledBackTrials.length, trials.length);
   return {
     kind: 'replayed',
-    pods: new Set(trials.map(({ pod }) => pod)).size,
+    testedPodCount: new Set(trials.map(({ podIndex }) => podIndex)).size,
     windowMs: countTimeSlotsPerTrial(grid, plan) * plan.pollIntervalMs,
     runCount: trials.length,
     rollbackCount: rolledBackTrials.length,
-    heldCount: verdicts.filter(({ held, rolledBack }) => held && !rolledBack).length,
+    heldCount: verdicts.filter(({ wasHeld, rolledBack }) => wasHeld && !rolledBack).length,
     failedRunsByMetric: countByName(verdicts.flatMap(({ failedMetrics }) => failedMetrics)),
     remedies: isTooMany
       ? findFalsePositiveRemedies({ grid, histories: history, plan, rolledBackTrials, trialCount: trials.length })
@@ -63,7 +63,7 @@ const countByName = (names: readonly string[]): Readonly<Record<string, number>>
 
 interface TrialResult {
   readonly rolledBack: boolean;
-  readonly held: boolean;
+  readonly wasHeld: boolean;
   /** The names of the metrics that failed the analysis in this simulated release. */
   readonly failedMetrics: readonly string[];
 }
@@ -81,20 +81,20 @@ const replayBacktestTrial = (
   grid: HistoryGrid,
   history: readonly MetricHistory[],
   plan: BacktestPlan,
-  { pod, from, to }: Trial,
+  { podIndex, startSlot, endSlot }: Trial,
 ): TrialResult => {
-  let replayStreams = grid.metrics.map((streams) => streams.map(() => EMPTY_REPLAY_STREAM));
+  let replayStreams = grid.streamsByMetric.map((streams) => streams.map(() => EMPTY_REPLAY_STREAM));
   const failedMetrics = new Set<string>();
-  let held = false;
-  for (let cell = from; cell < to; cell += 1) {
-    const step = findStepAtTime(plan, (cell - from) * plan.pollIntervalMs);
+  let wasHeld = false;
+  for (let cell = startSlot; cell < endSlot; cell += 1) {
+    const step = findStepAtTime(plan, (cell - startSlot) * plan.pollIntervalMs);
     replayStreams = history.map((metric, index) =>
-      (grid.metrics[index] ?? []).map((stream, at) => {
+      (grid.streamsByMetric[index] ?? []).map((stream, at) => {
         const before = replayStreams[index]?.[at] ?? EMPTY_REPLAY_STREAM;
-        const next = addTimeSlotCounts(before, stream, pod, cell);
+        const next = addTimeSlotCounts(before, stream, podIndex, cell);
         if (next.subject === null || next.reference === null) return next;
         const tick = { step, subject: next.subject, reference: next.reference, referenceUpperLimit: null };
-        const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, stream.bound);
+        const settings = buildEvidenceSettings(metric.spec, metric.calibration, plan.steps.length, stream.latencyBound);
         return { ...EMPTY_REPLAY_STREAM, evidence: updateEvidence(before.evidence, tick, settings) };
       }),
     );
@@ -105,13 +105,16 @@ const replayBacktestTrial = (
     );
     const failing = history.filter((_, index) => verdicts[index]?.kind === 'failed');
     for (const { spec } of failing) failedMetrics.add(spec.name);
-    if (failing.some(({ spec }) => !spec.dryRun)) return { rolledBack: true, held, failedMetrics: [...failedMetrics] };
+    if (failing.some(({ spec }) => !spec.dryRun))
+      return { rolledBack: true, wasHeld, failedMetrics: [...failedMetrics] };
     // A suspect metric delays the rollout only at the end of a step, so a `held` verdict earlier in the step is not
     // counted.
-    const isStepEnd = cell + 1 === to || findStepAtTime(plan, (cell + 1 - from) * plan.pollIntervalMs) !== step;
-    held ||= isStepEnd && verdicts.some(({ kind }, index) => kind === 'held' && history[index]?.spec.dryRun === false);
+    const isStepEnd =
+      cell + 1 === endSlot || findStepAtTime(plan, (cell + 1 - startSlot) * plan.pollIntervalMs) !== step;
+    wasHeld ||=
+      isStepEnd && verdicts.some(({ kind }, index) => kind === 'held' && history[index]?.spec.dryRun === false);
   }
-  return { rolledBack: false, held, failedMetrics: [...failedMetrics] };
+  return { rolledBack: false, wasHeld, failedMetrics: [...failedMetrics] };
 };
 
 /**
@@ -140,11 +143,11 @@ const canReachHoldThreshold = (
  */
 const addTimeSlotCounts = (
   before: ReplayStream,
-  { pods, allPods }: StreamGrid,
+  { countsByPod, allPods }: StreamGrid,
   pod: number,
   cell: number,
 ): ReplayStream => {
-  const podGrid = pods[pod];
+  const podGrid = countsByPod[pod];
   const podCounts = getTimeSlotCounts(podGrid, cell);
   const allCounts = getTimeSlotCounts(allPods, cell);
   const others = {
@@ -182,8 +185,8 @@ const buildBacktestMetricInputs = (
     state: {
       step: ZERO_COUNTS_BY_VERSION,
       failuresByPod: {},
-      streams: (grid.metrics[index] ?? []).map(({ bound }, at) => ({
-        bound,
+      streams: (grid.streamsByMetric[index] ?? []).map(({ latencyBound }, at) => ({
+        latencyBound,
         pending: NO_PENDING_COUNTS,
         total: ZERO_COUNTS_BY_VERSION,
         evidence: replayStreams[index]?.[at]?.evidence ?? NO_EVIDENCE,
@@ -201,7 +204,7 @@ const buildBacktestAnalysisContext = (
   },
   versionUnderTest: 'canary',
   stepCount: steps.length,
-  isHeldLongEnough: false,
+  hasReachedMaxHold: false,
   isLastStep: false,
   canaryPods: 1,
 });
@@ -313,7 +316,7 @@ export interface MetricHistory {
 
 interface StreamHistory {
   /** The latency bound in the histogram's unit. Null if failed requests are counted instead of slow ones. */
-  readonly bound: number | null;
+  readonly latencyBound: number | null;
   readonly intervals: readonly PodInterval[];
 }
 
@@ -327,19 +330,19 @@ export interface BacktestPlan {
 
 /** Stable's history, divided into time slots (cells) of one poll interval each. */
 interface HistoryGrid {
-  readonly pods: readonly string[];
+  readonly podNames: readonly string[];
   readonly slotCount: number;
   /**
    * Each metric's counts by time slot, in the order of the backtest's input. An error metric has one entry, and a
    * latency metric has one for each histogram bound.
    */
-  readonly metrics: readonly (readonly StreamGrid[])[];
+  readonly streamsByMetric: readonly (readonly StreamGrid[])[];
 }
 
 interface StreamGrid {
-  readonly bound: number | null;
-  /** The counts of each pod, in the same order as the pod names in `HistoryGrid.pods`. */
-  readonly pods: readonly PodGrid[];
+  readonly latencyBound: number | null;
+  /** The counts of each pod, in the same order as the pod names in `HistoryGrid.podNames`. */
+  readonly countsByPod: readonly PodGrid[];
   readonly allPods: PodGrid;
 }
 
@@ -355,9 +358,9 @@ interface PodGrid {
 
 /** One simulated release: the index of the pod that plays the canary, and the range of time slots. */
 interface Trial {
-  readonly pod: number;
-  readonly from: number;
-  readonly to: number;
+  readonly podIndex: number;
+  readonly startSlot: number;
+  readonly endSlot: number;
 }
 
 /** Limits the time slots that the backtest replays, over all pods and metrics, to about one second of computation. */
@@ -377,7 +380,7 @@ const divideHistoryIntoTimeSlots = (
   const podIndexes = new Map(pods.map((pod, index) => [pod, index]));
   // The oldest part of the history is dropped if it does not fill a whole time slot.
   const start = to - slotCount * pollIntervalMs;
-  const buildStreamGrid = ({ bound, intervals }: StreamHistory): StreamGrid => {
+  const buildStreamGrid = ({ latencyBound, intervals }: StreamHistory): StreamGrid => {
     const [allPods, podGrids] = [
       createEmptyPodTimeSlots(slotCount),
       pods.map(() => createEmptyPodTimeSlots(slotCount)),
@@ -389,9 +392,9 @@ const divideHistoryIntoTimeSlots = (
       addScrapeCountsToTimeSlot(pod, cell, tick);
       addScrapeCountsToTimeSlot(allPods, cell, tick);
     }
-    return { bound, pods: podGrids, allPods };
+    return { latencyBound, countsByPod: podGrids, allPods };
   };
-  return { pods, slotCount, metrics: history.map(({ streams }) => streams.map(buildStreamGrid)) };
+  return { podNames: pods, slotCount, streamsByMetric: history.map(({ streams }) => streams.map(buildStreamGrid)) };
 };
 
 const measureHistoryExtent = (history: readonly MetricHistory[]) => {
@@ -435,11 +438,14 @@ const countTimeSlotsPerTrial = ({ slotCount }: HistoryGrid, { steps, pollInterva
 const listBacktestTrials = (grid: HistoryGrid, plan: BacktestPlan): readonly Trial[] => {
   const length = countTimeSlotsPerTrial(grid, plan);
   const windows = Math.floor(grid.slotCount / length);
-  const streams = grid.metrics.reduce((sum, streamGrids) => sum + streamGrids.length, 0);
-  const stride = Math.max(1, Math.ceil((grid.pods.length * windows * length * streams) / MAX_REPLAYED_TIME_SLOTS));
-  const pods = grid.pods.map((_, index) => index).filter((index) => index % stride === 0);
-  return Array.from({ length: windows }, (_, index) => grid.slotCount - (windows - index) * length).flatMap((from) =>
-    pods.map((pod) => ({ pod, from, to: from + length })).filter((trial) => hasTrafficThroughoutTrial(grid, trial)),
+  const streams = grid.streamsByMetric.reduce((sum, streamGrids) => sum + streamGrids.length, 0);
+  const stride = Math.max(1, Math.ceil((grid.podNames.length * windows * length * streams) / MAX_REPLAYED_TIME_SLOTS));
+  const pods = grid.podNames.map((_, index) => index).filter((index) => index % stride === 0);
+  return Array.from({ length: windows }, (_, index) => grid.slotCount - (windows - index) * length).flatMap(
+    (startSlot) =>
+      pods
+        .map((podIndex) => ({ podIndex, startSlot, endSlot: startSlot + length }))
+        .filter((trial) => hasTrafficThroughoutTrial(grid, trial)),
   );
 };
 
@@ -447,19 +453,22 @@ const listBacktestTrials = (grid: HistoryGrid, plan: BacktestPlan): readonly Tri
  * A simulated release is only valid if its pod existed for the whole time window, and both that pod and the others had
  * requests.
  */
-const hasTrafficThroughoutTrial = ({ metrics }: HistoryGrid, { pod, from, to }: Trial): boolean => {
-  const stream = metrics.find((streamGrids) => streamGrids.length > 0)?.[0];
-  const podGrid = stream?.pods[pod];
+const hasTrafficThroughoutTrial = (
+  { streamsByMetric }: HistoryGrid,
+  { podIndex, startSlot, endSlot }: Trial,
+): boolean => {
+  const stream = streamsByMetric.find((streamGrids) => streamGrids.length > 0)?.[0];
+  const podGrid = stream?.countsByPod[podIndex];
   if (stream === undefined || podGrid === undefined) return false;
-  const quarter = Math.max(1, Math.floor((to - from) / 4));
+  const quarter = Math.max(1, Math.floor((endSlot - startSlot) / 4));
   const hasDataBetween = (start: number, end: number): boolean =>
     podGrid.incrementCounts.subarray(start, end).some((count) => count > 0);
-  const podRequests = sumTimeSlotRange(podGrid.requests, from, to);
+  const podRequests = sumTimeSlotRange(podGrid.requests, startSlot, endSlot);
   return (
-    hasDataBetween(from, from + quarter) &&
-    hasDataBetween(to - quarter, to) &&
+    hasDataBetween(startSlot, startSlot + quarter) &&
+    hasDataBetween(endSlot - quarter, endSlot) &&
     podRequests > 0 &&
-    sumTimeSlotRange(stream.allPods.requests, from, to) > podRequests
+    sumTimeSlotRange(stream.allPods.requests, startSlot, endSlot) > podRequests
   );
 };
 

@@ -60,9 +60,9 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], histor
     inputs.map(({ history }) => history),
     { steps: schedule.steps, pollIntervalMs: plan.timings.queryIntervalMs, analysis: schedule.analysis },
   );
-  const { granularity, splitUnit } = plan.capabilities;
+  const { weightGranularity, splitUnit } = plan.capabilities;
   const limits = {
-    weightGranularity: splitUnit === 'requests' ? granularity : null,
+    weightGranularity: splitUnit === 'requests' ? weightGranularity : null,
     timeoutMs: plan.timings.timeoutMs,
   };
   const firstDeciding = inputs.find(({ history }) => !history.spec.dryRun);
@@ -87,10 +87,7 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
  * never promises a faster detection than the rollout can deliver.
  */
 const getTimingsOfDelayedProvider = (plan: Plan): Partial<ForecastSchedule> => {
-  const provider = findDelayedProvider({
-    ...plan,
-    metrics: plan.metrics.filter(({ kind }) => kind === 'counted'),
-  });
+  const provider = findDelayedProvider({ ...plan, metrics: plan.metrics.filter(({ kind }) => kind === 'counted') });
   return provider === null
     ? {}
     : { pollIntervalMs: provider.bucketMs, scrapeMs: provider.bucketMs, providerDelayMs: provider.delayMs };
@@ -116,9 +113,9 @@ const forecastMetric = (
   const to = mainStream.intervals.reduce((latest, tick) => Math.max(latest, tick.to), 0);
   const requests = mainStream.intervals.reduce((sum, tick) => sum + tick.requests, 0);
   if (requests === 0 || to <= from) return problem({ kind: 'idle' });
-  const failureRates = history.streams.map(({ bound, intervals }) => {
+  const failureRates = history.streams.map(({ latencyBound, intervals }) => {
     const failures = intervals.reduce((sum, tick) => sum + tick.failures, 0);
-    return { bound, failures, failureRatio: Math.min(1, failures / requests) };
+    return { latencyBound, failures, failureRatio: Math.min(1, failures / requests) };
   });
   const requestsPerSecond = (1000 * requests) / (to - from);
   const profile: TrafficProfile = { spec, calibration, requestsPerSecond, failureRatios: failureRates };
@@ -156,9 +153,9 @@ const forecastDetectionTimesAndFailedRequests = (
 const buildMetricHistory = (spec: EvidenceSpec, calibration: Calibration, sample: Sample): MetricHistory => ({
   spec,
   calibration,
-  streams: (spec.kind === 'counted' ? [null] : calibration.latencyBounds).map((bound) => ({
-    bound,
-    intervals: listPodIntervals(sample, bound),
+  streams: (spec.kind === 'counted' ? [null] : calibration.latencyBounds).map((latencyBound) => ({
+    latencyBound,
+    intervals: listPodIntervals(sample, latencyBound),
   })),
 });
 
@@ -286,7 +283,7 @@ export interface TrafficProfile {
   /** The request rate of both versions together. */
   readonly requestsPerSecond: number;
   /** Stable's failure ratio from 0 to 1. A latency metric has one entry for each bound. */
-  readonly failureRatios: readonly { readonly bound: number | null; readonly failureRatio: number }[];
+  readonly failureRatios: readonly { readonly latencyBound: number | null; readonly failureRatio: number }[];
 }
 
 export interface ForecastSchedule {
@@ -422,17 +419,17 @@ const wouldRollBackRegression = (
 ): boolean => {
   const { spec, calibration, failureRatios } = profile;
   const healthyMs = schedule.steps.slice(0, regression.firstStep).reduce((sum, step) => sum + step.ms, 0);
-  const streams = failureRatios.map(({ bound, failureRatio }) => ({
-    bound,
+  const streams = failureRatios.map(({ latencyBound, failureRatio }) => ({
+    latencyBound,
     pending: { stable: null, canary: null },
     total: ZERO_COUNTS_BY_VERSION,
-    evidence: simulateExpectedEvidence(profile, schedule, regression, { bound, failureRatio }, healthyMs + ms),
+    evidence: simulateExpectedEvidence(profile, schedule, regression, { latencyBound, failureRatio }, healthyMs + ms),
   }));
   const [verdict] = analyseMetrics([{ spec, state: { streams, step: ZERO_COUNTS_BY_VERSION, failuresByPod: {} } }], {
     analysis: { ...schedule.analysis, calibrations: { [spec.name]: calibration } },
     versionUnderTest: 'canary',
     stepCount: schedule.steps.length,
-    isHeldLongEnough: false,
+    hasReachedMaxHold: false,
     isLastStep: false,
     canaryPods: 1,
   });
@@ -449,10 +446,10 @@ const simulateExpectedEvidence = (
   { spec, calibration, requestsPerSecond }: TrafficProfile,
   schedule: ForecastSchedule,
   { regressionFactor, firstStep, zScore }: SimulatedRegression,
-  { bound, failureRatio }: TrafficProfile['failureRatios'][number],
+  { latencyBound, failureRatio }: TrafficProfile['failureRatios'][number],
   until: Ms,
 ): Evidence => {
-  const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, bound);
+  const settings = buildEvidenceSettings(spec, calibration, schedule.steps.length, latencyBound);
   const regressedRatio = regressionFactor === 'all' ? 1 : Math.min(1, failureRatio * regressionFactor);
   const stepRequests = estimateRequestsPerStep(schedule, requestsPerSecond, until);
   const expectedFailures = stepRequests.slice(firstStep).reduce((sum, { canary }) => sum + canary * regressedRatio, 0);

@@ -35,14 +35,14 @@ const NO_COUNTS_BY_VERSION: CountsByVersion = { canary: NO_LOG_COUNTS, stable: N
 
 export const INITIAL_LOGS_STATE: LogsState = {
   readAt: 0,
-  reads: 0,
+  readCount: 0,
   cursors: {},
   stepIndex: -1,
   step: NO_COUNTS_BY_VERSION,
   totalCounts: NO_COUNTS_BY_VERSION,
   evidence: NO_EVIDENCE,
   evidenceRoseAt: 0,
-  noData: null,
+  readFailure: null,
   dryRunFailure: null,
 };
 
@@ -53,7 +53,7 @@ export interface LogsContext {
   readonly trafficShare: number | null;
   readonly rollbackOdds: number;
   /** True once suspicious metrics have used up the time for which they may hold steps. */
-  readonly isHeldLongEnough: boolean;
+  readonly hasReachedMaxHold: boolean;
 }
 
 const buildTestSettings = ({ stepCount }: LogsContext): EvidenceSettings => ({
@@ -91,11 +91,11 @@ const computeCanaryPodLoad = (canaryPods: number, stablePods: number, { trafficS
 
 /** Adds one read to the counts and the evidence. A read without pods of both versions adds nothing. */
 export const addLogsReading = (before: LogsState, reading: LogsReading, context: LogsContext): LogsState => {
-  const state = { ...before, readAt: reading.to, reads: before.reads + 1 };
+  const state = { ...before, readAt: reading.to, readCount: before.readCount + 1 };
   if (reading.kind === 'unreadable')
-    return { ...state, cursors: {}, noData: { since: before.noData?.since ?? reading.to, why: reading.why } };
-  const readState = { ...state, cursors: reading.cursors, noData: null };
-  const { canary, stable } = reading.versions;
+    return { ...state, cursors: {}, readFailure: { since: before.readFailure?.since ?? reading.to, why: reading.why } };
+  const readState = { ...state, cursors: reading.cursors, readFailure: null };
+  const { canary, stable } = reading.countsByVersion;
   const ms = reading.to - reading.from;
   if (canary.pods.length === 0 || stable.pods.length === 0 || ms <= 0) return readState;
 
@@ -147,13 +147,13 @@ export const computeLogsVerdict = (state: LogsState, context: LogsContext): Metr
   const threshold = ROLLBACK_THRESHOLD_FACTOR * context.rollbackOdds;
   const explanation = `${formatLogErrorRates(state.totalCounts)}. Evidence score ${formatEvidenceScore(evidenceScore)}; rollback threshold ${threshold}`;
   if (evidenceScore >= threshold) return { kind: 'failed', evidenceScore, explanation };
-  if (state.noData !== null) return { kind: 'pending', evidenceScore: null, explanation: state.noData.why };
+  if (state.readFailure !== null) return { kind: 'pending', evidenceScore: null, explanation: state.readFailure.why };
 
   const { canary, stable } = getStepLogCounts(state, context.step);
   if (canary.coveredPodMs === 0)
     return { kind: 'pending', evidenceScore: null, explanation: 'waiting for logs from ready pods of both versions' };
   const isRising = state.readAt - state.evidenceRoseAt < HOLD_AFTER_RISE_MS;
-  if (evidenceScore >= MIN_SCORE_TO_HOLD && isRising && !context.isHeldLongEnough)
+  if (evidenceScore >= MIN_SCORE_TO_HOLD && isRising && !context.hasReachedMaxHold)
     return { kind: 'held', evidenceScore, explanation };
   if (canary.errors + canary.otherLines === 0 && stable.otherLines >= MIN_LINES_OF_BUSY_STABLE) {
     const silence = `the canary logged nothing while stable logged ${formatCount(stable.otherLines)} lines. It may be idle or stuck`;

@@ -12,15 +12,15 @@ export interface LogPeriod {
   /** The time since the last read. */
   readonly durationMs: Ms;
   /** The timestamp of the newest line in the last read. It is null if that read did not include this container. */
-  readonly cursor: Ms | null;
+  readonly lastLineAt: Ms | null;
 }
 
 /**
  * Returns the `sinceSeconds` to request. A relative time works even if the clocks of runner and node differ.
  * Consecutive reads overlap by a second, so that no line is lost, and the cursor removes the duplicates.
  */
-export const computeSinceSeconds = ({ durationMs, cursor }: LogPeriod): number =>
-  Math.max(1, Math.ceil(durationMs / 1_000)) + (cursor === null ? 0 : 1);
+export const computeSinceSeconds = ({ durationMs, lastLineAt }: LogPeriod): number =>
+  Math.max(1, Math.ceil(durationMs / 1_000)) + (lastLineAt === null ? 0 : 1);
 
 /**
  * Returns the counts and the next cursor. Returns null if the response is not a log with timestamps, so that it is not
@@ -30,16 +30,16 @@ export const countNewLogErrors = (log: string, period: LogPeriod): (PodLogCounts
   const lines = parseLogLines(log);
   const stampedLines = lines.filter(({ at }) => at > 0);
   if (lines.length > 0 && stampedLines.length === 0) return null;
-  const cursor = period.cursor ?? 0;
+  const cursor = period.lastLineAt ?? 0;
   const newLines = stampedLines.filter(({ at }) => at > cursor);
   const events = findErrorEvents(stampedLines).filter(({ at }) => at > cursor);
   const newestAt = newLines.reduce((newest, { at }) => Math.max(newest, at), cursor);
 
-  let readMs = period.cursor === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
+  let readMs = period.lastLineAt === null ? computeSinceSeconds(period) * 1_000 : period.durationMs;
   const isCut = lines.length >= MAX_LINES_PER_READ || Buffer.byteLength(log) >= MIN_CUT_RESPONSE_BYTES;
   if (isCut) readMs = Math.min(readMs, newestAt - (newLines[0]?.at ?? newestAt));
   const coverage = Math.max(1, readMs) / Math.max(1, period.durationMs);
-  const errorLines = events.reduce((sum, event) => sum + event.lines, 0);
+  const errorLines = events.reduce((sum, event) => sum + event.lineCount, 0);
   return {
     errors: events.length / coverage,
     otherLines: Math.max(0, newLines.length - errorLines),

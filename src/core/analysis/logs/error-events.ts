@@ -44,7 +44,7 @@ export interface LogLine {
 
 export interface ErrorEvent extends LogLine {
   /** The number of lines in the event. `text` has only its message and its exception. */
-  readonly lines: number;
+  readonly lineCount: number;
 }
 
 /** A long line keeps its level field, because a JSON logger may write the level after the message. */
@@ -152,6 +152,6 @@ export const findErrorEvents = (lines: readonly LogLine[]): readonly ErrorEvent[
     .map(({ firstLine, exception, lines }) => ({
       at: firstLine.at,
       text: exception === null ? firstLine.text : `${firstLine.text} … ${exception}`,
-      lines,
+      lineCount: lines,
     }));
 };

@@ -57,7 +57,7 @@ export const recordOomKills = (
 export const findCanaryOnlyOomKill = ({ oomKills }: PodsState): OomKill | null =>
   oomKills?.canary.find(({ container }) => !oomKills.stable.some((kill) => kill.container === container)) ?? null;
 
-export const describeOomKill = ({ pod, container, limit }: OomKill): string => {
-  const limitText = limit === null ? 'no memory limit' : `memory limit ${limit}`;
+export const describeOomKill = ({ pod, container, memoryLimit }: OomKill): string => {
+  const limitText = memoryLimit === null ? 'no memory limit' : `memory limit ${memoryLimit}`;
   return `container ${container} of canary pod ${pod} was OOMKilled (${limitText}). Stable's pods show no OOM kill of that container in the last 24 hours`;
 };

@@ -73,9 +73,9 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
   if (at === 0) return metric;
   const windowMs = Math.max(30_000, 1.25 * rollout.plan.timings.counterIntervalMs);
   const { dispersion } = getMetricCalibration(rollout.plan.analysis, spec.name);
-  const degradedStreams = metric.streams.flatMap(({ bound }, index) => {
+  const degradedStreams = metric.streams.flatMap(({ latencyBound }, index) => {
     const baseline = findBaselineFailureRatio(rollout, spec, index);
-    const threshold = baseline === null ? null : computeDegradationThreshold(spec, bound, baseline);
+    const threshold = baseline === null ? null : computeDegradationThreshold(spec, latencyBound, baseline);
     if (baseline === null || threshold === null || isSymptomExplained(rollout, metric, toOverloadSymptom(index)))
       return [];
     const sumRecentCounts = (version: VersionRole): RequestCounts =>
@@ -116,7 +116,7 @@ export const checkSharedDegradation = (
 ): MetricVerdict | null => {
   if (degraded === undefined) return null;
   const { index, ratio, since, at } = degraded;
-  const bound = streams[index]?.bound ?? null;
+  const bound = streams[index]?.latencyBound ?? null;
   const symptomText =
     bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
   const healthyLevel = findBaselineFailureRatio(rollout, spec, index) ?? 0;

@@ -108,7 +108,7 @@ const selectLatencyBounds = (
   const historyCounts = countSlowRequestsByBound(history, countSlowRequestsInHistory);
   const historyBounds = [
     ...findBoundAfterLatencyIncident(history, historyCounts),
-    ...selectInformativeLatencyBounds(historyCounts.filter((boundCounts) => boundCounts.bound !== bound)),
+    ...selectInformativeLatencyBounds(historyCounts.filter((boundCounts) => boundCounts.latencyBound !== bound)),
   ];
   const currentCounts = countSlowRequestsByBound(current, countSlowRequestsSincePodStart);
   // Normally only the user's bound is analysed. If stable routinely exceeds it, a canary could get much slower without
@@ -118,7 +118,7 @@ const selectLatencyBounds = (
     bound !== null &&
     !availableCounts.some(
       (boundCounts) =>
-        boundCounts.bound === bound && computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare,
+        boundCounts.latencyBound === bound && computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare,
     )
   )
     return userBounds;
@@ -160,8 +160,8 @@ const findBoundAfterLatencyIncident = (
   history: Sample | null,
   historyCounts: readonly BoundCounts[],
 ): readonly number[] => {
-  const hasRecovered = ({ bound }: BoundCounts): boolean => {
-    const ticks = history === null ? [] : listPodIntervals(history, bound);
+  const hasRecovered = ({ latencyBound }: BoundCounts): boolean => {
+    const ticks = history === null ? [] : listPodIntervals(history, latencyBound);
     const [, end] = getTimeSpan(ticks);
     const recentCounts = sumRequestCounts(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
     return [recentCounts, sumNewestScrapes(ticks)].some(
@@ -171,14 +171,14 @@ const findBoundAfterLatencyIncident = (
   const recoveredBound = historyCounts
     .filter((boundCounts) => computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare)
     .find(hasRecovered);
-  return recoveredBound === undefined ? [] : [recoveredBound.bound];
+  return recoveredBound === undefined ? [] : [recoveredBound.latencyBound];
 };
 
 type HistogramSample = Extract<Sample, { kind: 'buckets' }>;
 
 /** The request count at one histogram bound. `failures` holds the requests that were slower than the bound. */
 interface BoundCounts extends RequestCounts {
-  readonly bound: number;
+  readonly latencyBound: number;
 }
 
 /** Counts the slow requests at each finite histogram bound, in ascending order. */
@@ -188,7 +188,7 @@ const countSlowRequestsByBound = (
 ): readonly BoundCounts[] => {
   if (sample?.kind !== 'buckets') return [];
   const bounds = [...new Set(sample.buckets.map(({ bound }) => bound))].filter(Number.isFinite).sort((a, b) => a - b);
-  return bounds.map((bound) => ({ bound, ...count(sample, bound) }));
+  return bounds.map((latencyBound) => ({ latencyBound, ...count(sample, latencyBound) }));
 };
 
 const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): RequestCounts =>
@@ -215,7 +215,7 @@ const computeSlowRequestShare = ({ requests, failures }: RequestCounts): number 
 const selectFallbackLatencyBound = (counts: readonly BoundCounts[]): readonly number[] => {
   const nearest =
     counts.find((boundCounts) => computeSlowRequestShare(boundCounts) <= INFORMATIVE_BOUNDS.maxShare) ?? counts.at(-1);
-  return nearest === undefined ? [] : [nearest.bound];
+  return nearest === undefined ? [] : [nearest.latencyBound];
 };
 
 /** A group of requests counts as long-running if hardly any request has a latency in the tenfold range below it. */
@@ -227,7 +227,7 @@ const LONG_RUNNING_GAP = { factor: 10, minShareAbove: 0.9 } as const;
  */
 const findLongRunningShare = (counts: readonly BoundCounts[]): number => {
   const gapStart = counts.find((lower) => {
-    const upper = counts.find(({ bound }) => bound >= LONG_RUNNING_GAP.factor * lower.bound);
+    const upper = counts.find(({ latencyBound }) => latencyBound >= LONG_RUNNING_GAP.factor * lower.latencyBound);
     return (
       computeSlowRequestShare(lower) <= 1 - INFORMATIVE_BOUNDS.maxShare &&
       (upper?.failures ?? 0) >= LONG_RUNNING_GAP.minShareAbove * lower.failures
@@ -256,7 +256,7 @@ const selectInformativeLatencyBounds = (counts: readonly BoundCounts[]): readonl
   const count = Math.min(INFORMATIVE_BOUNDS.count, informative.length);
   return Array.from({ length: count }, (_, index) =>
     Math.round((index * (informative.length - 1)) / Math.max(1, count - 1)),
-  ).flatMap((index) => informative[index]?.bound ?? []);
+  ).flatMap((index) => informative[index]?.latencyBound ?? []);
 };
 
 // --- Metric weights ---------------------------------------------------------------

@@ -50,8 +50,8 @@ const selectProbesThatExplainRequests = (
     const probesPerMs = probes.reduce((sum, { intervalMs }) => sum + 1 / intervalMs, 0);
     for (const perScrape of perScrapeOptions) {
       const explained = windows.filter(
-        ({ durationMs, scrapes, requests }) =>
-          Math.abs(requests - durationMs * probesPerMs - scrapes * perScrape) < MAX_COUNT_DEVIATION,
+        ({ durationMs, scrapeCount, requests }) =>
+          Math.abs(requests - durationMs * probesPerMs - scrapeCount * perScrape) < MAX_COUNT_DEVIATION,
       ).length;
       if (explained > mostExplained && doRequestsAlwaysCoverProbes(intervals, probes, perScrape))
         [best, mostExplained] = [combination, explained];
@@ -77,7 +77,7 @@ export const inferHiddenProbes = (
     .slice(0, MAX_CANDIDATES);
   // Health routes come first, so that a probe which is counted there is not also looked for among the users.
   const isSplitByRoute = signals.routeLabels.length > 0 && signals.probes.every(({ route }) => route !== null);
-  const searchedRoutes = isSplitByRoute ? [...routes.filter(isHealthRoute), ...signals.routes] : [null];
+  const searchedRoutes = isSplitByRoute ? [...routes.filter(isHealthRoute), ...signals.busiestRoutes] : [null];
   const inferred: CountedProbe[] = [];
   for (const route of searchedRoutes) {
     if (candidates.length === 0) break;

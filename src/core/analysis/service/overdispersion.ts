@@ -51,8 +51,8 @@ const EMPTY_VIEW: DispersionView = { sums: EMPTY_DISPERSION_SUMS, windowIndex: 0
 export const createDispersionState = ({ dispersion }: Calibration): Overdispersion => ({
   dispersion,
   groupings: [],
-  failures: 0,
-  bursts: 0,
+  testedFailures: 0,
+  testedBursts: 0,
 });
 
 export const recordFailureBurstsOfTestedVersion = (
@@ -60,8 +60,8 @@ export const recordFailureBurstsOfTestedVersion = (
   counts: readonly PodScrapeCounts[],
 ): Overdispersion => {
   const failingScrapes = counts.filter(({ failures }) => failures > 0);
-  const failures = failingScrapes.reduce((sum, podCounts) => sum + podCounts.failures, overdispersion.failures);
-  return { ...overdispersion, failures, bursts: overdispersion.bursts + failingScrapes.length };
+  const testedFailures = failingScrapes.reduce((sum, { failures }) => sum + failures, overdispersion.testedFailures);
+  return { ...overdispersion, testedFailures, testedBursts: overdispersion.testedBursts + failingScrapes.length };
 };
 
 /**
@@ -175,7 +175,7 @@ export const estimateReferenceDispersion = (
  */
 export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
   const { dispersion, confidence } = estimateReferenceDispersion(overdispersion, calibration);
-  const meanCanaryBurst = overdispersion.failures / Math.max(1, overdispersion.bursts);
+  const meanCanaryBurst = overdispersion.testedFailures / Math.max(1, overdispersion.testedBursts);
   const hasStableNeverFailed =
     confidence === 0 &&
     overdispersion.groupings.every(({ currentWindow }) => currentWindow.every(([, { failures }]) => failures === 0));

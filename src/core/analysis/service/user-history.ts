@@ -49,23 +49,23 @@ export const listScrapeIntervalsForRoute = (
 
 interface PodWindow {
   readonly durationMs: Ms;
-  readonly scrapes: number;
+  readonly scrapeCount: number;
   readonly requests: number;
 }
 
 export const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms): readonly PodWindow[] =>
   [...Map.groupBy(intervals, ({ pod }) => pod).values()].flatMap((podIntervals) => {
     const windows: PodWindow[] = [];
-    let currentWindow: PodWindow = { durationMs: 0, scrapes: 0, requests: 0 };
+    let currentWindow: PodWindow = { durationMs: 0, scrapeCount: 0, requests: 0 };
     for (const { from, to, requests } of podIntervals) {
       currentWindow = {
         durationMs: currentWindow.durationMs + to - from,
-        scrapes: currentWindow.scrapes + 1,
+        scrapeCount: currentWindow.scrapeCount + 1,
         requests: currentWindow.requests + requests,
       };
       if (currentWindow.durationMs < minMs) continue;
       windows.push(currentWindow);
-      currentWindow = { durationMs: 0, scrapes: 0, requests: 0 };
+      currentWindow = { durationMs: 0, scrapeCount: 0, requests: 0 };
     }
     return windows;
   });
@@ -84,10 +84,10 @@ export const doRequestsAlwaysCoverProbes = (
 ): boolean =>
   [0, PROBE_WINDOW_MS].every((minMs) => {
     const windows = mergeIntervalsIntoWindows(intervals, minMs);
-    const countExpectedProbes = ({ durationMs, scrapes }: PodWindow): number =>
+    const countExpectedProbes = ({ durationMs, scrapeCount }: PodWindow): number =>
       withoutStartupProbes(probes).reduce(
         (sum, { intervalMs }) => sum + Math.floor(durationMs / intervalMs - 0.05),
-        scrapes * perScrape,
+        scrapeCount * perScrape,
       );
     return (
       windows.filter((window) => window.requests < countExpectedProbes(window)).length <=
@@ -131,7 +131,7 @@ export const detectWhetherScrapesAreCounted = (
   // One burst, such as a few requests by hand, spoils the mean, but leaves the other windows with nothing but scrapes.
   const windows = mergeIntervalsIntoWindows(intervals, IDLE_WINDOW_MS);
   const idleWindows = windows.filter(
-    ({ durationMs, scrapes, requests }) => Math.abs(requests - estimateProbeCount(durationMs) - scrapes) < 1,
+    ({ durationMs, scrapeCount, requests }) => Math.abs(requests - estimateProbeCount(durationMs) - scrapeCount) < 1,
   );
   if (!doRequestsAlwaysCoverProbes(intervals, signals.probes, 1)) return { scrapeCounting: 'not-counted' };
   if (idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length || Math.abs(nonProbeRequestsPerScrape - 1) < 0.1)

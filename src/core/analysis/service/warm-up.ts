@@ -35,7 +35,7 @@ export const trackPodWarmUp = (
   before: WarmUp | undefined,
   readings: readonly ScrapeReading[],
   now: Ms,
-): { readonly warmUp: WarmUp; readonly labelled: readonly Omit<OpenReading, 'step'>[] } => {
+): { readonly warmUp: WarmUp; readonly labelled: readonly Omit<OpenReading, 'stepIndex'>[] } => {
   const { target, serviceProfile } = rollout.plan;
   const subject = getVersionUnderTest(rollout);
   const measuredMs = subject === 'canary' ? serviceProfile?.warmUpMs : undefined;
@@ -43,9 +43,9 @@ export const trackPodWarmUp = (
   const readyPods = Math.max(1, rollout.observation?.[subject]?.ready ?? before?.readyPods ?? 1);
   const hasNewPods = before === undefined || readyPods > before.readyPods;
   const version = hasNewPods ? { since: now, requests: 0 } : { since: before.since, requests: before.requests };
-  const byPod = new Map(Object.entries(before?.byPod ?? {}));
+  const byPod = new Map(Object.entries(before?.progressByPod ?? {}));
 
-  const labelled = readings.map((reading): Omit<OpenReading, 'step'> => {
+  const labelled = readings.map((reading): Omit<OpenReading, 'stepIndex'> => {
     const { pod, from, to, requests } = reading;
     const versionWarmth = classifyWarmUp(from - version.since, version.requests / readyPods, measuredMs);
     if (to > version.since) version.requests += requests;
@@ -56,5 +56,5 @@ export const trackPodWarmUp = (
     if (requests > 0) byPod.set(pod, { since: served.since, requests: served.requests + requests });
     return { ...reading, warmUpPhase: classifyWarmUp(from - served.since, served.requests, measuredMs) };
   });
-  return { warmUp: { ...version, readyPods, byPod: Object.fromEntries(byPod) }, labelled };
+  return { warmUp: { ...version, readyPods, progressByPod: Object.fromEntries(byPod) }, labelled };
 };

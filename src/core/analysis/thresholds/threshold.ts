@@ -85,10 +85,8 @@ const checkMaxDecrease: RelativeCheck = ({ maxDecrease, unit }, value, baseline,
 };
 
 export interface MeasurementCounts {
-  /** The number of measurements in the current step. */
   readonly measurements: number;
   readonly failedInStep: number;
-  /** The number of failed measurements in the whole rollout. */
   readonly failedInRollout: number;
   /** The reason why the last measurement failed. Null if it passed. */
   readonly lastFailureReason: string | null;
@@ -157,12 +155,12 @@ const TERMINATION_GRACE_MS: Ms = 30_000;
  */
 const explainOldVersionInQuery = (
   { plan, stage }: Rollout,
-  { query, provider, directSource }: MeasuredSpec,
+  { query, provider, metricEndpoint }: MeasuredSpec,
   now: Ms,
 ): string | null => {
   if (
     provider !== undefined ||
-    directSource !== undefined ||
+    metricEndpoint !== undefined ||
     findPlaceholders(query).some(({ name }) => name === 'pods')
   )
     return null;

@@ -14,7 +14,6 @@ import { sumCounterIncreases } from '../../analysis/samples.ts';
 /** The measured rate of requests that reach stable without passing through the route. */
 export interface BypassTraffic {
   readonly perSecond: number;
-  /** The canary weight at which the rate was measured. */
   readonly measuredAtWeight: BasisPoints;
 }
 

@@ -303,7 +303,7 @@ const finishStep = (rollout: Rollout, now: Ms): Rollout => {
   // analyse, so the rollout first goes on to the next step.
   if (rollout.control.skipsSteps && !isZeroWeightStep(rollout)) return skipRemainingSteps(rollout, now);
   const isApproved = rollout.control.approval?.step === rollout.step && rollout.control.approval.by !== null;
-  if (getCurrentPlannedStep(rollout).approval && !isApproved && !rollout.control.skipsSteps)
+  if (getCurrentPlannedStep(rollout).needsApproval && !isApproved && !rollout.control.skipsSteps)
     return requestApproval(rollout, now);
   const until = findReachedUntilGate(rollout);
   if (until !== null) return pauseAtUntilGate(rollout, until, now);

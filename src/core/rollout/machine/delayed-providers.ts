@@ -126,7 +126,9 @@ const dropDataBeforeCanaryStart = (
   const { plan, record } = rollout;
   const boundary = getTimeBucketStart(
     provider,
-    plan.target.mirrors ? getFirstBucketStart(rollout, provider) : (record.steps[0]?.startedAt ?? record.startedAt),
+    plan.target.mirrorsRequests
+      ? getFirstBucketStart(rollout, provider)
+      : (record.steps[0]?.startedAt ?? record.startedAt),
   );
   const since = mayHoldEarlierCanaryFailures(rollout, provider, getSample('canary'), boundary)
     ? boundary + provider.bucketMs

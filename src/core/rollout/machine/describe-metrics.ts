@@ -23,7 +23,7 @@ export const describeAllMetrics = (rollout: Rollout, now: Ms): string =>
 /** Summarises one metric for the log, as in `errors: canary 2.7% (4/150), stable 0% (0/3,238)`. */
 export const describeMetricState = (rollout: Rollout, state: MetricState, now: Ms): string => {
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
-  const bound = state.streams[0]?.bound ?? null;
+  const bound = state.streams[0]?.latencyBound ?? null;
   const boundText = spec?.kind === 'latency' && bound !== null ? ` > ${formatNumber(bound, spec.unit ?? '')}` : '';
   // A preset's metrics have names such as `http: latency`. The colon in the name is dropped, because the log line adds
   // its own colon after the name.

@@ -8,8 +8,8 @@ import { hasStepPassedWithoutData } from './steps.ts';
 
 const toStageStart = (rollout: Rollout): StageStart => ({
   plan: rollout.plan,
-  step: rollout.plan.steps[rollout.step],
-  traffic: rollout.traffic.desired,
+  stepIndex: rollout.plan.steps[rollout.step],
+  desiredTraffic: rollout.traffic.desired,
   verificationLevel: rollout.traffic.verificationLevel,
   hasHadTraffic: rollout.traffic.firstTrafficAt !== null,
   observation: rollout.observation,

@@ -67,12 +67,7 @@ const createLogEntry = (
   at: Ms,
   text: string,
   level: JournalEntry['level'] = 'info',
-): JournalEntry => ({
-  at,
-  group: getLogGroupTitle(rollout),
-  level,
-  text,
-});
+): JournalEntry => ({ at, group: getLogGroupTitle(rollout), level, text });
 
 const joinSentences = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('. ');
 
@@ -198,7 +193,7 @@ const findScaleUpReplicasForNextWeight = ({ stage, effects }: Rollout, id: numbe
   const effect = hasStageFlag(stage, 'holdsStep')
     ? effects.pending.find((candidate) => candidate.id === id)
     : undefined;
-  const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
+  const isScaling = effect?.kind === 'write' && !effect.isSuperseded && effect.intent.kind === 'workload';
   return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
 };
 

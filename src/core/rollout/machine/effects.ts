@@ -95,14 +95,15 @@ const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
   const { stage, effects } = rollout;
   if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
   const lane = isRollbackWrite(intent) ? 'rollback' : 'forward';
-  if (effects.pending.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded)))
+  if (effects.pending.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.isSuperseded)))
     return rollout;
   // The autoscaler's original `minReplicas` is not restored while a write that raises it is in flight. That write could
   // land later, and leave the minimum raised.
   if (hasStageFlag(stage, 'awaitsAutoscalerResize') && hasOpenEffect(rollout, 'resize')) return rollout;
   // A write that advances the rollout waits until the state is saved. A rollback's write never waits for a save.
   if (lane === 'forward' && rollout.effects.savedRevision < rollout.effects.revision) return rollout;
-  return addOpenEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
+  const withSentWrite = recordWriteSent(rollout, intent, now);
+  return addOpenEffect(withSentWrite, { kind: 'write', intent, lane, isSuperseded: false }, now);
 };
 
 const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
@@ -148,9 +149,9 @@ const scheduleCommandAcknowledgement = (rollout: Rollout, now: Ms): Rollout => {
 const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
   if (hasOpenEffect(rollout, 'observe') || !needsClusterPoll(rollout) || now < getPollDueTime(rollout, now))
     return rollout;
-  const depth = selectClusterPollDetailLevel(rollout, now);
+  const pollDepth = selectClusterPollDetailLevel(rollout, now);
   const stage = findStageDefinition(rollout)?.getPolledOperation(rollout) ?? null;
-  return addOpenEffect(rollout, { kind: 'observe', desired: rollout.traffic.desired, stage, depth }, now);
+  return addOpenEffect(rollout, { kind: 'observe', desiredTraffic: rollout.traffic.desired, stage, pollDepth }, now);
 };
 
 const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {

@@ -33,7 +33,7 @@ export const getMaxWaitForMetricsMs = (plan: Plan): Ms => {
 
 const lacksQueryMeasurement = ({ plan, analysis }: Rollout, name: string): boolean =>
   plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
-  analysis.metrics.some((metric) => metric.name === name && metric.measurements === 0);
+  analysis.metrics.some((metric) => metric.name === name && metric.measurementsInStep === 0);
 
 /** Describes a metric that has no data about the version under test at this weight. Returns null if all have data. */
 export const describeMissingData = (rollout: Rollout): string | null =>
@@ -49,7 +49,8 @@ const looksWorseAtFullLoad = ({ plan }: Rollout, { versionUnderTest, streams }: 
   streams
     .flatMap(({ evidence }) => evidence.starts)
     .some(
-      ({ step, logRatios }) => step === plan.steps.length && Math.max(...logRatios) >= Math.log(plan.analysis.holdOdds),
+      ({ startStep, logRatios }) =>
+        startStep === plan.steps.length && Math.max(...logRatios) >= Math.log(plan.analysis.holdOdds),
     );
 
 /**

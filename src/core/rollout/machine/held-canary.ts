@@ -30,7 +30,7 @@ export const shouldKeepFailedCanary = ({ plan, reason, control, observation }: R
  */
 export const withFailedCanaryKept = (rollout: Rollout, now: Ms): Rollout =>
   updateRollout(rollout, {
-    control: { reopensAs: 'rolling-back', keptCanary: { since: now, until: now + rollout.plan.policy.holdMs } },
+    control: { phaseOnReopen: 'rolling-back', keptCanary: { since: now, until: now + rollout.plan.policy.holdMs } },
   });
 
 /**
@@ -44,4 +44,4 @@ export const disableKeepingFailedCanary = (saved: Rollout): Rollout =>
 
 /** Returns the time until which the failed canary's pods are kept, or null if they are not kept. */
 export const getFailedCanaryExpiry = ({ phase, control }: Rollout): Ms | null =>
-  phase === 'rolled-back' && control.reopensAs !== null ? (control.keptCanary?.until ?? null) : null;
+  phase === 'rolled-back' && control.phaseOnReopen !== null ? (control.keptCanary?.until ?? null) : null;

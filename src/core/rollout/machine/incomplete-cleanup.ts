@@ -22,7 +22,7 @@ const getJsonPointerLastKey = (path: string): string =>
 
 /** Describes the autoscaler fields that the user must restore by hand if the rollout could not. */
 const describePinnedAutoscaler = (autoscaler: PinnedAutoscaler): string => {
-  const values = autoscaler.fields.map(({ path, originalValue: was, pinnedValue }) => {
+  const values = autoscaler.pinnedFields.map(({ path, originalValue: was, pinnedValue }) => {
     const originalValue = was === null ? 'absent' : JSON.stringify(was);
     return `${getJsonPointerLastKey(path)} set to ${JSON.stringify(pinnedValue)} (${originalValue} before the rollout)`;
   });

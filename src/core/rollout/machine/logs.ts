@@ -41,7 +41,7 @@ const buildLogsContext = ({ plan, step, traffic, analysis }: Rollout): LogsConte
   stepCount: plan.steps.filter(canCompareLogsAtWeight).length,
   trafficShare: plan.capabilities.splitUnit === 'pods' ? null : traffic.desired.canary / ALL_TRAFFIC,
   rollbackOdds: plan.analysis.rollbackOdds,
-  isHeldLongEnough: analysis.suspectedMs >= plan.timings.noDataTimeoutMs,
+  hasReachedMaxHold: analysis.stepExtensionMs >= plan.timings.noDataTimeoutMs,
 });
 
 const getLogsVerdict = (rollout: Rollout): MetricVerdict =>
@@ -90,8 +90,8 @@ export const findLogsWait = (rollout: Rollout): Extract<Wait, { metric: string }
   const wait = { metric: LOGS_METRIC_NAME, why: `${LOGS_METRIC_NAME}: ${explanation}` };
   if (kind === 'held') return { kind: 'evidence', ...wait };
   if (kind !== 'pending' || plan.analysis.logs?.onNoData === 'ignore') return null;
-  if (logs?.noData == null) return { kind: 'evidence', ...wait };
-  return { kind: 'no-data', since: Math.max(logs.noData.since, stage.since), ...wait };
+  if (logs?.readFailure == null) return { kind: 'evidence', ...wait };
+  return { kind: 'no-data', since: Math.max(logs.readFailure.since, stage.since), ...wait };
 };
 
 export const findLogsFailure = (rollout: Rollout): Reason | null => {
@@ -133,6 +133,6 @@ export const listLogsStepMetrics = (rollout: Rollout): readonly StepMetric[] => 
 /** Summarises the current step's log errors for the action's own log. Returns '' if there is nothing to report. */
 export const describeStepLogErrors = ({ analysis: { logs }, step }: Rollout): string => {
   if (logs === undefined) return '';
-  if (logs.noData !== null) return `${LOGS_METRIC_NAME}: ${logs.noData.why}`;
+  if (logs.readFailure !== null) return `${LOGS_METRIC_NAME}: ${logs.readFailure.why}`;
   return logs.stepIndex === step ? `${LOGS_METRIC_NAME}: ${formatLogErrorRates(logs.step)}` : '';
 };

@@ -66,7 +66,7 @@ export interface PlanInputs {
   /** The number of objects that one routine poll of the cluster reads during a step. */
   readonly readsPerPoll: number;
   /** The user's smoke tests, with their ports resolved. */
-  readonly smoke: readonly PlannedCheck[];
+  readonly smokeTests: readonly PlannedCheck[];
   readonly load?: Plan['load'] | undefined;
   readonly serviceProfile?: Plan['serviceProfile'] | undefined;
 }
@@ -127,7 +127,7 @@ export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWit
     ...(inputs.directScrape === undefined ? {} : { directScrape: inputs.directScrape }),
     ...(inputs.load === undefined ? {} : { load: inputs.load }),
     ...(inputs.serviceProfile === undefined ? {} : { serviceProfile: inputs.serviceProfile }),
-    ...(inputs.smoke.length === 0 ? {} : { smoke: inputs.smoke }),
+    ...(inputs.smokeTests.length === 0 ? {} : { smokeTests: inputs.smokeTests }),
   };
   const timeoutFinding = checkTimeoutCoversProviderDelay(plan);
   if (timeoutFinding !== null) return problem(timeoutFinding);
@@ -202,16 +202,16 @@ const planWeightedSteps = (spec: Spec, { stableReplicas, capabilities }: PlanInp
   // The share of the requests that `match` selects is unknown, so the canary starts with enough pods for its highest
   // weight in this rollout.
   const maxWeight = spec.clusterOptions.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
-  const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, approval }): PlannedStep => {
-    const weight = roundToRouterWeight(configuredWeight, capabilities.granularity);
+  const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, needsApproval }): PlannedStep => {
+    const weight = roundToRouterWeight(configuredWeight, capabilities.weightGranularity);
     const step = {
       configuredWeight,
       weight,
       intervalMs,
       canaryReplicas: countPodsForShare(hasHeaderRouting ? Math.max(maxWeight, weight) : weight),
-      approval,
+      needsApproval,
     };
-    return hasHeaderRouting && weight === 0 ? { ...step, match: true } : step;
+    return hasHeaderRouting && weight === 0 ? { ...step, isForMatchedUsers: true } : step;
   });
   const { mirror } = spec;
   if (mirror === undefined) return steps;
@@ -222,7 +222,7 @@ const planWeightedSteps = (spec: Spec, { stableReplicas, capabilities }: PlanInp
     weight: 0,
     intervalMs,
     canaryReplicas: countPodsForShare(mirror),
-    approval: false,
+    needsApproval: false,
     mirror,
   });
 };
@@ -270,10 +270,10 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs, report: Re
     const step = configuredSteps.find((candidate) => candidate.weight === configuredWeight);
     const intervalMs = step?.intervalMs ?? 60_000;
     // If several configured weights were merged into one step, that step needs approval if any of them did.
-    const approval = configuredSteps.some(
-      (candidate) => candidate.approval && [configuredWeight, ...mergedWeights].includes(candidate.weight),
+    const needsApproval = configuredSteps.some(
+      (candidate) => candidate.needsApproval && [configuredWeight, ...mergedWeights].includes(candidate.weight),
     );
-    return { configuredWeight, weight, intervalMs, canaryReplicas, approval };
+    return { configuredWeight, weight, intervalMs, canaryReplicas, needsApproval };
   });
   for (const step of replicaSteps.value) {
     if (step.mergedWeights.length === 0) continue;
@@ -307,7 +307,7 @@ const buildPlannedAnalysis = (spec: AnalysisSpec, { metrics, calibrations }: Pla
     requireEvidence,
     ignoreFirstMs,
     mode,
-    pods: spec.pods === 'dry-run' ? 'dry-run' : mode,
+    podsMode: spec.podsMode === 'dry-run' ? 'dry-run' : mode,
     ...(spec.logs !== undefined && { logs: spec.logs }),
     calibrations: Object.fromEntries(byName),
   };

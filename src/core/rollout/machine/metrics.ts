@@ -116,7 +116,7 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
   if (getVersionUnderTest(rollout) === 'stable') return rollout;
   const newWarnings: string[] = [];
   for (const { name, streams } of rollout.analysis.metrics) {
-    const errors = streams.find(({ bound }) => bound === null);
+    const errors = streams.find(({ latencyBound }) => latencyBound === null);
     if (errors === undefined) continue;
     const { dispersion } = withLearnedDispersion(getMetricCalibration(rollout.plan.analysis, name), errors);
     const subject = `Metric "${name}": stable's failures come in bursts`;
@@ -245,7 +245,7 @@ const getRetryAfterMs = (samples: readonly Sample[]): Ms =>
 /** Recomputes the verdicts of all metrics, because new data for one of them changes their combined evidence. */
 const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   const { plan, step } = rollout;
-  const { metrics, suspectedMs } = rollout.analysis;
+  const { metrics, stepExtensionMs } = rollout.analysis;
   const findMetricSpec = (state: MetricState): MetricSpec | undefined =>
     plan.metrics.find(({ name }) => name === state.name);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return metrics;
@@ -263,7 +263,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
     versionUnderTest,
     stepCount: countAnalysedSteps(rollout, versionUnderTest),
     step: getEvidenceStepIndex(rollout, versionUnderTest),
-    isHeldLongEnough: suspectedMs >= plan.timings.noDataTimeoutMs,
+    hasReachedMaxHold: stepExtensionMs >= plan.timings.noDataTimeoutMs,
     fullLoadStep: plan.steps.length,
     isLastStep: step === plan.steps.length - 1,
     canaryPods: Math.min(rollout.observation?.canary?.ready ?? 1, Math.max(1, ...metrics.map(countObservedCanaryPods))),
@@ -324,15 +324,15 @@ const recordQueryMeasurement = (
     ? { ...spec, min: null }
     : spec;
   const result = checkThresholds(limits, sample.value, referenceValue, versionUnderTest);
-  const value = { [versionUnderTest]: sample.value, [getOtherVersion(versionUnderTest)]: referenceValue } as Record<
-    VersionRole,
-    number | null
-  >;
+  const lastValues = {
+    [versionUnderTest]: sample.value,
+    [getOtherVersion(versionUnderTest)]: referenceValue,
+  } as Record<VersionRole, number | null>;
   // Once stable has all traffic back, there is no canary to compare it with. Only its absolute thresholds apply then.
   if (result.kind === 'unknown' && versionUnderTest === 'canary' && !isFullLoad)
     return markMetricWithoutData(
       rollout,
-      { ...metric, value },
+      { ...metric, lastValues },
       spec.maxDecrease === undefined
         ? `\`max-increase\` needs a value above zero for ${getOtherVersion(versionUnderTest)}; add \`max\``
         : `\`max-decrease\` needs a value above zero for ${getOtherVersion(versionUnderTest)}`,
@@ -343,9 +343,10 @@ const recordQueryMeasurement = (
     isFailed && versionUnderTest === 'stable' && !isRangeShortened
       ? explainBreachCausedByOldVersion(rollout, spec, now)
       : null;
-  if (inheritedFailure !== null) return markMetricWithoutData(rollout, { ...metric, value }, inheritedFailure, now);
+  if (inheritedFailure !== null)
+    return markMetricWithoutData(rollout, { ...metric, lastValues }, inheritedFailure, now);
   const newFailures = Number(isFailed);
-  const measurements = metric.measurements + 1;
+  const measurements = metric.measurementsInStep + 1;
   const failedInStep = metric.failedInStep + newFailures;
   const failedInRollout = metric.failedInRollout + newFailures;
   const verdict = analyseThresholdMetric(spec, {
@@ -355,7 +356,7 @@ const recordQueryMeasurement = (
     lastFailureReason: isFailed ? result.why : null,
     versionUnderTest,
   });
-  const counts = { value, measurements, failedInStep, failedInRollout, verdict };
-  const timeline = addMeasurementToTimeline(spec, metric, value, now);
+  const counts = { lastValues, measurementsInStep: measurements, failedInStep, failedInRollout, verdict };
+  const timeline = addMeasurementToTimeline(spec, metric, lastValues, now);
   return { ...metric, ...counts, timeline, noDataSince: null, noDataReason: null, sampledAt: now };
 };

@@ -24,7 +24,7 @@ import { CANARY_FAILURE_CODES } from './held-canary.ts';
 const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
 
 const isPodAnalysisActive = ({ plan, phase, promotion }: Rollout): boolean =>
-  plan.analysis.pods !== undefined && phase !== 'rolling-back' && promotion.committedAt === null;
+  plan.analysis.podsMode !== undefined && phase !== 'rolling-back' && promotion.committedAt === null;
 
 export const withPodPollDue = (rollout: Rollout): Rollout =>
   rollout.analysis.pods === undefined
@@ -36,7 +36,7 @@ export const withPodPollDue = (rollout: Rollout): Rollout =>
  * without ready pods can be seen before the pod's status is.
  */
 const mayOomKillExplainRollback = ({ plan, phase, reason }: Rollout): boolean =>
-  plan.analysis.pods !== undefined &&
+  plan.analysis.podsMode !== undefined &&
   phase === 'rolling-back' &&
   reason !== null &&
   reason.cause !== 'oom-killed' &&
@@ -49,7 +49,7 @@ const buildOomKillReason = (kill: OomKill, code: Reason['code']): Reason => ({
   text: `${PODS_METRIC_NAME}: ${describeOomKill(kill)}`,
 });
 
-type PodsByVersion = NonNullable<Observation['health']>;
+type PodsByVersion = NonNullable<Observation['podHealth']>;
 
 const withOomKills = ({ record }: Rollout, pods: PodsState, health: PodsByVersion): PodsState =>
   recordOomKills(pods, health, { startedAt: record.startedAt, firstStepAt: record.steps[0]?.startedAt ?? null });
@@ -58,7 +58,7 @@ const withOomKills = ({ record }: Rollout, pods: PodsState, health: PodsByVersio
 const recordOomKillDuringRollback = (rollout: Rollout, health: PodsByVersion, at: Ms): Rollout => {
   const { plan, reason, stage } = rollout;
   const pods = { ...withOomKills(rollout, rollout.analysis.pods ?? INITIAL_PODS_STATE, health), at, needsRead: false };
-  const kill = plan.analysis.pods === 'decide' ? findCanaryOnlyOomKill(pods) : null;
+  const kill = plan.analysis.podsMode === 'decide' ? findCanaryOnlyOomKill(pods) : null;
   if (kill === null || reason === null || kill.at > stage.since) return updateRollout(rollout, { analysis: { pods } });
   // The reason code stays, because it has already been logged and sent in notifications.
   const oomReason = buildOomKillReason(kill, reason.code);
@@ -69,18 +69,19 @@ const recordOomKillDuringRollback = (rollout: Rollout, health: PodsByVersion, at
 };
 
 /** Stores a poll's result, and adds its pods' restarts and readiness failures to the counts. */
-export const recordObservedPods = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
+export const recordObservedPods = (rollout: Rollout, { podHealth, ...observation }: Observation): Rollout => {
   const updatedRollout = { ...rollout, observation };
-  if (health !== undefined && mayOomKillExplainRollback(rollout))
-    return recordOomKillDuringRollback(updatedRollout, health, observation.at);
+  if (podHealth !== undefined && mayOomKillExplainRollback(rollout))
+    return recordOomKillDuringRollback(updatedRollout, podHealth, observation.polledAt);
   if (!isPodAnalysisActive(rollout)) return updatedRollout;
-  if (health === undefined) {
+  if (podHealth === undefined) {
     const hasReadyCountChanged = observation.canary?.ready !== rollout.observation?.canary?.ready;
     return hasReadyCountChanged ? withPodPollDue(updatedRollout) : updatedRollout;
   }
   const share = rollout.traffic.desired.canary / ALL_TRAFFIC;
-  const pods = updatePodHealthEvidence(rollout.analysis.pods ?? INITIAL_PODS_STATE, health, share, observation.at);
-  return updateRollout(updatedRollout, { analysis: { pods: withOomKills(rollout, pods, health) } });
+  const earlierState = rollout.analysis.pods ?? INITIAL_PODS_STATE;
+  const pods = updatePodHealthEvidence(earlierState, podHealth, share, observation.polledAt);
+  return updateRollout(updatedRollout, { analysis: { pods: withOomKills(rollout, pods, podHealth) } });
 };
 
 /**
@@ -124,7 +125,7 @@ export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
 export const checkOomKill = (rollout: Rollout): Reason | null => {
   const { plan, phase } = rollout;
   const { pods } = rollout.analysis;
-  if (pods === undefined || !isPodAnalysisActive(rollout) || plan.analysis.pods !== 'decide') return null;
+  if (pods === undefined || !isPodAnalysisActive(rollout) || plan.analysis.podsMode !== 'decide') return null;
   const kill = findCanaryOnlyOomKill(pods);
   return kill === null ? null : buildOomKillReason(kill, phase === 'preparing' ? 'canary-not-ready' : 'metric-failed');
 };
@@ -132,7 +133,7 @@ export const checkOomKill = (rollout: Rollout): Reason | null => {
 export const checkPodAnalysis = (rollout: Rollout): Reason | null => {
   const { plan } = rollout;
   const { pods } = rollout.analysis;
-  const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.analysis.pods === 'decide';
+  const canFailRollout = pods !== undefined && isPodAnalysisActive(rollout) && plan.analysis.podsMode === 'decide';
   const why = canFailRollout ? findPodFailure(pods, plan.analysis) : null;
   return why === null ? null : { code: 'metric-failed', metric: PODS_METRIC_NAME, text: `${PODS_METRIC_NAME}: ${why}` };
 };

@@ -77,7 +77,7 @@ export const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
 export const selectClusterPollDetailLevel = (
   rollout: Rollout,
   now: Ms,
-): Extract<Effect, { kind: 'observe' }>['depth'] => {
+): Extract<Effect, { kind: 'observe' }>['pollDepth'] => {
   const { stage } = rollout;
   const needsPods =
     hasSuspectedCounterReset(rollout) ||

@@ -109,7 +109,7 @@ const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms
   const { stage } = rollout;
   if (outcome.kind !== 'unasked')
     return updateRollout(rollout, {
-      checks: { smoke: { at: now, why: outcome.kind === 'failed' ? outcome.why : null } },
+      checks: { smokeTestResult: { at: now, why: outcome.kind === 'failed' ? outcome.why : null } },
     });
   const { why, code } = outcome;
   return { ...rollout, stage: { ...stage, problem: why, problemCode: code, retryAt: now + SMOKE_RETRY_MS } };
@@ -158,7 +158,7 @@ type WriteEffect = Extract<Effect, { kind: 'write' }>;
 const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: WriteOutcome, now: Ms): Rollout => {
   // This write was still in flight when its stage ended. If a rollback has started since, the rollback patch is sent
   // again whatever the write's result, because the write may have overwritten it.
-  if (effect.superseded) return repeatRollbackWrite(rollout, now);
+  if (effect.isSuperseded) return repeatRollbackWrite(rollout, now);
   if (outcome.kind === 'done' && outcome.advanced !== undefined)
     return recordWholeReleaseProgress(rollout, outcome.advanced, outcome.notes, now);
   const { stage } = rollout;

@@ -39,7 +39,7 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
     traffic: { firstTrafficAt: traffic.firstTrafficAt ?? (doesCanaryServeUsers(saved, traffic.desired) ? now : null) },
     observation: null,
     analysis: { metrics, unanalysedPeriods: [...analysis.unanalysedPeriods, ...findUnanalysedPeriod(saved, now)] },
-    control: { reopensAs: null, pausedBetweenJobsMs: control.pausedBetweenJobsMs + pausedMs, waits: [] },
+    control: { phaseOnReopen: null, pausedBetweenJobsMs: control.pausedBetweenJobsMs + pausedMs, waits: [] },
     record: { finishedAt: null },
     effects: { polledAt: 0, pending: [], savedRevision: effects.revision - 1, savedAt: now },
   });
@@ -68,7 +68,7 @@ const shouldKeepSavedReason = ({ promotion, stage }: Rollout, phase: OpenPhase):
   phase === 'rolling-back' || promotion.isUndoing || hasStageFlag(stage, 'isFallbackToCanary');
 
 const findPhaseToResume = ({ phase, control }: Rollout): OpenPhase | null =>
-  isTerminalPhase(phase) ? control.reopensAs : phase;
+  isTerminalPhase(phase) ? control.phaseOnReopen : phase;
 
 /** Returns the period since the last save, in which no job analysed the metrics, so that the report can show it. */
 const findUnanalysedPeriod = ({ effects, record, control }: Rollout, now: Ms): readonly UnanalysedPeriod[] => {

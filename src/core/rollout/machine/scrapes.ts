@@ -96,7 +96,7 @@ const hasNonZeroWeight = ({ traffic }: Rollout, version: VersionRole): boolean =
   version === 'canary' ? traffic.desired.canary > 0 : traffic.desired.canary < ALL_TRAFFIC;
 
 interface StepScrapeRequirement {
-  readonly needed: ScrapeRequirement;
+  readonly requirement: ScrapeRequirement;
   readonly since: Ms;
   readonly versions: readonly VersionRole[];
 }
@@ -121,17 +121,17 @@ const findStepScrapeRequirement = (
   const hold = getStepIndexOrTrafficReturnStage(rollout);
   const intervalMs = hold === 'return' ? plan.timings.finalHoldMs : getCurrentPlannedStep(rollout).intervalMs;
   if (computeFirstQueryDelay(plan, hold, spec.query) <= intervalMs) return null;
-  const needed = findScrapeRequirement(plan, hold, spec.query);
-  if (needed === null) return null;
+  const requirement = findScrapeRequirement(plan, hold, spec.query);
+  if (requirement === null) return null;
   const subject = getVersionUnderTest(rollout);
   const versions = [subject];
   const reference = getOtherVersion(subject);
-  if (needed.isWindowWithinStep && hasNonZeroWeight(rollout, reference)) versions.push(reference);
-  return { needed, since: verifiedAt + getScrapeMarginMs(needed), versions };
+  if (requirement.isWindowWithinStep && hasNonZeroWeight(rollout, reference)) versions.push(reference);
+  return { requirement, since: verifiedAt + getScrapeMarginMs(requirement), versions };
 };
 
-const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { needed, since }: StepScrapeRequirement): boolean =>
-  (needed.pointsPerPod === 1 ? last : before) >= since;
+const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { requirement, since }: StepScrapeRequirement): boolean =>
+  (requirement.pointsPerPod === 1 ? last : before) >= since;
 
 const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: StepScrapeRequirement): boolean =>
   requirement.versions.every(
@@ -147,7 +147,7 @@ const wereAllPodsScraped = (rollout: Rollout, metric: MetricState, requirement: 
 const estimateLastScrapeTime = (
   rollout: Rollout,
   metric: MetricState,
-  { needed, since, versions }: StepScrapeRequirement,
+  { requirement, since, versions }: StepScrapeRequirement,
 ): Ms | null => {
   const scrapeIntervalMs = getScrapeIntervalMs(rollout);
   const times = versions.map((version) => {
@@ -155,7 +155,7 @@ const estimateLastScrapeTime = (
       const first =
         [before, last].find((at) => at >= since) ??
         last + Math.ceil((since - last) / scrapeIntervalMs) * scrapeIntervalMs;
-      return first + (needed.pointsPerPod - 1) * scrapeIntervalMs;
+      return first + (requirement.pointsPerPod - 1) * scrapeIntervalMs;
     });
     return dueTimes.toSorted((a, b) => a - b)[countPodsThatMustBeScraped(rollout, version) - 1] ?? Number.NaN;
   });
@@ -178,17 +178,17 @@ export const getMeasurementDueTime = (
   verifiedAt: Ms,
 ): Ms => {
   if (spec.provider !== undefined) return getFirstFullTimeBucketEnd(spec.provider, verifiedAt) + spec.provider.delayMs;
-  if (metric.measurements > 0) return verifiedAt;
+  if (metric.measurementsInStep > 0) return verifiedAt;
   const latest =
     verifiedAt + computeFirstQueryDelay(rollout.plan, getStepIndexOrTrafficReturnStage(rollout), spec.query);
   const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || !wereAllPodsScraped(rollout, metric, requirement)) return latest;
-  return Math.min(latest, verifiedAt + requirement.needed.minHoldMs);
+  return Math.min(latest, verifiedAt + requirement.requirement.minHoldMs);
 };
 
 /** Returns when to query the provider for the pods' scrape times, or Infinity if the metric is not waiting for them. */
 export const getScrapeQueryTime = (rollout: Rollout, spec: MeasuredSpec, metric: MetricState, verifiedAt: Ms): Ms => {
-  if (metric.measurements > 0 || spec.provider !== undefined) return Number.POSITIVE_INFINITY;
+  if (metric.measurementsInStep > 0 || spec.provider !== undefined) return Number.POSITIVE_INFINITY;
   const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || wereAllPodsScraped(rollout, metric, requirement)) return Number.POSITIVE_INFINITY;
   const expectedAt = estimateLastScrapeTime(rollout, metric, requirement);

@@ -15,7 +15,7 @@ import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 /** Returns the spec of the canary's copy of the HorizontalPodAutoscaler, or null if the canary has none. */
 const findCanaryAutoscalerSpec = ({ copiedResources }: Target): UnknownRecord | null => {
   const copy = copiedResources.find(({ ref }) => ref.kind === 'HorizontalPodAutoscaler');
-  return copy === undefined ? null : asRecord(asRecord(copy.body)['spec']);
+  return copy === undefined ? null : asRecord(asRecord(copy.manifest)['spec']);
 };
 
 /**
@@ -25,8 +25,8 @@ const findCanaryAutoscalerSpec = ({ copiedResources }: Target): UnknownRecord | 
 const usesOnlyPerPodMetrics = (spec: UnknownRecord): boolean =>
   asArray(spec['metrics']).every((metric) => !['Object', 'External'].includes(String(asRecord(metric)['type'])));
 
-const findPinnedMinReplicas = ({ autoscaler }: Target): PinnedAutoscaler['fields'][number] | undefined =>
-  autoscaler?.fields.find(({ path }) => path === MIN_REPLICAS_PATH);
+const findPinnedMinReplicas = ({ autoscaler }: Target): PinnedAutoscaler['pinnedFields'][number] | undefined =>
+  autoscaler?.pinnedFields.find(({ path }) => path === MIN_REPLICAS_PATH);
 
 /** Returns the most pods that serving all traffic has needed during this rollout. */
 export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number =>
@@ -54,12 +54,12 @@ const pinAutoscalerMinimum = (target: Target, replicas: number): PinnedAutoscale
   const field = findPinnedMinReplicas(target);
   if (target.autoscaler !== null && field !== undefined) {
     const earlierValues = [...(field.earlierValues ?? []), Number(field.pinnedValue)];
-    return { ref: target.autoscaler.ref, fields: [{ ...field, pinnedValue: replicas, earlierValues }] };
+    return { ref: target.autoscaler.ref, pinnedFields: [{ ...field, pinnedValue: replicas, earlierValues }] };
   }
   if (target.hpa === undefined || (target.hpa.minimum ?? 1) >= replicas) return null;
   return {
     ref: target.hpa.ref,
-    fields: [{ path: MIN_REPLICAS_PATH, originalValue: target.hpa.minimum, pinnedValue: replicas }],
+    pinnedFields: [{ path: MIN_REPLICAS_PATH, originalValue: target.hpa.minimum, pinnedValue: replicas }],
   };
 };
 

@@ -54,7 +54,7 @@ export const getStageChangeTime = ({ write, since }: Stage): Ms => (write.kind =
  * The next stage's write waits for it, and the two responses are not confused.
  */
 export const markWriteSuperseded = (effect: Effect): Effect =>
-  effect.kind === 'write' && !effect.superseded ? { ...effect, superseded: true } : effect;
+  effect.kind === 'write' && !effect.isSuperseded ? { ...effect, isSuperseded: true } : effect;
 
 /**
  * Starts a stage and makes its traffic split the desired one. The state's `revision` increases, which causes the state
@@ -107,7 +107,7 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['analysis'
     ...NO_COMPARISON_STATE,
     failedInRollout: 0,
     failuresByPod: {},
-    streams: metric.streams.map(({ bound }) => createSequentialTestState(bound)),
+    streams: metric.streams.map(({ latencyBound }) => createSequentialTestState(latencyBound)),
   }));
 };
 
@@ -131,7 +131,7 @@ const createStepRecord = (rollout: Rollout, now: Ms): StepRecord => ({
 });
 
 const isNextInSequence = (definition: StageDefinition, rollout: Rollout): boolean =>
-  !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout);
+  !hasStageFlag(definition, 'isOutOfSequence') && definition.shouldRun(rollout);
 
 /** Enters a phase at its first stage that applies. */
 export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => {

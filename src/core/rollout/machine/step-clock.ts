@@ -47,7 +47,7 @@ export const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
   const elapsedMs = isStepClockStopped(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
   const heldMs = Math.min(getCurrentPlannedStep(rollout).intervalMs, stage.heldMs + elapsedMs);
   return updateRollout(rollout, {
-    analysis: { suspectedUntil: now },
+    analysis: { stepExtensionCountedUntil: now },
     stage: { ...stage, heldMs, countedUntil: Math.max(now, stage.countedUntil) },
   });
 };
@@ -68,9 +68,9 @@ export const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
  */
 const addTimeHeldBySuspectMetric = (rollout: Rollout, now: Ms): Rollout => {
   // Time in which no job was running does not count, because no evidence was collected then.
-  const since = Math.max(rollout.analysis.suspectedUntil, rollout.stage.since);
+  const since = Math.max(rollout.analysis.stepExtensionCountedUntil, rollout.stage.since);
   const blockedMs = hasSuspectMetric(rollout) && rollout.control.paused === null ? Math.max(0, now - since) : 0;
   return updateRollout(rollout, {
-    analysis: { suspectedMs: rollout.analysis.suspectedMs + blockedMs, suspectedUntil: now },
+    analysis: { stepExtensionMs: rollout.analysis.stepExtensionMs + blockedMs, stepExtensionCountedUntil: now },
   });
 };

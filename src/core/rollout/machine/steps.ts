@@ -68,8 +68,8 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
   if (spec === undefined || spec.kind === 'measured') {
     return {
       ...common,
-      canary: metric.value.canary,
-      stable: metric.value.stable,
+      canary: metric.lastValues.canary,
+      stable: metric.lastValues.stable,
       unit: spec?.unit ?? null,
       requests: null,
       failures: null,
@@ -79,7 +79,7 @@ export const toStepMetric = (rollout: Rollout, metric: MetricState): StepMetric 
     const means = compareMeanLatency(metric.latencyProfiles?.decayedCounts ?? {});
     const unitMs = getMsPerHistogramUnit(spec);
     const values = means && {
-      [metric.versionUnderTest]: means.subjectMean * (unitMs ?? 1),
+      [metric.versionUnderTest]: means.testedMean * (unitMs ?? 1),
       [getOtherVersion(metric.versionUnderTest)]: means.referenceMean * (unitMs ?? 1),
     };
     const unit = unitMs === null ? spec.unit : 'ms';

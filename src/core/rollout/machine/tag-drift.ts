@@ -108,11 +108,11 @@ const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests =
 export const recordAnalysedDigests = (rollout: Rollout, observation: Observation): Rollout => {
   const { phase, stage, promotion } = rollout;
   const { imageDigests } = rollout.analysis;
-  const { canary, health, progress } = observation;
+  const { canary, podHealth, progress } = observation;
   // No digests are recorded until the `canary` stage is done, because until then the user's own canary Deployment has
   // pods of its old version.
   const hasNewVersionPods = phase !== 'preparing' || (stage.name === 'canary' && progress?.kind === 'done');
-  const isReady = health?.canary.some((pod) => pod.isReady) === true;
+  const isReady = podHealth?.canary.some((pod) => pod.isReady) === true;
   if (
     canary === null ||
     canary.imageIds.length === 0 ||

@@ -172,7 +172,11 @@ export const enterTerminalPhase = (rollout: Rollout, phase: TerminalPhase, reaso
   updateRollout(updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]), {
     phase,
     reason,
-    control: { reopensAs: findPhaseForReopeningRollout({ ...rollout, reason }, phase), isSampleOnly: false, waits: [] },
+    control: {
+      phaseOnReopen: findPhaseForReopeningRollout({ ...rollout, reason }, phase),
+      isSampleOnly: false,
+      waits: [],
+    },
     record: { finishedAt: phase === 'rolled-back' ? (rollout.control.keptCanary?.since ?? now) : now },
     effects: { pending: [] },
   });

@@ -43,7 +43,7 @@ export interface ReconcileContext
     | 'clock'
     | 'readsLogs'
     | 'log'
-    | 'cancelled'
+    | 'cancelSignal'
   > {
   readonly store: StateStore;
   readonly router: TrafficRouter;
@@ -67,7 +67,6 @@ export interface JobDependencies extends RouteSupport {
   readonly clusterChecks: readonly ClusterCheck[];
   /** The adapter for the watchdog Job, or null if none is available. */
   readonly watchdog: Watchdog | null;
-  /** The metrics provider, or null if no metrics are configured. */
   readonly provider: MetricsProvider | null;
   /** False with `pod-logs: off`, so that no pod logs are read. */
   readonly readsLogs?: boolean;
@@ -80,14 +79,13 @@ export interface JobDependencies extends RouteSupport {
   readonly wholeRelease?: WholeReleaseDriver;
   readonly clock: Clock;
   /** Fires when a person or the runner cancels the run. The rollback is then sent at once. */
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   readonly log: (entry: JournalEntry) => void;
   /** Called when the lock has been acquired. From then on, the action's post step has work to do. */
   readonly onLocked: (target: { readonly namespace: string; readonly deployment: string }) => void;
   /** Receives a snapshot of the rollout at each milestone, such as a new step or phase. */
   readonly onMilestone: (rollout: Rollout) => void;
-  /** Receives the rollout's state after every event. */
-  readonly watch?: ((rollout: Rollout) => void) | undefined;
+  readonly onRolloutUpdate?: ((rollout: Rollout) => void) | undefined;
   readonly notifier?: Notifier | null;
   /** Returns the settings of one Deployment in a release of several, or null if this job's are invalid for it. */
   readonly findMemberSettings?: (deployment: string) => MemberSettings | null;
@@ -108,7 +106,8 @@ export const getMemberContext = (context: ReconcileContext, { plan }: Rollout): 
 export const findWorkloadAdapter = (
   { workloads }: Pick<JobDependencies, 'workloads'>,
   { target }: Pick<Plan, 'target'>,
-): Workload | null => workloads.find(({ name }) => name === (target.revisions?.workload ?? 'deployment')) ?? null;
+): Workload | null =>
+  workloads.find(({ name }) => name === (target.revisions?.workloadAdapter ?? 'deployment')) ?? null;
 
 /** Builds the context for reconciling one plan. `token` is the token with which the lock was acquired. */
 export const createReconcileContext = (
@@ -132,7 +131,7 @@ export const createReconcileContext = (
   readsLogs: dependencies.readsLogs !== false,
   guard: createFencingGuard(plan.target.namespace, plan.target.deployment, token, plan.target.rolloutId),
   log: dependencies.log,
-  cancelled: dependencies.cancelled,
+  cancelSignal: dependencies.cancelSignal,
 });
 
 const createContextForPlan = (

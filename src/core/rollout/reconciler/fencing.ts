@@ -102,7 +102,11 @@ export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): rea
  * stable's pods. Like every rollback patch, it tests the annotation that allows a rollback. Returns null if the
  * selector is already stable's, or if either Service is missing.
  */
-export const buildLastResortPatch = (cache: ObjectCache, target: Target, guard: FencingGuard): WriteRequest | null => {
+export const buildFallbackSelectorPatch = (
+  cache: ObjectCache,
+  target: Target,
+  guard: FencingGuard,
+): WriteRequest | null => {
   // With `route: selector`, no user traffic goes through the canary Service, so pointing it at stable would not help.
   if (target.canaryService === null || target.service === null || target.selectors !== undefined) return null;
   const ref = createObjectRef(SERVICE, target.namespace, target.canaryService);

@@ -44,7 +44,7 @@ import { readFailedPodStatesAndLogs } from './pod-notes.ts';
 export interface PreparedFirstRelease {
   readonly kind: 'first';
   readonly request: WorkloadRequest;
-  readonly creation: WriteRequest;
+  readonly createRequest: WriteRequest;
   readonly findings: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
@@ -57,8 +57,8 @@ export interface FirstReleaseInput extends JobDependencies {
 
 interface FirstReleaseEnd {
   readonly status: Exclude<FirstRelease['status'], 'planned'>;
-  readonly code: ReasonCode;
-  readonly text: string;
+  readonly reasonCode: ReasonCode;
+  readonly reason: string;
   readonly pods?: readonly PodNote[];
 }
 
@@ -92,7 +92,7 @@ export const runFirstRelease = (
   subject: ReleaseSubject,
 ): Promise<JobResult> =>
   runWhileHoldingLease(input, async (checkLockLoss) => {
-    const { ref } = prepared.creation;
+    const { ref } = prepared.createRequest;
     const name = formatObjectRef(ref);
     const buildResult = createFirstReleaseResultBuilder(input, subject, prepared.findings);
     logFirstReleaseInfo(
@@ -101,8 +101,8 @@ export const runFirstRelease = (
     );
     const response = await createFirstDeployment(input, prepared);
     if (!response.ok) {
-      const text = `Could not confirm that ${name} was created: ${response.problem}. Check whether it exists, then re-run the job`;
-      return buildResult({ status: 'halted', code: 'cluster-unreachable', text });
+      const reason = `Could not confirm that ${name} was created: ${response.problem}. Check whether it exists, then re-run the job`;
+      return buildResult({ status: 'halted', reasonCode: 'cluster-unreachable', reason });
     }
     const creation = response.value;
     if (creation.kind === 'rejected')
@@ -122,8 +122,8 @@ export const recoverFirstRelease = async (
   workloadRequest: WorkloadRequest,
   subject: ReleaseSubject,
 ): Promise<JobResult | null> => {
-  const { version } = workloadRequest;
-  if (version.kind !== 'manifest') return null;
+  const { newVersion } = workloadRequest;
+  if (newVersion.kind !== 'manifest') return null;
   const ref = createObjectRef(DEPLOYMENT, workloadRequest.namespace, workloadRequest.deployment);
   const readResult = await input.cluster.read(ref, createRequestTimeoutSignal());
   if (readResult.kind !== 'ok' || readFencingToken(readResult.value, buildFirstReleaseLabel('')) === null) return null;
@@ -135,14 +135,14 @@ export const recoverFirstRelease = async (
   }
   const live = readResult.value;
   // Readiness is checked against the live Deployment's own pod template.
-  const request = { ...workloadRequest, version: { ...version, template: getPodTemplate(live) } };
+  const request = { ...workloadRequest, newVersion: { ...newVersion, template: getPodTemplate(live) } };
   // A generation above 1 means that another client has changed the spec, so the Deployment must not be deleted.
   const created = {
     ...toCreatedDeployment(ref, live),
     ...(live.metadata.generation !== 1 && { serialisedSpec: null }),
   };
   return runWhileHoldingLease(input, async (checkLockLoss) => {
-    if (readFencingToken(live, buildFirstReleaseLabel('')) !== hashManifestTemplate(version.manifest)) {
+    if (readFencingToken(live, buildFirstReleaseLabel('')) !== hashManifestTemplate(newVersion.manifest)) {
       await deleteUnreadyFirstDeployment(input, request, created);
       return null;
     }
@@ -177,9 +177,9 @@ const createFirstReleaseResultBuilder = (
 ): ((end: FirstReleaseEnd) => JobResult) => {
   const { clock, rolloutId } = input;
   const startedAt = clock.now();
-  return ({ status, code, text, pods = [] }) => {
+  return ({ status, reasonCode, reason: text, pods = [] }) => {
     logFirstReleaseInfo(input, text);
-    const reason = { code, text, metric: null };
+    const reason = { code: reasonCode, text, metric: null };
     const times = { startedAt, finishedAt: clock.now() };
     return {
       outcome: { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role: null },
@@ -192,13 +192,13 @@ const createFirstReleaseResultBuilder = (
 
 const buildFirstReleaseLabel = (value: string): FencingToken => ({ key: `${ANNOTATION_PREFIX}first-release`, value });
 
-const buildLabelledCreateRequest = ({ creation, request: { version } }: PreparedFirstRelease): WriteRequest => {
-  if (version.kind !== 'manifest') return creation;
-  const { key, value } = buildFirstReleaseLabel(hashManifestTemplate(version.manifest));
-  const body = asRecord(creation.body);
+const buildLabelledCreateRequest = ({ createRequest, request: { newVersion } }: PreparedFirstRelease): WriteRequest => {
+  if (newVersion.kind !== 'manifest') return createRequest;
+  const { key, value } = buildFirstReleaseLabel(hashManifestTemplate(newVersion.manifest));
+  const body = asRecord(createRequest.body);
   const metadata = asRecord(body['metadata']);
   const labels = { ...asRecord(metadata['labels']), [key]: value };
-  return { ...creation, body: { ...body, metadata: { ...metadata, labels } } as Json };
+  return { ...createRequest, body: { ...body, metadata: { ...metadata, labels } } as Json };
 };
 
 /**
@@ -245,8 +245,8 @@ const createFirstDeployment = (
   prepared: PreparedFirstRelease,
 ): Promise<Result<CreationResult, string>> =>
   retryUntilOk<CreationResult>(clock, RETRIES, async (isRetry) => {
-    const { ref } = prepared.creation;
-    const { version } = prepared.request;
+    const { ref } = prepared.createRequest;
+    const { newVersion } = prepared.request;
     const response = await cluster.send(buildLabelledCreateRequest(prepared), {
       dryRun: false,
       signal: createRequestTimeoutSignal(),
@@ -256,7 +256,7 @@ const createFirstDeployment = (
     if (response.kind !== 'conflict')
       return ok({ kind: 'rejected', code: 'refused-by-cluster', why: response.message });
     const readResult = isRetry ? await cluster.read(ref, createRequestTimeoutSignal()) : null;
-    const desiredTemplate = version.kind === 'manifest' ? version.template : null;
+    const desiredTemplate = newVersion.kind === 'manifest' ? newVersion.template : null;
     if (
       readResult?.kind === 'ok' &&
       hasCanaryRolloutFieldManager(readResult.value) &&
@@ -271,8 +271,8 @@ const createFirstDeployment = (
 /** The reason why the Deployment must be deleted, with its pods as they were last read. */
 interface ReadinessFailure {
   readonly kind: 'not-ready';
-  readonly code: 'cancelled' | 'canary-not-ready';
-  readonly why: string;
+  readonly reasonCode: 'cancelled' | 'canary-not-ready';
+  readonly reason: string;
   readonly pods: readonly KubeObject[];
 }
 
@@ -292,8 +292,8 @@ const awaitDeploymentReadyOrDeleteIt = async (
   if (waitResult.kind === 'lock-lost' || lossReason !== null)
     return {
       status: 'halted',
-      code: 'lock-lost',
-      text: `Lost the lock: ${lossReason}. ${formatObjectRef(created.ref)} is left unchanged`,
+      reasonCode: 'lock-lost',
+      reason: `Lost the lock: ${lossReason}. ${formatObjectRef(created.ref)} is left unchanged`,
     };
   const end = waitResult.kind === 'ended' ? waitResult.end : await rollBackFirstRelease(input, created, waitResult);
   await removeFirstReleaseLabel(input, created.ref);
@@ -307,15 +307,15 @@ const awaitDeploymentReady = async (
   created: CreatedDeployment,
   checkLockLoss: LockLossCheck,
 ): Promise<ReadinessResult> => {
-  const { cluster, clock, workload, cancelled, spec } = input;
+  const { cluster, clock, workload, cancelSignal, spec } = input;
   const name = formatObjectRef(created.ref);
   const until = clock.now() + spec.readyTimeoutMs;
   let cache = ObjectCache.EMPTY;
   let lastLogged = '';
-  const buildFailure = (code: ReadinessFailure['code'], why: string): ReadinessFailure => ({
+  const buildFailure = (reasonCode: ReadinessFailure['reasonCode'], reason: string): ReadinessFailure => ({
     kind: 'not-ready',
-    code,
-    why,
+    reasonCode,
+    reason,
     pods: listDeploymentPods(cache, created),
   });
   // Reuses the pre-flight message for an unhealthy stable, which includes the reason of the worst pod.
@@ -323,21 +323,21 @@ const awaitDeploymentReady = async (
     workload.resolve(cache, request).findings.find(({ code }) => code === 'stable-not-healthy')?.message ??
     'Could not read the pods';
   while ((await checkLockLoss()) === null) {
-    if (cancelled.aborted) return buildFailure('cancelled', 'The workflow run was cancelled');
+    if (cancelSignal.aborted) return buildFailure('cancelled', 'The workflow run was cancelled');
     const read = await readObjects(
       cluster,
       workload.discoveryReads(request),
-      AbortSignal.any([cancelled, createRequestTimeoutSignal()]),
+      AbortSignal.any([cancelSignal, createRequestTimeoutSignal()]),
     );
     if (read.kind === 'read') {
       cache = read.cache;
       if (cache.get(created.ref)?.metadata.uid !== created.uid) {
         const text = `${name} was deleted before it became ready`;
-        return { kind: 'ended', end: { status: 'rolled-back', code: 'stable-changed', text } };
+        return { kind: 'ended', end: { status: 'rolled-back', reasonCode: 'stable-changed', reason: text } };
       }
       if (workload.isUnchanged(cache, request)) {
         const text = `${name} was created and is ready. This was the first release, so there was no canary analysis`;
-        return { kind: 'ended', end: { status: 'promoted', code: 'completed', text } };
+        return { kind: 'ended', end: { status: 'promoted', reasonCode: 'completed', reason: text } };
       }
       const podProblem = describePodProblem();
       if (podProblem !== lastLogged) logFirstReleaseInfo(input, podProblem);
@@ -350,7 +350,7 @@ const awaitDeploymentReady = async (
         'canary-not-ready',
         `The pods were not ready within ${formatDuration(spec.readyTimeoutMs)}: ${describePodProblem()}`,
       );
-    await clock.sleepUntil(Math.min(until, clock.now() + POLL_INTERVAL_MS), cancelled).catch(() => undefined);
+    await clock.sleepUntil(Math.min(until, clock.now() + POLL_INTERVAL_MS), cancelSignal).catch(() => undefined);
   }
   return { kind: 'lock-lost' };
 };
@@ -375,18 +375,19 @@ const listDeploymentPods = (
 const rollBackFirstRelease = async (
   input: FirstReleaseInput,
   created: CreatedDeployment,
-  { code, why, pods: failedPods }: ReadinessFailure,
+  { reasonCode, reason, pods: failedPods }: ReadinessFailure,
 ): Promise<FirstReleaseEnd> => {
   const pods = await readFailedPodStatesAndLogs(input, failedPods, AbortSignal.timeout(POD_NOTES_TIMEOUT_MS)).catch(
     () => [],
   );
   const removal = await deleteCreatedDeploymentUnlessChanged(input, created);
-  const prefix = `${why}. ${formatObjectRef(created.ref)}`;
+  const prefix = `${reason}. ${formatObjectRef(created.ref)}`;
   if (!removal.ok) {
     const text = `${prefix} was not deleted because ${removal.problem}. Fix or delete it`;
-    return { status: 'halted', code, text, pods };
+    return { status: 'halted', reasonCode, reason: text, pods };
   }
-  return { status: code === 'cancelled' ? 'aborted' : 'rolled-back', code, text: `${prefix} was deleted`, pods };
+  const status = reasonCode === 'cancelled' ? 'aborted' : 'rolled-back';
+  return { status, reasonCode, reason: `${prefix} was deleted`, pods };
 };
 
 /**

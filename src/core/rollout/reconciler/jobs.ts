@@ -62,7 +62,7 @@ const startJobCheck = async (
   if (state.kind !== 'ok') return toCheckErrorOutcome(state);
   const order = {
     target,
-    step,
+    stepIndex: step,
     placeholderValues: buildJobValues(plan, step),
     stateConfigMapUid: state.value.metadata.uid ?? '',
   };
@@ -112,7 +112,7 @@ export const findMissingJobManifest = (
   const { plan, step, phase, control } = rollout;
   const { workflows = [] } = rollout.checks;
   if (
-    ![phase, control.reopensAs].some(
+    ![phase, control.phaseOnReopen].some(
       (candidatePhase) => candidatePhase === 'preparing' || candidatePhase === 'progressing',
     )
   )

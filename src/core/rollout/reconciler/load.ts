@@ -5,7 +5,7 @@ import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
 import {
   type GeneratedRequest,
   LOAD_ROUND_MS,
-  type LoadResult,
+  type LoadRequestResult,
   type LoadRound,
   type PlannedLoad,
   type UnsentLoadRequest,
@@ -50,7 +50,6 @@ interface GeneratorState {
   readonly context: LoadContext;
   readonly target: Plan['target'];
   readonly load: PlannedLoad;
-  /** Aborts the generated requests that are in flight. */
   readonly stopSignal: AbortSignal;
   readonly podLists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<PodListResult> }>;
   /** For each pod, when it got its first generated request, and how many it has responded to. */
@@ -67,7 +66,7 @@ interface GeneratorState {
   readonly canaryCredits: number[];
   readonly endedRounds: LoadRound[];
   /** The requests that the latest `load` rounds tried to send, oldest round first. */
-  readonly attempts: (readonly LoadAttempt[])[];
+  readonly recentAttempts: (readonly LoadAttempt[])[];
   /**
    * Resolves once all earlier `load` rounds have been reported. Rounds are reported in order. Otherwise the rounds that
    * finish quickly could pass a step while a round with a hanging request is still open.
@@ -117,7 +116,7 @@ export const findLoadTarget = (
   return portNumber === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: portNumber };
 };
 
-type CompletedRequest = LoadResult & { readonly kind: 'completed'; readonly pod: string | null };
+type CompletedRequest = LoadRequestResult & { readonly kind: 'completed'; readonly pod: string | null };
 type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly version: VersionRole });
 
 const sendLoadRequest = async (
@@ -132,8 +131,8 @@ const sendLoadRequest = async (
   state.sentCounts.set(`${requestIndex} ${version}`, turn + 1);
   const target = findLoadTarget(state.target, port, version, pods[turn % pods.length]);
   if (target === null)
-    return { kind: 'unsent', version: version, why: `the ${version} pods have no port named ${port}` };
-  if (sender === undefined) return { kind: 'unsent', version: version, why: 'this job cannot send requests' };
+    return { kind: 'unsent', version: version, reason: `the ${version} pods have no port named ${port}` };
+  if (sender === undefined) return { kind: 'unsent', version: version, reason: 'this job cannot send requests' };
   const pod = target.kind === 'pod' ? target.name : null;
   const at = clock.now();
   const podStats = state.statsByPod.get(pod ?? version) ?? { since: at, answered: 0 };
@@ -195,7 +194,7 @@ const summariseLoadRound = async (
     for (const { metadata } of list.value) podNames.add(metadata.name);
   }
   const results = completed.filter(({ version, pod }) => !suspectVersions.includes(version) || podNames.has(pod ?? ''));
-  return { at, results, problem: attempts.find((attempt) => attempt.kind === 'unsent')?.why ?? null };
+  return { at, results, problem: attempts.find((attempt) => attempt.kind === 'unsent')?.reason ?? null };
 };
 
 /**
@@ -212,14 +211,14 @@ const dropLoadResultsIfCanaryMissesRequests = (
   const comparedAttempts = attempts.filter(
     (attempt) => attempt.kind === 'completed' || attempt.retryAfterMs === undefined,
   );
-  state.attempts.push(
+  state.recentAttempts.push(
     comparedAttempts.map((attempt) => ({
       version: attempt.version,
-      unsentReason: attempt.kind === 'completed' ? null : attempt.why,
+      unsentReason: attempt.kind === 'completed' ? null : attempt.reason,
     })),
   );
-  if (state.attempts.length > MAX_COMPARED_ROUNDS) state.attempts.shift();
-  const loss = describeCanaryOnlyRequestLoss(state.attempts.flat());
+  if (state.recentAttempts.length > MAX_COMPARED_ROUNDS) state.recentAttempts.shift();
+  const loss = describeCanaryOnlyRequestLoss(state.recentAttempts.flat());
   return loss === null ? round : { at: round.at, results: [], problem: loss };
 };
 
@@ -231,10 +230,10 @@ const listLoadRequestSendTimes = ({
   requests,
 }: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
   requests
-    .flatMap(({ rate }, request) =>
-      Array.from({ length: 2 * rate }, (_, slot) => ({
+    .flatMap(({ requestsPerSecond }, request) =>
+      Array.from({ length: 2 * requestsPerSecond }, (_, slot) => ({
         request,
-        offset: Math.floor(((slot + request / requests.length) * LOAD_ROUND_MS) / (2 * rate)),
+        offset: Math.floor(((slot + request / requests.length) * LOAD_ROUND_MS) / (2 * requestsPerSecond)),
       })),
     )
     .sort((a, b) => a.offset - b.offset);
@@ -316,7 +315,7 @@ export const createLoadGenerator = (
     sentCounts: new Map(),
     canaryCredits: [],
     endedRounds: [],
-    attempts: [],
+    recentAttempts: [],
     reportQueue: Promise.resolve(),
     generatedRequests: [],
     inFlight: 0,

@@ -36,7 +36,7 @@ type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
 export const listObjectsToPoll = (
   { router, workload }: Adapters,
   plan: Pick<Plan, 'target'>,
-  depth: ObserveEffect['depth'],
+  depth: ObserveEffect['pollDepth'],
 ): readonly ReadRef[] => {
   const refs = [
     ...router.listReads(plan.target),
@@ -62,29 +62,29 @@ export const buildClusterPollResult = (
   rollout: Rollout,
   poll: ObserveEffect,
   cache: ObjectCache,
-  at: Ms,
+  polledAt: Ms,
 ): Observation => {
   const { router, workload, guard } = adapters;
   const { target, originalRoutes } = rollout.plan;
   const traffic = router.readTraffic(cache, target, originalRoutes);
   const versions = workload.observe(cache, target);
-  const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.desired);
+  const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.desiredTraffic);
   const readVersionHealth = (version: VersionRole): readonly PodHealth[] =>
     readPodHealth(workload.listPods(cache, target, version));
   const deployment = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'));
   return {
-    at,
-    ...(poll.depth === 'pods' && {
-      health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
+    polledAt,
+    ...(poll.pollDepth === 'pods' && {
+      podHealth: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
       canaryPods: workload.listPods(cache, target, 'canary').filter(mayPodBeRunning).length,
     }),
-    desiredTraffic: poll.desired,
+    desiredTraffic: poll.desiredTraffic,
     observedTraffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
     routeChangedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
     hasDesiredTraffic: asWanted,
-    verification: router.verify(cache, target, poll.desired, originalRoutes),
+    verification: router.verify(cache, target, poll.desiredTraffic, originalRoutes),
     progress: poll.stage === null ? null : workload.readProgress(cache, target, poll.stage),
     isRouteRestored:
       wereAllRoutesRead(router, cache, target) && router.restore(cache, target, originalRoutes, guard).length === 0,
@@ -97,15 +97,15 @@ const buildCanaryStatus = (canary: VersionStatus, startFailure: string | null, p
   ...withoutStalePodData(canary, poll),
   ...(startFailure !== null && { startFailure }),
   // The routine poll during a step does not read EndpointSlices, so the canary's endpoint count is unknown.
-  readyEndpoints: poll.depth === 'light' ? null : canary.readyEndpoints,
+  readyEndpoints: poll.pollDepth === 'light' ? null : canary.readyEndpoints,
 });
 
 /**
  * Clears the per-pod values from which container restarts are detected, unless this poll read the pods. The values
  * could otherwise come from pods that an earlier poll left in the cache.
  */
-const withoutStalePodData = (version: VersionStatus, { depth }: ObserveEffect): VersionStatus =>
-  depth === 'pods' ? version : { ...version, restartFingerprints: null };
+const withoutStalePodData = (version: VersionStatus, { pollDepth }: ObserveEffect): VersionStatus =>
+  pollDepth === 'pods' ? version : { ...version, restartFingerprints: null };
 
 /** True if every route object was read. A route that cannot be read may still send traffic to the canary. */
 const wereAllRoutesRead = ({ listUnreadableRoutes }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>

@@ -29,7 +29,7 @@ export interface PodReport {
  * never throws, and leaves out anything that cannot be read.
  */
 export const collectPodReport = async (context: ReconcileContext, rollout: Rollout): Promise<PodReport> => {
-  const { cluster, workload, cancelled } = context;
+  const { cluster, workload, cancelSignal } = context;
   const { target } = rollout.plan;
   const signal = AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS);
   try {
@@ -42,7 +42,9 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
     const [pods, diagnostics] = await Promise.all([
       rollout.phase === 'rolling-back' ? readFailedPodStatesAndLogs(context, failedPods, signal) : [],
       // A cancelled job skips the diagnostics, because it has only seconds left.
-      cancelled.aborted ? null : readPodDiagnostics(context, rollout, read.cache, AbortSignal.any([signal, cancelled])),
+      cancelSignal.aborted
+        ? null
+        : readPodDiagnostics(context, rollout, read.cache, AbortSignal.any([signal, cancelSignal])),
     ]);
     return diagnostics === null ? { pods } : { pods, diagnostics };
   } catch {
@@ -77,8 +79,8 @@ export const readPodDiagnostics = async (
   ]);
   // Stable's logs are read only if the canary logged errors that must be compared with them.
   const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
-  const errors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
-  return { lastStepWeight: rollout.record.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
+  const logErrors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
+  return { lastStepWeight: rollout.record.steps.at(-1)?.weight ?? 0, resourceUsage: { stable, canary }, logErrors };
 };
 
 /**

@@ -55,7 +55,7 @@ const readPodStateAndLog = async (
     pod: pod.metadata.name,
     state: states.map(({ name, text, restarts }) => `${name}: ${text}, ${restarts} restarts`).join('; '),
   };
-  if (worstContainer === undefined || !readsLogs) return { ...note, lines: [] };
+  if (worstContainer === undefined || !readsLogs) return { ...note, logLines: [] };
   const ref = createObjectRef(POD, pod.metadata.namespace ?? '', pod.metadata.name);
   const logs = await cluster.readLogs(
     ref,
@@ -68,7 +68,7 @@ const readPodStateAndLog = async (
   // With `terminationMessagePolicy: FallbackToLogsOnError`, the termination message repeats the end of the log.
   const messageLines = listTerminationMessageLines(pod);
   const repeatsLog = logLines.at(-1)?.endsWith(messageLines.at(-1) ?? '') === true;
-  return { ...note, lines: [...logLines, ...(repeatsLog ? [] : messageLines)].slice(-MAX_LOG_LINES) };
+  return { ...note, logLines: [...logLines, ...(repeatsLog ? [] : messageLines)].slice(-MAX_LOG_LINES) };
 };
 
 export const listContainerStates = (pod: KubeObject): readonly ContainerState[] =>

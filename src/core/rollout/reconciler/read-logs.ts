@@ -68,7 +68,7 @@ const readPodLogCounts = async (
   const cursors: Record<string, Ms> = {};
   for (const container of listContainersForLogs(pod, plan.target)) {
     const key = `${name}/${container}`;
-    const period = { durationMs: clock.now() - from, cursor: analysis.logs?.cursors[key] ?? null };
+    const period = { durationMs: clock.now() - from, lastLineAt: analysis.logs?.cursors[key] ?? null };
     const log = await cluster.readLogs(ref, container, MAX_LINES_PER_READ, false, signal, computeSinceSeconds(period));
     if (log.kind !== 'ok') return problem(`cannot read the log of pod ${name}: ${log.message}`);
     const containerCounts = countNewLogErrors(log.value, period);
@@ -97,7 +97,7 @@ const readVersionLogCounts = async (
   const readyPods = list.value.filter(isPodReadyAndStaying);
   const warmUpMs = Math.max(STARTUP_MS, analysis.ignoreFirstMs);
   const warmPods = readyPods.filter((pod) => getLastStartTime(pod) + warmUpMs <= from);
-  const selectedPods = selectPodsInTurn(warmPods, MAX_PODS_PER_READ[version], rollout.analysis.logs?.reads ?? 0);
+  const selectedPods = selectPodsInTurn(warmPods, MAX_PODS_PER_READ[version], rollout.analysis.logs?.readCount ?? 0);
   const results = await Promise.all(selectedPods.map((pod) => readPodLogCounts(reader, request, pod)));
   const pods = results.filter((result) => result.ok).map(({ value }) => value);
   const failure = results.find((result) => !result.ok);
@@ -115,5 +115,5 @@ export const readLogErrorCounts = async (reader: LogsReader, request: LogsReques
   if (!canary.ok) return { kind: 'unreadable', ...period, why: canary.problem };
   if (!stable.ok) return { kind: 'unreadable', ...period, why: stable.problem };
   const cursors = { ...canary.value.cursors, ...stable.value.cursors };
-  return { kind: 'counted', ...period, versions: { canary: canary.value, stable: stable.value }, cursors };
+  return { kind: 'counted', ...period, countsByVersion: { canary: canary.value, stable: stable.value }, cursors };
 };

@@ -30,8 +30,8 @@ export async function* runReconcileLoop(
   let lastEventAt = clock.now();
 
   const onCancel = (): void => broadcast({ kind: 'cancel-requested', now: clock.now(), rollbackSent: false });
-  context.cancelled.addEventListener('abort', onCancel, { once: true });
-  if (context.cancelled.aborted) onCancel();
+  context.cancelSignal.addEventListener('abort', onCancel, { once: true });
+  if (context.cancelSignal.aborted) onCancel();
   const background = [
     renewLeaseUntilAborted(context, stopLoop.signal, (how) => broadcast({ kind: 'lock-lost', now: clock.now(), how })),
     watchCommands(context, stopLoop.signal, (command) => broadcast({ kind: 'commanded', now: clock.now(), command })),
@@ -54,7 +54,7 @@ export async function* runReconcileLoop(
       yield rollout;
     }
   } finally {
-    context.cancelled.removeEventListener('abort', onCancel);
+    context.cancelSignal.removeEventListener('abort', onCancel);
     stopLoop.abort();
     await Promise.all([...background, ...runners.map((runner) => runner.stop())]);
   }

@@ -33,7 +33,7 @@ export interface LoopState {
   cache: ObjectCache;
   openEffects: readonly Effect[];
   writtenSplits: WrittenSplits;
-  readonly load: LoadGenerator | null;
+  readonly loadGenerator: LoadGenerator | null;
 }
 
 /** A read that takes longer than this counts as failed, so that the next one can start. */
@@ -145,7 +145,7 @@ const executePollEffect = async (
   const { plan } = rollout;
   const at = clock.now();
   const signal = AbortSignal.any([abortSignal, AbortSignal.timeout(READ_TIMEOUT_MS)]);
-  const refs = listObjectsToPoll(context, plan, effect.depth);
+  const refs = listObjectsToPoll(context, plan, effect.pollDepth);
   const read = await readObjects(cluster, refs, signal, plan.target.routes);
   if (read.kind === 'failed') {
     const code = read.problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable';
@@ -173,7 +173,7 @@ const executeQueryEffect = async (
 ): Promise<RolloutEvent> => {
   const now = context.clock.now();
   const samples = await queryMetricSamples(context, rollout, effect, loopState.cache, abortSignal);
-  const annotatedSamples = samples.map((sample) => loopState.load?.annotate(sample) ?? sample);
+  const annotatedSamples = samples.map((sample) => loopState.loadGenerator?.annotate(sample) ?? sample);
   return { kind: 'sampled', effect: effect.id, now, samples: annotatedSamples };
 };
 
@@ -229,7 +229,7 @@ const executeLoadEffect = async (
   loopState: LoopState,
   abortSignal: AbortSignal,
 ): Promise<RolloutEvent> => {
-  const rounds = (await loopState.load?.next(effect.share, loopState.cache, abortSignal)) ?? [];
+  const rounds = (await loopState.loadGenerator?.next(effect.share, loopState.cache, abortSignal)) ?? [];
   return { kind: 'loaded', effect: effect.id, now: clock.now(), rounds };
 };
 
@@ -242,7 +242,7 @@ const executeSmokeEffect = async (
 ): Promise<RolloutEvent> => {
   const { clock, workload } = context;
   // A canary that scaled to zero has had no request since its last smoke test, so that result still holds.
-  if (checks.smoke?.why === null && workload.isAsleep?.(cache, plan.target, 'canary') === true) {
+  if (checks.smokeTestResult?.why === null && workload.isAsleep?.(cache, plan.target, 'canary') === true) {
     // The sleep of 1 ms gives the result a timestamp after the start of the stage. A result that is not newer than the
     // stage is ignored.
     await clock.sleepUntil(clock.now() + 1, abortSignal);
@@ -288,7 +288,7 @@ const writeToCluster = async (
   };
   const isWriteStillWanted = (): boolean =>
     isLockStillValid(context) &&
-    loopState.openEffects.some((open) => open.id === effect.id && !(open.kind === 'write' && open.superseded));
+    loopState.openEffects.some((open) => open.id === effect.id && !(open.kind === 'write' && open.isSuperseded));
   if (effect.kind === 'write') {
     const wholeReleaseOutcome = await runWholeReleaseTasks(context, rollout, effect.intent, isWriteStillWanted);
     if (wholeReleaseOutcome !== null) return wholeReleaseOutcome;

@@ -23,7 +23,9 @@ import { removeWatchdog } from './watchdog.ts';
  * rolls back, and releases the lock at the end.
  */
 export const runRolloutToEnd = async (
-  input: Pick<JobDependencies, 'onMilestone' | 'watch' | 'notifier' | 'holder'> & { readonly store: StateStore },
+  input: Pick<JobDependencies, 'onMilestone' | 'onRolloutUpdate' | 'notifier' | 'holder'> & {
+    readonly store: StateStore;
+  },
   context: ReconcileContext,
   initialRollout: Rollout,
   initialEvents: readonly RolloutEvent[] = [],
@@ -41,7 +43,7 @@ export const runRolloutToEnd = async (
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
       finalStepPodReport ??= collectPodReport(getMemberContext(context, next), next);
     rollout = next;
-    input.watch?.(next);
+    input.onRolloutUpdate?.(next);
     input.notifier?.onRolloutEvent(next);
     if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(getMemberContext(context, next), next);
     const milestone = buildProgressReportChangeKey(next);
@@ -107,7 +109,7 @@ const cleanUpStateAndLock = async (
     for (const { plan } of listMembers(rollout)) await removeWatchdog(context, plan, signal);
   }
   const keepsState = isOpen || getFailedCanaryExpiry(rollout) !== null;
-  if (!keepsState) await removeReservations({ ...context, store, holder }, rollout.plan.target.group ?? []);
+  if (!keepsState) await removeReservations({ ...context, store, holder }, rollout.plan.target.groupDeployments ?? []);
   const error = await releaseLock({ ...context, store }, keepsState ? rollout : 'delete');
   return error === null ? null : `Could not clean up the state ConfigMap and the Lease: ${error}`;
 };

@@ -36,7 +36,7 @@ export type RawQueryMode = Pick<
   'readsRawCounters' | 'readsScrapeTimes'
 > | null;
 
-type CommonQueryFields = Pick<BoundQuery, 'metric' | 'version' | 'replicaLabels' | 'pods'>;
+type CommonQueryFields = Pick<BoundQuery, 'metric' | 'version' | 'replicaLabels' | 'podList'>;
 
 const buildMetricQueryForVersion = (
   spec: MetricSpec,
@@ -115,7 +115,7 @@ const withRolloutQueryOptions = (
   return {
     ...query,
     ...(cut !== null && {
-      shortened: {
+      shortenedQuery: {
         ...cut,
         query: fillPlaceholders(cut.query),
         cutOffSelectors: cut.cutOffSelectors.map(fillPlaceholders),
@@ -147,20 +147,20 @@ export const bindMetricQueries = (
         metric: spec.name,
         version: version,
         replicaLabels: spec.replicaLabels,
-        pods: workload.getPodsRef(cache, target, version),
+        podList: workload.getPodsRef(cache, target, version),
         ...(spec.kind !== 'measured' &&
           spec.signals !== undefined && { probePaths: spec.signals.probes.flatMap(({ route }) => route ?? []) }),
       };
-      const directSource = spec.directSource && bindEndpointPlaceholders(spec.directSource, values);
-      if (directSource !== undefined)
+      const metricEndpoint = spec.metricEndpoint && bindEndpointPlaceholders(spec.metricEndpoint, values);
+      if (metricEndpoint !== undefined)
         return {
           ...buildMetricQueryForVersion(
             spec,
             common,
-            (text) => bindEndpointQueryPlaceholders(directSource, text, values),
+            (text) => bindEndpointQueryPlaceholders(metricEndpoint, text, values),
             options.rawQueryMode ?? null,
           ),
-          directSource,
+          metricEndpoint,
         };
       if (spec.provider !== undefined)
         return {

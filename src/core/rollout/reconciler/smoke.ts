@@ -24,7 +24,7 @@ const PASSED: SmokeOutcome = { kind: 'passed' };
  */
 export const runSmokeTests = async (
   context: SmokeContext,
-  { target, smoke = [] }: Pick<Plan, 'target' | 'smoke'>,
+  { target, smokeTests = [] }: Pick<Plan, 'target' | 'smokeTests'>,
   version: VersionRole,
   cache: ObjectCache,
   signal: AbortSignal,
@@ -38,7 +38,7 @@ export const runSmokeTests = async (
   if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${version} pod is ready` };
   const readableRef = workload.getCanaryRef(target);
   const portChanges = version === 'canary' ? target.wholeRelease?.portChanges : [];
-  const checks = smoke.map((check) => ({ ...check, port: toCanaryPodPort(check.port, portChanges) }));
+  const checks = smokeTests.map((check) => ({ ...check, port: toCanaryPodPort(check.port, portChanges) }));
   const outcomes = await Promise.all(
     checks.map((check) => runSmokeTestWithRetries({ ...context, readableRef }, check, pods, signal)),
   );

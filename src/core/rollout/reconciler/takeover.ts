@@ -53,8 +53,8 @@ export interface LockHeldResult {
   readonly kind: 'held';
   readonly holder: string;
   readonly runUrl: string | null;
-  readonly since: string | null;
-  readonly step: string | null;
+  readonly heldSince: string | null;
+  readonly holderStep: string | null;
 }
 
 export interface SuccessfulTakeover {
@@ -104,7 +104,7 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
   }
   if (saved.kind === 'reserved') {
     await releaseLockOnce('keep');
-    return { kind: 'held', holder: `the release of ${saved.owner}`, runUrl: null, since: null, step: null };
+    return { kind: 'held', holder: `the release of ${saved.owner}`, runUrl: null, heldSince: null, holderStep: null };
   }
   if (saved.kind === 'unreadable') {
     await releaseLockOnce('keep');
@@ -146,8 +146,8 @@ const wouldRollBackToMissingStable = async (
 ): Promise<boolean> => {
   const isForward =
     saved.promotion.committedAt === null &&
-    saved.control.reopensAs !== null &&
-    saved.control.reopensAs !== 'rolling-back';
+    saved.control.phaseOnReopen !== null &&
+    saved.control.phaseOnReopen !== 'rolling-back';
   if (
     !isForward ||
     (stopReason === null && command?.name !== 'abort') ||
@@ -182,7 +182,8 @@ const reopenAndClaimRollout = async (
   return ok({ kind: 'taken', context, rollout, commandEvents });
 };
 
-const hasEndedForGood = ({ phase, control }: Rollout): boolean => isTerminalPhase(phase) && control.reopensAs === null;
+const hasEndedForGood = ({ phase, control }: Rollout): boolean =>
+  isTerminalPhase(phase) && control.phaseOnReopen === null;
 
 const applyTakeoverOptions = (
   saved: Rollout,

@@ -9,7 +9,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../../base/ports/watchdog.ts';
 import { type Ms, ok, problem, type Result } from '../../../base/util/units.ts';
 import type { ReconcileContext } from './context.ts';
-import { buildLastResortPatch } from './fencing.ts';
+import { buildFallbackSelectorPatch } from './fencing.ts';
 import { listObjectsToPoll } from './observe.ts';
 
 const POLL_INTERVAL_MS: Ms = 30_000;
@@ -31,7 +31,7 @@ export const buildWatchdogStartRequests = (
   plan: Plan,
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
-  const fallbackSelectorPatch = buildLastResortPatch(cache, plan.target, guard);
+  const fallbackSelectorPatch = buildFallbackSelectorPatch(cache, plan.target, guard);
   const rollbackPatches = [...router.planDeferredRollback(cache, plan.target, guard)];
   // The watchdog's patches are fixed when it starts, so they cannot target the route rule for `match`, which is added
   // and removed later. To return those requests to stable, the watchdog points the canary Service, which always exists,

@@ -11,7 +11,7 @@ import type { ReconcileContext } from './context.ts';
  * accepts. Returns '' without that input.
  */
 const formatPreviewHeader = ({ target: { preview } }: Plan): string => {
-  if (preview === undefined || preview.isForUsers === true) return '';
+  if (preview === undefined || preview.selectsRealUsers === true) return '';
   const { kind, name, value } = preview.headerRouting;
   return kind === 'header' ? `${name}: ${value}` : `Cookie: ${name}=${value}`;
 };
@@ -35,7 +35,7 @@ export const buildWorkflowInputs = (plan: Plan, step: number): Readonly<Record<W
 
 const buildWorkflowDispatch = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): WorkflowRunRequest => {
   const inputs = buildWorkflowInputs(plan, step);
-  return { file, ref, inputs, id: inputs['check-id'] };
+  return { file, gitRef: ref, inputs, correlationId: inputs['check-id'] };
 };
 
 const MAX_CANCEL_ATTEMPTS = 3;

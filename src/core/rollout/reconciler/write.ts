@@ -22,7 +22,7 @@ import { findWhyStableUpdateWouldFail } from './commit-check.ts';
 import type { ReconcileContext } from './context.ts';
 import {
   buildDisableRollbackPatch,
-  buildLastResortPatch,
+  buildFallbackSelectorPatch,
   buildReleaseOwnershipPatch,
   buildTakeOwnershipPatch,
   isRollbackDisabled,
@@ -121,7 +121,7 @@ export const buildRequestsForIntent = (
     case 'rollback':
       return ok(router.planRollback(cache, target, guard, originalRoutes));
     case 'last-resort':
-      return ok(dropNullRequests([buildLastResortPatch(cache, target, guard)]));
+      return ok(dropNullRequests([buildFallbackSelectorPatch(cache, target, guard)]));
     case 'restore-route':
       return ok(router.restore(cache, target, originalRoutes, guard));
     case 'whole-release':

@@ -18,10 +18,10 @@ import { findVersionDeployment, listVersionPods } from './canary/version-objects
 
 /** The peak number of pods and resources that a rollout needs, including stable's. */
 export interface PeakDemand {
-  readonly pods: number;
+  readonly podCount: number;
   readonly requests: ResourceAmounts;
   /** The part of the peak that comes on top of the pods that are already running. */
-  readonly added: PodResources & { readonly pods: number };
+  readonly addedDemand: PodResources & { readonly podCount: number };
   /** The requests and limits of one pod of the new version. */
   readonly perPodResources: PodResources;
 }
@@ -73,12 +73,16 @@ export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | 
     );
   };
   return {
-    pods: plan.stableReplicas + computeMaxCanaryReplicas(plan) + previewPods + surge,
+    podCount: plan.stableReplicas + computeMaxCanaryReplicas(plan) + previewPods + surge,
     requests: addResourceAmounts(
       multiplyResourceAmounts(perPodResources.requests, computeMaxCanaryReplicas(plan) + previewPods + surge),
       multiplyResourceAmounts(maxResourceAmounts(stablePod.requests, perPodResources.requests), plan.stableReplicas),
     ),
-    added: { pods: addedPods, requests: computeAddedResources('requests'), limits: computeAddedResources('limits') },
+    addedDemand: {
+      podCount: addedPods,
+      requests: computeAddedResources('requests'),
+      limits: computeAddedResources('limits'),
+    },
     perPodResources,
   };
 };
@@ -87,7 +91,7 @@ export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | 
 export const summarizePeakDemand = (cache: ObjectCache, plan: Plan): PeakResources => {
   const demand = computePeakDemand(cache, plan);
   return {
-    pods: demand?.pods ?? 0,
+    podCount: demand?.podCount ?? 0,
     cpu: demand?.requests.get('cpu') ?? null,
     memory: demand?.requests.get('memory') ?? null,
   };

@@ -88,7 +88,7 @@ export const chooseCanaryLabelChanges = (
   const constraints: LabelConstraints = {
     labels: withoutTrackingMetadata(stable.labels),
     preferredKeys: listSelectorKeys(stable.selector),
-    mustMatch: sharedSelectors,
+    requiredSelectors: sharedSelectors,
     avoid: [...otherServices, ...deployments],
   };
   let result = findMinimalLabelChanges(constraints);

@@ -84,8 +84,8 @@ const listHpaReplicaBoundsToOverride = (
   bounds: { readonly minimum: number | null; readonly maximum: number },
   initialReplicas: number,
   unit: Discovery['request']['splitUnit'],
-): PinnedAutoscaler['fields'] => {
-  const fields: PinnedAutoscaler['fields'][number][] = [];
+): PinnedAutoscaler['pinnedFields'] => {
+  const fields: PinnedAutoscaler['pinnedFields'][number][] = [];
   if ((bounds.minimum ?? 1) < initialReplicas)
     fields.push({ path: MIN_REPLICAS_PATH, originalValue: bounds.minimum, pinnedValue: initialReplicas });
   // With `route: replicas`, `maxReplicas` is also set to stable's current size, because an extra stable pod would
@@ -134,7 +134,7 @@ const buildCanaryHpaCopy = (discovery: Discovery, hpa: KubeObject, maximum: numb
   );
   return {
     ref: createObjectRef(HPA_KIND, request.namespace, name),
-    body: toJson({
+    manifest: toJson({
       apiVersion: HPA_KIND.apiVersion,
       kind: HPA_KIND.kind,
       metadata: {
@@ -165,14 +165,14 @@ const planHpaAutoscaling = (
   const initialReplicas = computeInitialReplicas(stable);
   const maximum = spec?.maxReplicas ?? initialReplicas;
   checkHpaCanHoldStableSize(discovery, scaler, { minimum, maximum, start: initialReplicas }, report);
-  const fields = listHpaReplicaBoundsToOverride({ minimum, maximum }, initialReplicas, request.splitUnit);
+  const pinnedFields = listHpaReplicaBoundsToOverride({ minimum, maximum }, initialReplicas, request.splitUnit);
   const ref = createObjectRef(HPA_KIND, request.namespace, scaler.object.metadata.name);
   // The canary gets no autoscaler with `route: replicas`, where its pod count sets its weight, or if the user owns the
   // canary Deployment.
   const isCopied = request.splitUnit === 'requests' && request.canaryDeployment === null;
   return {
-    autoscaler: fields.length === 0 ? null : { ref, fields },
-    ...(isCopied && fields.length === 0 && { hpa: { ref, minimum } }),
+    autoscaler: pinnedFields.length === 0 ? null : { ref, pinnedFields },
+    ...(isCopied && pinnedFields.length === 0 && { hpa: { ref, minimum } }),
     copiedResources: isCopied ? [buildCanaryHpaCopy(discovery, scaler.object, maximum)] : [],
   };
 };
@@ -200,7 +200,7 @@ const planKedaAutoscaling = (
     ...NO_AUTOSCALING,
     autoscaler: {
       ref: createObjectRef(SCALED_OBJECT, discovery.request.namespace, name),
-      fields: [{ path, originalValue: annotations[KEDA_PAUSED_ANNOTATION] ?? null, pinnedValue: 'true' }],
+      pinnedFields: [{ path, originalValue: annotations[KEDA_PAUSED_ANNOTATION] ?? null, pinnedValue: 'true' }],
     },
   };
 };

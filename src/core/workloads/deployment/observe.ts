@@ -32,7 +32,7 @@ import { isPodNameGeneratedFrom, listPodNamePrefixes } from './pods.ts';
 interface RunningImage {
   readonly id: string;
   /** The CPU architecture, as in the node's label (`arm64`). Null if it is unknown. */
-  readonly platform: string | null;
+  readonly architecture: string | null;
 }
 
 const ARCH_LABEL = 'kubernetes.io/arch';
@@ -69,10 +69,10 @@ const listImageDigestAliasesPerNode = (cache: ObjectCache, id: string): readonly
     .map(({ names }) => (names ?? []).filter((name) => name.includes('@')))
     .filter((names) => names.some((name) => isSameImageId(name, id)));
 
-const listDigestAliases = (cache: ObjectCache, { id, platform }: RunningImage): readonly RunningImage[] =>
+const listDigestAliases = (cache: ObjectCache, { id, architecture }: RunningImage): readonly RunningImage[] =>
   listImageDigestAliasesPerNode(cache, id)
     .flatMap((names) => names.filter((name) => !isSameImageId(name, id)))
-    .map((name) => ({ id: name, platform }));
+    .map((name) => ({ id: name, architecture }));
 
 /**
  * Lists the images of the released containers, in pods of the current template. Other containers, such as injected
@@ -84,10 +84,10 @@ const listRunningImages = (cache: ObjectCache, target: Target, role: VersionRole
   return listVersionPods(cache, target, role)
     .filter((pod) => pod.metadata.deletionTimestamp === undefined && getControllerUid(pod) === currentReplicaSetUid)
     .flatMap((pod) => {
-      const platform = findPodArchitecture(cache, pod);
+      const architecture = findPodArchitecture(cache, pod);
       return listContainerStatuses(pod)
         .filter((status) => releasedContainers.has(status.name))
-        .map((status) => ({ id: getRunningImageId(pod, status), platform }));
+        .map((status) => ({ id: getRunningImageId(pod, status), architecture }));
     })
     .filter(({ id }) => id !== '');
 };
@@ -107,8 +107,8 @@ const summarizeRunningImages = (
       ? runningImages
       : [...runningImages, ...runningImages.flatMap((image) => listDigestAliases(cache, image))];
   const imagesWithPlatform: { id: string; platform: string }[] = [];
-  for (const { id, platform } of comparableImages) {
-    if (platform !== null) imagesWithPlatform.push({ id, platform });
+  for (const { id, architecture } of comparableImages) {
+    if (architecture !== null) imagesWithPlatform.push({ id, platform: architecture });
   }
   const platforms = [...new Map(imagesWithPlatform.map((image) => [toCanonicalJson(image), image])).entries()].sort(
     ([a], [b]) => (a < b ? -1 : 1),

@@ -161,10 +161,7 @@ const excludeCanaryFromSelector = (
   )
     return selector;
   const [key, value] = distinguishingLabel;
-  return {
-    ...selector,
-    matchExpressions: [...selector.matchExpressions, { key, operator: 'NotIn', values: [value] }],
-  };
+  return { ...selector, matchExpressions: [...selector.matchExpressions, { key, operator: 'NotIn', values: [value] }] };
 };
 
 /**

@@ -54,9 +54,9 @@ const describeMissingReadyPods = (
   deployment: Deployment,
   desiredPods: number,
 ): string | null => {
-  const { ready, available, isGenerationObserved } = deployment.status;
+  const { ready, availableReplicas, isGenerationObserved } = deployment.status;
   if (ready < desiredPods) return `${ready} of ${desiredPods} pods ready${formatPodProblemSuffix(status)}`;
-  if (available < desiredPods) return `${available} of ${desiredPods} pods ready for minReadySeconds`;
+  if (availableReplicas < desiredPods) return `${availableReplicas} of ${desiredPods} pods ready for minReadySeconds`;
   if (!isGenerationObserved) return `the Deployment controller to observe ${deployment.name}`;
   if (status.readyEndpoints !== null && status.readyEndpoints < desiredPods) {
     return `${status.readyEndpoints} of ${desiredPods} pods in the endpoints of Service ${getVersionServiceName(target, version) ?? ''}`;

@@ -180,9 +180,9 @@ export const isVersionAlreadyRolledOut = (cache: ObjectCache, request: WorkloadR
 
 export const hasStableRequestedVersion = (cache: ObjectCache, request: WorkloadRequest): boolean => {
   const { stable } = readNamespaceObjectsFromCache(cache, request);
-  if (stable === null || request.version.kind === 'previous') return false;
-  if (request.version.kind === 'manifest')
-    return arePodTemplatesEqual(stable.template, resolveManifestTemplate(request.version));
-  const images = tryAssignImages(stable, request.version.images);
+  if (stable === null || request.newVersion.kind === 'previous') return false;
+  if (request.newVersion.kind === 'manifest')
+    return arePodTemplatesEqual(stable.template, resolveManifestTemplate(request.newVersion));
+  const images = tryAssignImages(stable, request.newVersion.images);
   return images !== null && containersRunImages(stable.containers, images);
 };

@@ -13,7 +13,7 @@ import { toCanonicalJson, toJson } from '../../../base/util/shape.ts';
 import { type Json, ok, problem } from '../../../base/util/units.ts';
 import { buildJsonPatchWithLockTest, createPending, type PlannedRequests, PROGRESS_DONE } from '../base/requests.ts';
 
-type PinnedField = PinnedAutoscaler['fields'][number];
+type PinnedField = PinnedAutoscaler['pinnedFields'][number];
 type PinnedFieldState = PinnedField & { readonly current: Json };
 
 export const listAutoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] =>
@@ -39,8 +39,8 @@ const isAutoscalerFieldOverridden = ({ path, current, pinnedValue }: PinnedField
 const isValueSetByRollout = ({ current, pinnedValue, earlierValues = [] }: PinnedFieldState): boolean =>
   [pinnedValue, ...earlierValues].some((value) => areJsonValuesEqual(current, value));
 
-const readOverriddenFields = (object: KubeObject, { fields }: PinnedAutoscaler): readonly PinnedFieldState[] =>
-  fields.map((field) => ({ ...field, current: toJson(getValueAtPointer(object, field.path)) }));
+const readOverriddenFields = (object: KubeObject, { pinnedFields }: PinnedAutoscaler): readonly PinnedFieldState[] =>
+  pinnedFields.map((field) => ({ ...field, current: toJson(getValueAtPointer(object, field.path)) }));
 
 /** Returns the last segment of a JSON Pointer, such as `minReplicas`. */
 const getFieldNameFromPointer = (path: string): string => splitJsonPointer(path).at(-1) ?? path;

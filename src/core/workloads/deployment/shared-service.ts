@@ -35,7 +35,7 @@ const buildSharedServiceAdvice = (
   const dedicatedServiceAdvice = `the route to a Service that selects only this Deployment's pods. To create one, run \`kubectl -n ${request.namespace} expose deployment ${stable.name} --name=${stable.name}-only\`.`;
   const [first, ...rest] = others;
   if (first === undefined) return `Point ${dedicatedServiceAdvice}`;
-  const imageHint = request.version.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
+  const imageHint = request.newVersion.kind === 'manifest' ? ', with `image` instead of `manifest`' : '';
   if (rest.length === 0 && request.splitUnit === 'pods' && sharesImageRepository(stable, first))
     return `If ${first.name} is your canary, set \`canary-deployment: ${first.name}\`${imageHint}.`;
   if (request.splitUnit === 'requests' && sharesImageRepository(stable, first) && hasContainerPorts(first))

@@ -21,8 +21,8 @@ import { tryAssignImages } from './version/images.ts';
  * replicas. Returns null unless only images are released and each can be assigned to a container.
  */
 const buildKubectlSetImageCommand = ({ request }: Discovery, stable: Deployment): string | null => {
-  if (request.version.kind !== 'images') return null;
-  const images = tryAssignImages(stable, request.version.images);
+  if (request.newVersion.kind !== 'images') return null;
+  const images = tryAssignImages(stable, request.newVersion.images);
   if (images === null) return null;
   const assignments = images.map(({ container, image }) => `${container}=${image}`).join(' ');
   return `\`kubectl -n ${request.namespace} set image deployment/${stable.name} ${assignments}\``;
@@ -134,13 +134,13 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment, repo
   } else if (isDeploymentRolledOut(stable)) {
     return;
   } else if (isRollingOut) {
-    const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.available} available, ${status.replicas} total`;
+    const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.availableReplicas} available, ${status.replicas} total`;
     const advice = discovery.request.isRollback
       ? buildUnhealthyStableAdvice(discovery)
       : 'Wait for it to finish, or undo it.';
     report('stable-rolling-out', { ...about(`is in the middle of a rollout: ${countsText}`), advice });
   } else if (!discovery.request.skipsAnalysis) {
-    const state = `has ${status.ready} of ${replicas} pods ready, ${status.available} available`;
+    const state = `has ${status.ready} of ${replicas} pods ready, ${status.availableReplicas} available`;
     report('stable-not-ready', { ...about(state), advice: buildUnhealthyStableAdvice(discovery) });
   }
 };

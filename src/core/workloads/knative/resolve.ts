@@ -99,7 +99,8 @@ const toContainerOwner = (service: KubeObject) => ({
   title: KNATIVE_SERVICE_TITLE,
 });
 
-const listRequestedImages = ({ version }: WorkloadRequest) => (version.kind === 'images' ? version.images : []);
+const listRequestedImages = ({ newVersion }: WorkloadRequest) =>
+  newVersion.kind === 'images' ? newVersion.images : [];
 
 /**
  * Reports that the serving revision is not the latest one. The latest revision's template changes are then released
@@ -132,7 +133,7 @@ const buildKnativeTarget = (
     autoscaler: null,
     existingCanary: null,
     revisions: {
-      workload: 'knative',
+      workloadAdapter: 'knative',
       title: KNATIVE_SERVICE_TITLE,
       stable: findServingRevisionName(service),
       previousVersion: toJson(template),

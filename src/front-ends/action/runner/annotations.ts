@@ -23,7 +23,6 @@ const MAX_ANNOTATION_LENGTH = 1_000;
 export interface AnnotationOptions {
   readonly now: Ms;
   readonly cluster?: string | undefined;
-  /** True if the workflow step fails. */
   readonly failsStep: boolean;
 }
 

@@ -39,9 +39,9 @@ const commitStatusesToPastRollouts = (
   title: string,
 ): readonly PastRolloutSummary[] => {
   const rollouts: PastRolloutSummary[] = [];
-  for (const { context, releaseStatus, text, runUrl, at } of selectFinalCommitStatuses(statuses)) {
+  for (const { context, releaseStatus, text, runUrl, createdAt } of selectFinalCommitStatuses(statuses)) {
     const target = parseCommitStatusName(context);
-    const time = Date.parse(at ?? '');
+    const time = Date.parse(createdAt ?? '');
     if (target?.namespace == null || target.cluster === ALL_CLUSTERS || Number.isNaN(time)) continue;
     const { namespace, deployment, cluster = '' } = target;
     rollouts.push({ namespace, deployment, cluster, standing: releaseStatus, text, runUrl, at: time, commit, title });

@@ -18,7 +18,7 @@ export type StableWorkloadFinder = (namespace: string, name: string) => Promise<
  * this is not the named Deployment, which may still specify a version that was rolled back.
  */
 export const createStableWorkloadFinder = (cluster: Cluster, signal: AbortSignal): StableWorkloadFinder => {
-  const deps = { cluster, controllers: EXTERNAL_CONTROLLERS, clock: systemClock, cancelled: signal };
+  const deps = { cluster, controllers: EXTERNAL_CONTROLLERS, clock: systemClock, cancelSignal: signal };
   const listingsByNamespace = new Map<string, Promise<ControllerListing>>();
   return async (namespace, name) => {
     const listing = listingsByNamespace.get(namespace) ?? listControllerObjects(deps, namespace);

@@ -83,7 +83,7 @@ const chooseSubstitute = async (cli: CliContext, why: string): Promise<Result<Co
   }
   const path = await promptForText(cli, {
     question: 'Which path?',
-    initial: '/',
+    initialValue: '/',
     unansweredError: '`load` needs a path',
   });
   if (!path.ok) return path;
@@ -122,7 +122,7 @@ export const chooseMetrics = async (
   });
   let providers: readonly InitInputValues[] = [{}];
   if (givenProvider === undefined) {
-    const addresses = await discoverPrometheusAddresses(cluster, values['namespace'] ?? '', cli.run.cancelled);
+    const addresses = await discoverPrometheusAddresses(cluster, values['namespace'] ?? '', cli.run.cancelSignal);
     providers = addresses.map((prometheus) => ({ prometheus }));
   }
   let candidates = await Promise.all(providers.map(probeProvider));

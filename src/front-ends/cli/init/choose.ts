@@ -36,28 +36,28 @@ export const promptForChoice = async <Value>(
     options: choices.map(({ label }, index) => ({ value: index, label: revealInvisibleCharacters(label) })),
     maxItems: 12,
     output: process.stderr,
-    signal: run.cancelled,
+    signal: run.cancelSignal,
   });
   return isCancel(selection) ? problem(INTERRUPTED) : ok((choices[selection] ?? first).value);
 };
 
 interface TextPrompt {
   readonly question: string;
-  readonly initial?: string;
+  readonly initialValue?: string;
   /** The error if there is no terminal, or if the answer is empty. */
   readonly unansweredError: string;
 }
 
 export const promptForText = async (
   { terminal, run }: CliContext,
-  { question, initial = '', unansweredError }: TextPrompt,
+  { question, initialValue = '', unansweredError }: TextPrompt,
 ): Promise<Result<string, StopReason>> => {
   if (!terminal.isInteractive) return problem(unansweredError);
   const answer = await text({
     message: question,
-    initialValue: initial,
+    initialValue: initialValue,
     output: process.stderr,
-    signal: run.cancelled,
+    signal: run.cancelSignal,
   });
   if (isCancel(answer)) return problem(INTERRUPTED);
   return answer.trim() === '' ? problem(unansweredError) : ok(answer.trim());

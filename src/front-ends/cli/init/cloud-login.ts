@@ -11,16 +11,15 @@ import { quoteShellWord } from './shell.ts';
 
 export interface ClusterAddress {
   readonly server: string;
-  readonly context: string | null;
+  readonly contextName: string | null;
 }
 
 export interface CloudLogin {
-  /** The name under which the API server knows the workflow. */
-  readonly user: string;
-  readonly steps: readonly UnknownRecord[];
+  readonly kubernetesUser: string;
+  readonly workflowSteps: readonly UnknownRecord[];
   /** The identity that the user has to create, to complete "Create … that trusts this repository". */
-  readonly identity: string;
-  readonly commands: readonly string[];
+  readonly identityToCreate: string;
+  readonly setupCommands: readonly string[];
 }
 
 interface Cloud {
@@ -29,7 +28,7 @@ interface Cloud {
   readonly patterns: readonly RegExp[];
   readonly userHint: string;
   readonly suggestUser: (facts: ClusterFacts, namespace: string) => string | null;
-  readonly buildLogin: (facts: ClusterFacts, user: string) => Omit<CloudLogin, 'user'>;
+  readonly buildLogin: (facts: ClusterFacts, user: string) => Omit<CloudLogin, 'kubernetesUser'>;
 }
 
 type ClusterFacts = Readonly<Record<string, string>>;
@@ -47,7 +46,7 @@ const EKS: Cloud = {
   userHint: "the user name of the IAM role's access entry",
   suggestUser: (_, namespace) => `canary-rollout-${namespace}`,
   buildLogin: ({ cluster, region }, user) => ({
-    steps: [
+    workflowSteps: [
       {
         uses: 'aws-actions/configure-aws-credentials@v4',
         with: {
@@ -58,8 +57,8 @@ const EKS: Cloud = {
       },
       { run: `aws eks update-kubeconfig --name ${cluster ?? formatVariable('EKS_CLUSTER')}` },
     ],
-    identity: 'an IAM role with 6-hour sessions',
-    commands: [
+    identityToCreate: 'an IAM role with 6-hour sessions',
+    setupCommands: [
       `aws eks create-access-entry --region ${region ?? 'REGION'} --cluster-name ${cluster ?? 'CLUSTER'} --username ${quoteShellWord(user)} --principal-arn ROLE_ARN`,
     ],
   }),
@@ -88,7 +87,7 @@ const GKE: Cloud = {
     if (dns !== undefined) words.push('--dns-endpoint');
     const provider = formatVariable('GCP_WORKLOAD_IDENTITY_PROVIDER');
     return {
-      steps: [
+      workflowSteps: [
         {
           uses: 'google-github-actions/auth@v3',
           with: { workload_identity_provider: provider, service_account: user },
@@ -96,8 +95,8 @@ const GKE: Cloud = {
         { uses: 'google-github-actions/setup-gcloud@v2', with: { install_components: 'gke-gcloud-auth-plugin' } },
         { run: words.join(' ') },
       ],
-      identity: `a service account ${user}`,
-      commands: [],
+      identityToCreate: `a service account ${user}`,
+      setupCommands: [],
     };
   },
 };
@@ -119,21 +118,21 @@ const AKS: Cloud = {
       `kubelogin convert-kubeconfig --login workloadidentity --client-id ${client} --tenant-id ${tenant}`,
     ];
     return {
-      steps: [
+      workflowSteps: [
         { uses: 'azure/login@v2', with: { 'client-id': client, 'tenant-id': tenant, 'subscription-id': subscription } },
         { uses: 'azure/use-kubelogin@v1', with: { 'kubelogin-version': 'v0.2.19' } },
         { run: script.join('\n') },
       ],
-      identity: 'a federated credential',
-      commands: [],
+      identityToCreate: 'a federated credential',
+      setupCommands: [],
     };
   },
 };
 
 const CLOUDS: readonly Cloud[] = [EKS, GKE, AKS];
 
-const matchCloud = ({ patterns }: Cloud, { server, context }: ClusterAddress): readonly RegExpExecArray[] =>
-  patterns.map((pattern) => pattern.exec(context ?? '') ?? pattern.exec(server)).filter((match) => match !== null);
+const matchCloud = ({ patterns }: Cloud, { server, contextName }: ClusterAddress): readonly RegExpExecArray[] =>
+  patterns.map((pattern) => pattern.exec(contextName ?? '') ?? pattern.exec(server)).filter((match) => match !== null);
 
 /** Without a terminal, the token stays the default, because a script goes on to read it. */
 const shouldUseOidc = async (cli: CliContext, { name }: Cloud): Promise<Result<boolean, StopReason>> => {
@@ -176,5 +175,5 @@ export const chooseCloudLogin = async (
           unansweredError: `Add --ci-user with ${cloud.userHint} (docs/guides/cloud-authentication.md), or use --auth token`,
         })
       : ok(knownUser);
-  return user.ok ? ok({ user: user.value, ...cloud.buildLogin(facts, user.value) }) : user;
+  return user.ok ? ok({ kubernetesUser: user.value, ...cloud.buildLogin(facts, user.value) }) : user;
 };

@@ -30,7 +30,7 @@ export interface DiscoveredRelease {
   readonly setup: ReleaseSetup;
   readonly sharedInputs: CommentedInputs;
   /** The inputs that differ between the Deployments. Empty if none differ. */
-  readonly services: ReadonlyMap<string, CommentedInputs>;
+  readonly inputsByDeployment: ReadonlyMap<string, CommentedInputs>;
   /** All inputs of each Deployment, in a form that can be validated here. */
   readonly memberInputs: readonly InitInputValues[];
   readonly guesses: readonly string[];
@@ -109,7 +109,7 @@ const selectCanaries = async (
     return problem('Several Deployments must all be running, and belong to one Helm release or one --apply');
   }
   const others = released.filter(({ metadata }) => metadata.name !== chosen.metadata.name);
-  const list = await cluster.list(createListRef(SERVICE, chosen.metadata.namespace ?? ''), cli.run.cancelled);
+  const list = await cluster.list(createListRef(SERVICE, chosen.metadata.namespace ?? ''), cli.run.cancelSignal);
   let freeServices = list.kind === 'ok' ? list.value.filter((service) => !isMetricsOnlyService(service)) : [];
   const deployments: KubeObject[] = [];
   const guesses: string[] = [];
@@ -130,12 +130,13 @@ const selectCanaries = async (
 };
 
 const describeTaggedImages = (
-  { repositories }: ReleaseSetup,
+  { imageRepositories }: ReleaseSetup,
   deployments: readonly KubeObject[],
 ): readonly string[] => {
   const guesses: string[] = [];
-  if (repositories.length > 1) guesses.push(`${repositories.join(', ')} run the same tag, so all get the commit's`);
-  const tagged = repositories.map(getImageRepository);
+  if (imageRepositories.length > 1)
+    guesses.push(`${imageRepositories.join(', ')} run the same tag, so all get the commit's`);
+  const tagged = imageRepositories.map(getImageRepository);
   for (const deployment of deployments) {
     if (!listDistinctImages([deployment]).some((image) => tagged.includes(getImageRepository(image))))
       guesses.push(
@@ -153,14 +154,14 @@ const findPinnedTag = async (
   { run }: CliContext,
   cluster: ConnectedCluster,
   deployment: KubeObject,
-  { repositories: [repository = '', ...others], acceptsDigest }: ReleaseSetup,
+  { imageRepositories: [repository = '', ...others], acceptsDigest }: ReleaseSetup,
 ): Promise<string | null> => {
   const main = listWorkloadImages(deployment).find(
     ({ image }) => getImageRepository(image) === getImageRepository(repository),
   );
   if (!acceptsDigest || others.length > 0 || main === undefined || main.image.includes('@')) return null;
   const ref = createListRef(POD, deployment.metadata.namespace ?? '', formatPodLabelSelector(deployment));
-  const pods = await cluster.list(ref, run.cancelled);
+  const pods = await cluster.list(ref, run.cancelSignal);
   const tag = getImageTag(main.image);
   for (const pod of pods.kind === 'ok' ? pods.value : []) {
     const status = asBuiltInKind('Pod', pod).status?.containerStatuses?.find(({ name }) => name === main.container);
@@ -173,7 +174,7 @@ const findPinnedTag = async (
 /** Moves the inputs on which all Deployments agree to the top level. */
 const splitSharedInputs = (
   members: readonly CommentedInputs[],
-): Pick<DiscoveredRelease, 'sharedInputs' | 'services'> => {
+): Pick<DiscoveredRelease, 'sharedInputs' | 'inputsByDeployment'> => {
   const [first = { values: {}, comments: {} }] = members;
   const shared = filterInputs(first.values, (name, value) => members.every(({ values }) => values[name] === value));
   const services = new Map<string, CommentedInputs>();
@@ -184,7 +185,9 @@ const splitSharedInputs = (
     services.set(deployment, { values: filterInputs(values, (name) => !(name in shared)), comments });
   return {
     sharedInputs: { values: { ...shared, deployment: [...services.keys()].join(', ') }, comments: first.comments },
-    services: [...services.values()].some(({ values }) => Object.keys(values).length > 0) ? services : new Map(),
+    inputsByDeployment: [...services.values()].some(({ values }) => Object.keys(values).length > 0)
+      ? services
+      : new Map(),
   };
 };
 
@@ -204,12 +207,12 @@ export const discoverRelease = async (
   if (!chosen.ok) return chosen;
   const { name: chosenName, namespace = cluster.defaultNamespace } = chosen.value.metadata;
   printDiscoveredValue(cli, 'Deployment', `${namespace}/${chosenName}`);
-  const list = await cluster.list(createListRef(DEPLOYMENT, namespace), cli.run.cancelled);
+  const list = await cluster.list(createListRef(DEPLOYMENT, namespace), cli.run.cancelSignal);
   const neighbours = list.kind === 'ok' ? list.value.filter((other) => !isManagedCanary(other)) : [chosen.value];
   const setup = await discoverReleaseSetup(cli, cluster, chosen.value, neighbours);
   if (!setup.ok) return setup;
-  const { inputs, validationInputs, repositories } = setup.value;
-  if (repositories.length > 0) printDiscoveredValue(cli, 'Image', repositories.join(', '));
+  const { inputs, validationInputs, imageRepositories } = setup.value;
+  if (imageRepositories.length > 0) printDiscoveredValue(cli, 'Image', imageRepositories.join(', '));
   const canaries = await selectCanaries(cli, cluster, chosen.value, setup.value);
   if (!canaries.ok) return canaries;
   const { deployments } = canaries.value;
@@ -236,12 +239,12 @@ export const discoverRelease = async (
       `${name} gets no canary, because its route or metrics are unclear. Add it to \`deployment\` and \`services\` in the config file, and \`plan\` says what is missing`,
     );
   }
-  const { sharedInputs, services } = splitSharedInputs(members);
+  const { sharedInputs, inputsByDeployment } = splitSharedInputs(members);
   return ok({
     target: { namespace, deployment: deployments[0]?.metadata.name ?? chosenName },
     setup: setup.value,
     sharedInputs: { ...sharedInputs, values: { ...sharedInputs.values, ...inputs } },
-    services,
+    inputsByDeployment,
     memberInputs: members.map(({ values }) => values),
     guesses,
     pinnedTag: await findPinnedTag(cli, cluster, chosen.value, setup.value),

@@ -44,7 +44,7 @@ interface InstalledRelease extends HelmRelease {
 const REUSE_FLAG = '--reset-then-reuse-values';
 
 const createHelmContext = (app: RunningApp, line: string): Result<HelmContext, string> => {
-  const command = parseHelmCommand(line, app.tools.environment);
+  const command = parseHelmCommand(line, app.tools.env);
   if (!command.ok) return problem(command.problem.map(({ message }) => message).join('. '));
   app.secrets.addCommand(command.value);
   return ok({ ...app, command: command.value });
@@ -67,7 +67,7 @@ const readInstalledRelease = async (helm: HelmContext): Promise<Result<Installed
   const release = await client.readRevision(revision.number);
   if (!release.ok) return problem(release.problem.message);
   const objects = await parseReleaseObjects(helm, release.value);
-  const words = ['get', 'metadata', helm.command.release, `--revision=${revision.number}`];
+  const words = ['get', 'metadata', helm.command.releaseName, `--revision=${revision.number}`];
   const metadata = asRecord(await readHelmJson(helm, words));
   const [name, version] = [asString(metadata['chart']) ?? '', asString(metadata['version']) ?? ''];
   if (objects === null || ![name, version].every((text) => /^\w[\w.+-]*$/.test(text)))
@@ -95,12 +95,12 @@ const inspectChart = async (
   const inputs = await fetchHelmInputs(helm);
   if (!inputs.ok) return problem(inputs.problem.message);
   return helm.tools.withFolder(async (folder) => {
-    const archive = folder.writeFile('chart.tgz', inputs.value.chart);
+    const archive = folder.writeFile('chart.tgz', inputs.value.chartArchive);
     const render: RenderChart = async (assignments) => {
-      if (run.cancelled.aborted) return null;
+      if (run.cancelSignal.aborted) return null;
       const result = await runHelm(helm, folder, [
         'upgrade',
-        helm.command.release,
+        helm.command.releaseName,
         archive,
         '--dry-run=server',
         '--output=json',
@@ -129,32 +129,32 @@ const inspectChart = async (
 export const discoverHelmRelease = async (
   cli: CliContext,
   app: RunningApp,
-  release: string,
+  releaseName: string,
 ): Promise<Result<ReleaseSetup, StopReason>> => {
-  const helm = createHelmContext(app, `upgrade ${release}`);
+  const helm = createHelmContext(app, `upgrade ${releaseName}`);
   if (!helm.ok) return helm;
   const installed = await readInstalledRelease(helm.value);
   if (!installed.ok) return installed;
   const { chart, objects, config } = installed.value;
-  printDiscoveredValue(cli, 'Helm', `release ${release}, chart ${chart.name} ${chart.version}`);
+  printDiscoveredValue(cli, 'Helm', `release ${releaseName}, chart ${chart.name} ${chart.version}`);
 
   const repositoryFiles = listRepositoryYamlFiles(cli);
   const chartWords = await findChartArguments(cli, helm.value, chart, repositoryFiles);
   if (!chartWords.ok) return chartWords;
   const chartText = chartWords.value.map(quoteShellWord).join(' ');
   printDiscoveredValue(cli, 'Chart', chartText);
-  const helmWithChart = createHelmContext(app, `upgrade ${release} ${chartText}`);
+  const helmWithChart = createHelmContext(app, `upgrade ${releaseName} ${chartText}`);
   if (!helmWithChart.ok) return helmWithChart;
   // After `kubectl set image`, the release has another tag than the Deployment.
   const releasedImages = listDistinctImages([findSameObject(objects, app.deployment) ?? app.deployment]);
   const image = releasedImages.find((other) => getImageRepository(other) === getImageRepository(app.image));
   const imageKeys = await inspectChart(cli, helmWithChart.value, installed.value, image ?? app.image);
   if (!imageKeys.ok) return imageKeys;
-  const { keys, repositories, acceptsDigest } = imageKeys.value;
+  const { keys, imageRepositories, acceptsDigest } = imageKeys.value;
 
   const values = placeHelmValues(cli, {
     namespace: app.namespace,
-    release,
+    releaseName,
     objects,
     repositoryFiles,
     installedValues: flattenHelmValues(config),
@@ -169,15 +169,17 @@ export const discoverHelmRelease = async (
   // A first install would lack the values that are reused.
   const reusesValues = secretKeys.length > 0;
   const lines = [
-    reusesValues ? `upgrade ${release} ${chartText} ${REUSE_FLAG}` : `upgrade --install ${release} ${chartText}`,
+    reusesValues
+      ? `upgrade ${releaseName} ${chartText} ${REUSE_FLAG}`
+      : `upgrade --install ${releaseName} ${chartText}`,
     ...paths.map((path) => `-f ${quoteShellWord(path)}`),
     ...formatImageAssignments(keys, formatWorkflowExpression('github.sha')).map((pair) => `--set-string ${pair}`),
   ];
   return ok({
     inputs: { helm: lines.join('\n') },
-    validationInputs: { helm: `upgrade ${release} ${chartText} ${REUSE_FLAG}` },
+    validationInputs: { helm: `upgrade ${releaseName} ${chartText} ${REUSE_FLAG}` },
     deployments: app.allDeployments.filter((live) => findSameObject(objects, live) !== null),
-    repositories,
+    imageRepositories,
     acceptsDigest,
     files: newFiles,
     guesses,

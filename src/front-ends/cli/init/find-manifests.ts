@@ -34,7 +34,14 @@ export const readAppManifests = async (
   app: RunningApp,
   paths: readonly string[],
 ): Promise<Result<Manifests, string>> => {
-  const spec = { helm: null, apply: paths, images: [], followers: null, migrations: [], prune: null };
+  const spec = {
+    helmArguments: null,
+    applyPaths: paths,
+    images: [],
+    followers: null,
+    migrations: [],
+    pruneSelector: null,
+  };
   const source = await loadManifests(app, spec);
   if (!source.ok) return problem(source.problem.map(({ message }) => message).join('. '));
   return ok({ paths, objects: listManifestObjects(source.value) });
@@ -112,11 +119,11 @@ export const setUpManifestRelease = (cli: CliContext, app: RunningApp, { paths, 
     cli.run.log.warning(
       `The files lack ${leftOut.map(({ metadata }) => metadata.name).join(', ')}, which would stay on the old image. A folder's subfolders need their own --apply`,
     );
-  const repositories = imageSteps.length === 0 ? [] : [...new Set(edits.map(({ repository }) => repository))];
+  const imageRepositories = imageSteps.length === 0 ? [] : [...new Set(edits.map(({ repository }) => repository))];
   return {
     inputs: { apply: paths.join('\n') },
     deployments,
-    repositories,
+    imageRepositories,
     acceptsDigest: true,
     imageSteps,
     guesses: [],

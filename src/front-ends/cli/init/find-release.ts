@@ -17,34 +17,34 @@ import { findHelmReleaseName, listMainImages, selectAppImage } from './find-work
 import type { ReleaseSetup, RunningApp } from './release-setup.ts';
 import type { StopReason } from './shared.ts';
 
-const NO_SETUP: ReleaseSetup = { inputs: {}, deployments: [], repositories: [], acceptsDigest: false, guesses: [] };
+const NO_SETUP: ReleaseSetup = {
+  inputs: {},
+  deployments: [],
+  imageRepositories: [],
+  acceptsDigest: false,
+  guesses: [],
+};
 
 const createSourceReader = ({ workspace, run, terminal }: CliContext, cluster: ConnectedCluster): SourceReader => {
-  const { environment, explicitPaths = [], secrets } = run;
+  const { env, commandLinePaths = [], secrets } = run;
   const { exportKubeconfig } = cluster;
   return {
     secrets,
-    tools: createLocalTools({
-      workspace,
-      tempFolder: null,
-      environment,
-      commandLinePaths: explicitPaths,
-      exportKubeconfig,
-    }),
-    logToolError: (tool, error) => terminal.err(`${tool} failed: ${secrets.hideInToolError(error)}`, 'red'),
+    tools: createLocalTools({ workspace, tempFolder: null, env, commandLinePaths: commandLinePaths, exportKubeconfig }),
+    logToolError: (tool, error) => terminal.writeStderr(`${tool} failed: ${secrets.hideInToolError(error)}`, 'red'),
   };
 };
 
 const setUpImageRelease = (images: string): ReleaseSetup => {
-  const repositories = replaceWorkflowExpressions(images, 'tag')
+  const imageRepositories = replaceWorkflowExpressions(images, 'tag')
     .split(/[\s,]+/)
     .map(stripImageTagAndDigest);
-  const withTag = (tag: string): string => repositories.map((repository) => `${repository}:${tag}`).join(',');
+  const withTag = (tag: string): string => imageRepositories.map((repository) => `${repository}:${tag}`).join(',');
   return {
     ...NO_SETUP,
     inputs: { image: withTag(formatWorkflowExpression('github.sha')) },
     validationInputs: { image: withTag('next') },
-    repositories,
+    imageRepositories,
     acceptsDigest: true,
   };
 };
@@ -56,7 +56,7 @@ const setUpGivenHelmCommand = ({ deployment, allDeployments, image }: RunningApp
     inputs: { helm },
     validationInputs: { helm: replaceWorkflowExpressions(helm, getImageTag(image)) },
     deployments: allDeployments.filter((other) => release !== null && findHelmReleaseName(other) === release),
-    repositories: hasCommitSha(helm) ? [stripImageTagAndDigest(image)] : [],
+    imageRepositories: hasCommitSha(helm) ? [stripImageTagAndDigest(image)] : [],
   };
 };
 

@@ -45,12 +45,12 @@ const listRouteChoices = async (
 ): Promise<readonly PromptChoice<readonly string[]>[]> => {
   const { cluster, namespace, routeKinds, signal } = input;
   const routesByKind = await Promise.all(
-    routeKinds.map(async ({ type, routePrefix, router, canSplit }) => {
+    routeKinds.map(async ({ type, routePrefix, routerName, canSplit }) => {
       if (routePrefix === null) return [];
       const listResult = await cluster.list(createListRef(type, namespace), signal);
       if (listResult.kind !== 'ok') return [];
       const routes = listResult.value.filter((route) => canSplit(route, { namespace, name }));
-      return routes.map(({ metadata }) => ({ router, route: `${routePrefix}/${metadata.name}` }));
+      return routes.map(({ metadata }) => ({ router: routerName, route: `${routePrefix}/${metadata.name}` }));
     }),
   );
   const groups = [...Map.groupBy(routesByKind.flat(), ({ router }) => router).values()].map((routerRoutes) =>

@@ -1,10 +1,10 @@
 // Finds the parts of a flag's value that are, or look like, credentials.
 import { findAssignedSecrets, findCredentialsInText, isCredentialName } from '../../../config/text/credentials.ts';
 
-/** The position of a secret in a text, from `start` up to but not including `end`. */
+/** The position of a secret in a text, from `startOffset` up to but not including `endOffset`. */
 export interface SecretSpan {
-  readonly start: number;
-  readonly end: number;
+  readonly startOffset: number;
+  readonly endOffset: number;
   /** A name for the secret that does not reveal its value, such as `api_key` or `credentials`. */
   readonly label: string;
 }
@@ -87,8 +87,8 @@ const matchSecretSpans = (
   for (const { groups = {}, indices } of text.matchAll(pattern)) {
     const { name, value = '' } = groups;
     if ((name !== undefined && !isSecret(name)) || isNonSecretValue(value)) continue;
-    const [start, end] = indices?.groups?.['value'] ?? [0, 0];
-    spans.push({ start, end, label: name ?? 'credentials' });
+    const [startOffset, endOffset] = indices?.groups?.['value'] ?? [0, 0];
+    spans.push({ startOffset, endOffset, label: name ?? 'credentials' });
   }
   return spans;
 };
@@ -96,18 +96,18 @@ const matchSecretSpans = (
 /** Sorts the secret spans by position, and merges those that overlap. */
 export const mergeOverlappingSpans = (spans: readonly SecretSpan[]): readonly SecretSpan[] => {
   const mergedSpans: SecretSpan[] = [];
-  for (const span of spans.toSorted((a, b) => a.start - b.start)) {
+  for (const span of spans.toSorted((a, b) => a.startOffset - b.startOffset)) {
     const last = mergedSpans.at(-1);
-    if (last === undefined || span.start >= last.end) mergedSpans.push(span);
-    else mergedSpans[mergedSpans.length - 1] = { ...last, end: Math.max(last.end, span.end) };
+    if (last === undefined || span.startOffset >= last.endOffset) mergedSpans.push(span);
+    else mergedSpans[mergedSpans.length - 1] = { ...last, endOffset: Math.max(last.endOffset, span.endOffset) };
   }
   return mergedSpans;
 };
 
 const findSubstringSpans = (text: string, value: string): readonly SecretSpan[] => {
   const spans: SecretSpan[] = [];
-  for (let start = text.indexOf(value); start >= 0; start = text.indexOf(value, start + 1))
-    spans.push({ start, end: start + value.length, label: 'token' });
+  for (let startOffset = text.indexOf(value); startOffset >= 0; startOffset = text.indexOf(value, startOffset + 1))
+    spans.push({ startOffset, endOffset: startOffset + value.length, label: 'token' });
   return spans;
 };
 
@@ -117,8 +117,8 @@ const addSpansForMaskedSecrets = (
   spans: readonly SecretSpan[],
   maskedValues: readonly string[],
 ): readonly SecretSpan[] => {
-  const overlapsKnownSpan = ({ start, end }: SecretSpan): boolean =>
-    spans.some((span) => start < span.end && span.start < end);
+  const overlapsKnownSpan = ({ startOffset, endOffset }: SecretSpan): boolean =>
+    spans.some((span) => startOffset < span.endOffset && span.startOffset < endOffset);
   const extraSpans: SecretSpan[] = [];
   for (const value of maskedValues) {
     if (isNonSecretValue(value)) continue;

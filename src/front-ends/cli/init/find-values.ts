@@ -24,7 +24,7 @@ import {
 
 export interface ValuesSearch {
   readonly namespace: string;
-  readonly release: string;
+  readonly releaseName: string;
   readonly installedValues: readonly HelmValue[];
   readonly objects: readonly KubeObject[];
   /** The keys that the workflow sets itself. */
@@ -52,8 +52,8 @@ const listSecretData = (objects: readonly KubeObject[]): readonly string[] =>
 const formatKeys = (values: readonly HelmValue[]): string => formatNameList(values.map(({ key }) => key));
 
 /** Files that are named after the namespace, production or the release come first. */
-const listCandidatePaths = ({ repositoryFiles, namespace, release }: ValuesSearch): readonly string[] => {
-  const rank = (path: string): number => [namespace, 'prod', release].filter((word) => path.includes(word)).length;
+const listCandidatePaths = ({ repositoryFiles, namespace, releaseName }: ValuesSearch): readonly string[] => {
+  const rank = (path: string): number => [namespace, 'prod', releaseName].filter((word) => path.includes(word)).length;
   return repositoryFiles
     .filter((path) => !/(?:^|\/)(?:templates|crds|tests?|\.github\/workflows)\//.test(path))
     .filter((path) => !/^(?:Chart\.yaml|.*-lock\.yaml)$/.test(posix.basename(path)))
@@ -122,7 +122,7 @@ export const placeHelmValues = (cli: CliContext, search: ValuesSearch): Result<P
 
   const newFiles: ConfigFile[] = [];
   if (plain.length > 0) {
-    const header = `# The values of the Helm release ${search.release} that no other file has.\n`;
+    const header = `# The values of the Helm release ${search.releaseName} that no other file has.\n`;
     newFiles.push({ path: newPath, text: header + stringify(nestHelmValues(plain), { version: '1.1', lineWidth: 0 }) });
     guesses.push(`${newPath} keeps the values that no file had: ${formatKeys(plain)}. Check it for secrets`);
     const similar = candidates.find(

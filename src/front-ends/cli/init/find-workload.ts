@@ -50,7 +50,7 @@ export const selectDeploymentToRelease = async (
   cli: CliContext,
   cluster: Cluster,
 ): Promise<Result<KubeObject, StopReason>> => {
-  const { inputs, cancelled } = cli.run;
+  const { inputs, cancelSignal } = cli.run;
   const { namespace: requestedNamespace } = inputs.values;
   const namespace = requestedNamespace ?? cluster.defaultNamespace;
   const [name] = listRequestedDeployments(cli);
@@ -58,14 +58,14 @@ export const selectDeploymentToRelease = async (
     deployments.filter(
       (candidate) => !isManagedCanary(candidate) && (name === undefined || candidate.metadata.name === name),
     );
-  const namespaceList = await cluster.list(createListRef(DEPLOYMENT, namespace), cancelled);
+  const namespaceList = await cluster.list(createListRef(DEPLOYMENT, namespace), cancelSignal);
   if (namespaceList.kind !== 'ok')
     return problem(
       rejectWithFindings([toApiErrorFinding(namespaceList, `deployments in ${namespace}`, cluster.server)], null),
     );
   let candidates = filterCandidates(namespaceList.value);
   if (requestedNamespace === undefined && candidates.length === 0) {
-    const clusterWideList = await cluster.list(createListRef(DEPLOYMENT, ''), cancelled);
+    const clusterWideList = await cluster.list(createListRef(DEPLOYMENT, ''), cancelSignal);
     if (clusterWideList.kind === 'ok')
       candidates = filterCandidates(clusterWideList.value).filter(
         (candidate) => name !== undefined || !isInSystemNamespace(candidate),

@@ -8,7 +8,7 @@ import type { HelmValue } from './helm-values.ts';
 export interface ImageKey {
   readonly key: string;
   /** The text before the tag. It is empty unless the value is a whole image reference. */
-  readonly prefix: string;
+  readonly tagPrefix: string;
 }
 
 /** Renders the chart with the installed values and these `--set-string` assignments. Returns null if Helm fails. */
@@ -16,7 +16,7 @@ export type RenderChart = (assignments: readonly string[]) => Promise<readonly K
 
 export interface ImageKeys {
   readonly keys: readonly ImageKey[];
-  readonly repositories: readonly string[];
+  readonly imageRepositories: readonly string[];
   readonly acceptsDigest: boolean;
 }
 
@@ -25,7 +25,7 @@ const TRIAL_TAG = 'c0ffee'.padEnd(40, 'a1');
 const MAX_TRIALS = 30;
 
 export const formatImageAssignments = (keys: readonly ImageKey[], tag: string): readonly string[] =>
-  keys.map(({ key, prefix }) => `${key}=${prefix}${tag}`);
+  keys.map(({ key, tagPrefix }) => `${key}=${tagPrefix}${tag}`);
 
 /** Values that hold the running tag come first. `helm show values` omits the defaults of subcharts. */
 export const listLikelyImageKeys = (
@@ -45,7 +45,7 @@ export const listLikelyImageKeys = (
     if (/(?:tag|\.repository)$/i.test(key)) prefixes.set(key.replace(/repository$/, 'tag'), '');
   }
   for (const name of subcharts) prefixes.set(`${name}.image.tag`, '');
-  return [...prefixes].map(([key, prefix]) => ({ key, prefix })).filter(({ key }) => /^\w[\w.-]*$/.test(key));
+  return [...prefixes].map(([key, tagPrefix]) => ({ key, tagPrefix })).filter(({ key }) => /^\w[\w.-]*$/.test(key));
 };
 
 /** A key is accepted if it changes images that are built together with `appImage`, and no others. */
@@ -60,7 +60,7 @@ export const findImageKeys = async (
       .filter(({ image }) => isBuiltTogether(appImage, image))
       .map(({ container }) => ({ object, container })),
   );
-  let found: ImageKeys = { keys: [], repositories: [], acceptsDigest: false };
+  let found: ImageKeys = { keys: [], imageRepositories: [], acceptsDigest: false };
   let taggedCount = 0;
   for (const candidate of candidates.slice(0, MAX_TRIALS)) {
     if (taggedCount === appContainers.length) break;
@@ -79,7 +79,7 @@ export const findImageKeys = async (
     taggedCount = count;
     found = {
       keys,
-      repositories: [...new Set(tagged.map(({ image }) => stripImageTagAndDigest(image)))],
+      imageRepositories: [...new Set(tagged.map(({ image }) => stripImageTagAndDigest(image)))],
       acceptsDigest: JSON.stringify(objects).split(TRIAL_TAG).length - 1 === tagged.length,
     };
   }

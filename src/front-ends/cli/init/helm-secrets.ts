@@ -89,27 +89,28 @@ const findSecretsInHelmSetValues = (flag: string, text: string): readonly Secret
   for (const { groups = {}, indices } of text.matchAll(pairPattern)) {
     const { path = '', value = '' } = groups;
     if (isNonSecretValue(value)) continue;
-    const [start, end] = indices?.groups?.['value'] ?? [0, 0];
+    const [startOffset, endOffset] = indices?.groups?.['value'] ?? [0, 0];
     if (isSecretHelmValue(path, value)) {
-      spans.push({ start, end, label: path });
+      spans.push({ startOffset, endOffset, label: path });
       continue;
     }
     for (const span of findSecretSpans(value, 'text'))
-      spans.push(shiftSecretSpan({ ...span, label: `${path} ${span.label}` }, start));
+      spans.push(shiftSecretSpan({ ...span, label: `${path} ${span.label}` }, startOffset));
   }
   return spans;
 };
 
 const shiftSecretSpan = (span: SecretSpan, offset: number): SecretSpan => ({
   ...span,
-  start: span.start + offset,
-  end: span.end + offset,
+  startOffset: span.startOffset + offset,
+  endOffset: span.endOffset + offset,
 });
 
 const findSecretsInFlagValue = (flag: string, value: string): readonly SecretSpan[] => {
   if (/^--set(?:-string|-json|-literal)?$/.test(flag)) return findSecretsInHelmSetValues(flag, value);
   if (flag === '--set-file' || isNonSecretValue(value)) return [];
-  if (flag === '--password' || flag === '--kube-token') return [{ start: 0, end: value.length, label: flag.slice(2) }];
+  if (flag === '--password' || flag === '--kube-token')
+    return [{ startOffset: 0, endOffset: value.length, label: flag.slice(2) }];
   return findSecretSpans(value, 'text');
 };
 
@@ -134,7 +135,9 @@ const replaceSecretSpansWithVariables = (
   const variables = new Map(spans.map((span) => [span, `\${${getVariableName(span.label)}}`]));
   let [rewritten, offset] = ['', 0];
   for (const token of tokens) {
-    const span = spans.find(({ start, end }) => offset < end && start < offset + token.text.length);
+    const span = spans.find(
+      ({ startOffset, endOffset }) => offset < endOffset && startOffset < offset + token.text.length,
+    );
     rewritten += span === undefined ? escapeTokenForDoubleQuotes(token) : (variables.get(span) ?? '');
     if (span !== undefined) variables.delete(span);
     offset += token.text.length;

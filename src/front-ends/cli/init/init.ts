@@ -65,7 +65,9 @@ const validateInitFlags = (cli: CliContext): string | null => {
   return findOverwriteError(cli, [config, getRbacFilePath(values)]);
 };
 
-/** The same Deployment with a config of its own, in another namespace, is a second environment with its own workflow. */
+/**
+ * The same Deployment with a config of its own, in another namespace, is a second environment with its own workflow.
+ */
 const chooseWorkflowName = (
   { workspace, run }: CliContext,
   { deployment, namespace }: DiscoveredRelease['target'],
@@ -88,7 +90,7 @@ const generateInitFiles = async (
   if (!cluster.ok) return cluster;
   const release = await discoverRelease(cli, cluster.value);
   if (!release.ok) return release;
-  const { target, setup, sharedInputs, services, guesses, pinnedTag } = release.value;
+  const { target, setup, sharedInputs, inputsByDeployment, guesses, pinnedTag } = release.value;
   const login = await chooseCloudLogin(cli, cluster.value, target.namespace);
   if (!login.ok) return login;
 
@@ -113,21 +115,21 @@ const generateInitFiles = async (
     actionRef,
     secretReferences: references,
     branch: readDefaultGitBranch(cli.workspace),
-    loginSteps: login.value?.steps,
+    loginSteps: login.value?.workflowSteps,
     imageSteps: setup.imageSteps,
     extraInputs: isApplyDiscovered ? { apply } : {},
     comment: setup.comment,
   });
   const files = [
     workflow,
-    buildInitConfigFile(isApplyDiscovered ? withoutApply : values, sharedInputs.comments, services),
+    buildInitConfigFile(isApplyDiscovered ? withoutApply : values, sharedInputs.comments, inputsByDeployment),
     {
       path: getRbacFilePath(values),
-      text: buildRbacFileYaml(target, permissions, login.value?.user ?? null),
+      text: buildRbacFileYaml(target, permissions, login.value?.kubernetesUser ?? null),
     },
     ...(setup.files ?? []),
   ];
-  if (cli.run.cancelled.aborted) return problem(INTERRUPTED);
+  if (cli.run.cancelSignal.aborted) return problem(INTERRUPTED);
   const overwriteError = findOverwriteError(
     cli,
     files.map(({ path }) => path),
@@ -150,7 +152,7 @@ export const runInit = async (cli: CliContext): Promise<number> => {
   const generation = await generateInitFiles(cli);
   if (!generation.ok) return printWhySubcommandStopped(cli, generation.problem);
   const { files } = generation.value;
-  cli.terminal.err('');
+  cli.terminal.writeStderr('');
   for (const { path, text } of files) {
     const fullPath = join(cli.workspace, path);
     try {
@@ -159,8 +161,8 @@ export const runInit = async (cli: CliContext): Promise<number> => {
     } catch (error) {
       return printWhySubcommandStopped(cli, `Cannot write ${path}: ${getErrorMessage(error)}`);
     }
-    cli.terminal.out(`Wrote ${toPathFromCurrentDirectory(cli, path)}`, 'green');
+    cli.terminal.writeStdout(`Wrote ${toPathFromCurrentDirectory(cli, path)}`, 'green');
   }
-  cli.terminal.out(formatInitNextSteps(cli, generation.value));
+  cli.terminal.writeStdout(formatInitNextSteps(cli, generation.value));
   return EXIT_CODES.ok;
 };

@@ -18,7 +18,7 @@ const PRIVATE_HOST_PATTERN =
   /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\]|10\.[\d.]+|192\.168\.[\d.]+|172\.(1[6-9]|2\d|3[01])\.[\d.]+)$/;
 
 export const printKubeconfig = async (cli: CliContext): Promise<number> => {
-  const { inputs, environment, log } = cli.run;
+  const { inputs, env, log } = cli.run;
   const { kubeconfig = null, context = null, namespace } = inputs.values;
   const token = process.stdin.isTTY ? '' : (await text(process.stdin)).trim();
   if (!/^[\w.~+/=-]+$/.test(token))
@@ -26,7 +26,7 @@ export const printKubeconfig = async (cli: CliContext): Promise<number> => {
       cli,
       `Expected a token on standard input. Pipe it from: ${formatGetTokenCommand('kubectl -n NAMESPACE')}`,
     );
-  const loadResult = loadKubeconfig({ kubeconfig, context, environment, findProxy: () => null });
+  const loadResult = loadKubeconfig({ kubeconfig, contextName: context, env, findProxy: () => null });
   if (!loadResult.ok) return printWhySubcommandStopped(cli, buildKubeconfigRejection(loadResult.problem));
   const { server, config } = loadResult.value;
   const { caData, caFile, skipTLSVerify, tlsServerName } = config.getCurrentCluster() ?? {};

@@ -67,8 +67,8 @@ const listCheckFlags = (cli: CliContext, { values, setup, pinnedTag }: InitSumma
   const { config, helm = '' } = values;
   const local: Record<string, string> = config === undefined ? {} : { config: toPathFromCurrentDirectory(cli, config) };
   const canUseTag =
-    setup.repositories.length > 0 &&
-    findCiVariable(cli.run.environment) === undefined &&
+    setup.imageRepositories.length > 0 &&
+    findCiVariable(cli.run.env) === undefined &&
     !hasWorkflowExpression(replaceCommitSha(helm, tag)) &&
     !helm.includes('--post-renderer') &&
     listMatchingSteps(cli.workspace, config === undefined ? {} : { config }).length === 1;
@@ -86,21 +86,21 @@ const listCheckFlags = (cli: CliContext, { values, setup, pinnedTag }: InitSumma
 
 const describeCheckedVersion = ({ setup, pinnedTag }: InitSummary): string => {
   if (pinnedTag !== null) return ', with the running image as the new one';
-  return setup.repositories.length === 0 ? '' : '. The image is not pulled, so any new tag will do';
+  return setup.imageRepositories.length === 0 ? '' : '. The image is not pulled, so any new tag will do';
 };
 
-const listCloudLoginLines = ({ identity, commands, steps }: CloudLogin): readonly string[] => [
-  `# 3. Create ${identity} that trusts this repository`,
+const listCloudLoginLines = ({ identityToCreate, setupCommands, workflowSteps }: CloudLogin): readonly string[] => [
+  `# 3. Create ${identityToCreate} that trusts this repository`,
   '#    (docs/guides/cloud-authentication.md), then tell the workflow about it',
-  ...commands,
-  ...[...new Set(JSON.stringify(steps).match(/(?<=\{\{ vars\.)\w+/g))].map((name) => `gh variable set ${name}`),
+  ...setupCommands,
+  ...[...new Set(JSON.stringify(workflowSteps).match(/(?<=\{\{ vars\.)\w+/g))].map((name) => `gh variable set ${name}`),
 ];
 
 const describeWorkflowEdits = (cli: CliContext, { actionRef, setup, values, workflowPath }: InitSummary): string => {
   const edits: string[] = [];
   if (actionRef.startsWith('OWNER/')) edits.push('replace OWNER with the account that hosts the action');
-  if (setup.repositories.length > 0)
-    edits.push(`add your job that pushes ${setup.repositories.join(', ')} with the commit's SHA as the tag`);
+  if (setup.imageRepositories.length > 0)
+    edits.push(`add your job that pushes ${setup.imageRepositories.join(', ')} with the commit's SHA as the tag`);
   else if (!('helm' in cli.run.inputs.values))
     edits.push('helm' in values ? 'set the new image in `helm`' : 'add a step that sets the new image in the files');
   if (edits.length === 0) return 'Commit and push';
@@ -116,7 +116,7 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
     /^[\w@+:./~ -]{1,200}$/.test(kubeconfig) ? ['kubeconfig', 'context'] : ['context'],
   );
   const formatCommand = (...words: readonly string[]): string => [...words, ...clusterFlags].join(' ');
-  const user = quoteShellWord(login?.user ?? formatServiceAccountUser(namespace));
+  const user = quoteShellWord(login?.kubernetesUser ?? formatServiceAccountUser(namespace));
   const hasOtherNamespace = listReleaseSteps(cli.workspace).some(({ inputs }) => inputs['namespace'] !== namespace);
   const tokenLines = [
     '# 3. Store its kubeconfig as a repository secret. The token does not expire',
@@ -130,7 +130,7 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
   ];
   const guessList = guesses.length === 0 ? '' : `\nGuessed:\n${guesses.map((guess) => `  - ${guess}\n`).join('')}`;
   const runHint =
-    setup.repositories.length === 0
+    setup.imageRepositories.length === 0
       ? ''
       : `\n\nOr release from here: ${formatCommand(cli.programName, 'run', ...formatInputsAsFlags(values, ['config']), '--tag TAG')}`;
   return `${guessList}${describeSecretReferences(summary)}

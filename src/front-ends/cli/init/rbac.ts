@@ -61,7 +61,7 @@ const createOfflineCluster = ({ route, namespace, wholeRelease }: Spec): Result<
     return problem('--offline needs --namespace and a route, such as --route httproute/NAME or --route replicas');
   if (
     wholeRelease !== undefined &&
-    (wholeRelease.helm !== null || wholeRelease.apply.length + wholeRelease.migrations.length > 0)
+    (wholeRelease.helmArguments !== null || wholeRelease.applyPaths.length + wholeRelease.migrations.length > 0)
   )
     return problem('`helm`, `apply` and `migrations` need the cluster to look up their kinds. Remove --offline');
   const projects = (findNamedRouter(routers, route)?.kinds ?? []).map((kind) =>
@@ -81,7 +81,7 @@ const createOfflineCluster = ({ route, namespace, wholeRelease }: Spec): Result<
     podRequest: denyRequest,
     listKinds: denyRequest,
     connectionLogLine: '',
-    context: null,
+    contextName: null,
     warnings: [],
     exportKubeconfig: () => {
       throw new Error('Only Helm needs a kubeconfig, and --offline rejects it');
@@ -104,7 +104,7 @@ const createOfflineCluster = ({ route, namespace, wholeRelease }: Spec): Result<
 const findUserInRbacFile = ({ run, workspace }: CliContext): string | null => {
   const path = getRbacFilePath(run.inputs.values);
   const file = readWorkspaceFile(workspace, path);
-  if (file.kind !== 'read' || findCiVariable(run.environment) !== undefined) return null;
+  if (file.kind !== 'read' || findCiVariable(run.env) !== undefined) return null;
   const binding = [...parseAllDocuments(file.text)].find((document) => document.get('kind') === 'RoleBinding');
   if (binding?.getIn(['subjects', 0, 'kind']) !== 'User') return null;
   const user = asString(binding.getIn(['subjects', 0, 'name']));
@@ -125,7 +125,7 @@ export const printRbac = async (cli: CliContext): Promise<number> => {
     await collectPermissions(cli, input),
     asString(cli.options['ciUser']) ?? findUserInRbacFile(cli),
   );
-  if (cli.run.cancelled.aborted) return EXIT_CODES.interrupted;
-  cli.terminal.out(yaml.trimEnd());
+  if (cli.run.cancelSignal.aborted) return EXIT_CODES.interrupted;
+  cli.terminal.writeStdout(yaml.trimEnd());
   return EXIT_CODES.ok;
 };

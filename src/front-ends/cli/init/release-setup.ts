@@ -23,10 +23,9 @@ export interface ReleaseSetup {
   /** The running Deployments that the chart or the manifests define. */
   readonly deployments: readonly KubeObject[];
   /** The image repositories whose tag is the commit's SHA. */
-  readonly repositories: readonly string[];
+  readonly imageRepositories: readonly string[];
   /** True if the tag appears only in images, so that a digest can follow it. */
   readonly acceptsDigest: boolean;
-  /** The workflow steps that set the image. */
   readonly imageSteps?: readonly UnknownRecord[];
   readonly files?: readonly ConfigFile[];
   /** A comment for the input in the workflow. */

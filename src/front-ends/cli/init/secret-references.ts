@@ -25,9 +25,9 @@ export const replaceSecretsInText = (
   getReplacement: (label: string) => string,
 ): string => {
   let [result, offset] = ['', 0];
-  for (const { start, end, label } of findSecretSpans(text, syntax)) {
-    result += `${text.slice(offset, start)}${getReplacement(label)}`;
-    offset = end;
+  for (const { startOffset, endOffset, label } of findSecretSpans(text, syntax)) {
+    result += `${text.slice(offset, startOffset)}${getReplacement(label)}`;
+    offset = endOffset;
   }
   return `${result}${text.slice(offset)}`;
 };

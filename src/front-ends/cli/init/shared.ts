@@ -28,11 +28,11 @@ export type StopReason = RunOutcome | string | typeof INTERRUPTED;
 
 /** Prints the reason why the subcommand stopped, and returns the exit code. */
 export const printWhySubcommandStopped = (cli: CliContext, reason: StopReason): number => {
-  if (reason === INTERRUPTED || cli.run.cancelled.aborted) {
-    cli.terminal.err('Interrupted. Nothing was written');
+  if (reason === INTERRUPTED || cli.run.cancelSignal.aborted) {
+    cli.terminal.writeStderr('Interrupted. Nothing was written');
     return EXIT_CODES.interrupted;
   }
-  if (typeof reason === 'string') cli.terminal.err(`Error: ${reason}`, 'red');
+  if (typeof reason === 'string') cli.terminal.writeStderr(`Error: ${reason}`, 'red');
   else printOutcome(cli, { outcome: reason, failedPods: [] });
   return EXIT_CODES.rejected;
 };
@@ -44,7 +44,7 @@ export const connectAndProbeCluster = async (
 ): Promise<Result<ConnectedCluster, StopReason>> => {
   const cluster = connectToCluster(run, { settings, earlyWarnings: createEarlyWarningLog(run) }, generateRandomToken());
   if (!cluster.ok) return problem(buildKubeconfigRejection(cluster.problem));
-  const response = await cluster.value.discover([DEPLOYMENT], run.cancelled);
+  const response = await cluster.value.discover([DEPLOYMENT], run.cancelSignal);
   return response.kind === 'ok'
     ? ok(cluster.value)
     : problem(rejectWithFindings([toApiErrorFinding(response, 'API discovery', cluster.value.server)], null));
@@ -71,6 +71,6 @@ export const buildCliPreflightInput = async (
     providerPermissions: [...listProviderPermissions(spec.providers), ...listEndpointPermissions(spec, namespace)],
     providerNotes: [],
     now: systemClock.now(),
-    signal: run.cancelled,
+    signal: run.cancelSignal,
   };
 };

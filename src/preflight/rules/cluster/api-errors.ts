@@ -52,6 +52,7 @@ export const toApiErrorFinding = (problem: CallProblem, where: string, server: s
   const message = causes === '' ? problem.message : `${problem.message} (${causes})`;
   const rule = isAdmissionRejection(problem) ? 'api-rejected' : RULE_BY_PROBLEM_KIND[problem.kind];
   const advice = rule === 'api-unreachable' ? formatConnectionAdvice(server, problem) : null;
-  const mayBeTransient = problem.kind === 'throttled' || (problem.kind === 'unreachable' && problem.isLasting !== true);
+  const mayBeTransient =
+    problem.kind === 'throttled' || (problem.kind === 'unreachable' && problem.isPermanent !== true);
   return createFinding(rule, { where, message, advice, ...(mayBeTransient ? { expectedRecovery: 'perhaps' } : {}) });
 };

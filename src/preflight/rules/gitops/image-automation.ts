@@ -35,12 +35,12 @@ export const checkKeelPolicy = ({ cache, target }: CheckContext, report: ReportF
 };
 
 interface ImageTrigger {
-  readonly stream: string;
+  readonly imageStream: string;
   /**
    * The field that the trigger writes, such as `spec.template.spec.containers[?(@.name=="web")].image`. The brackets
    * may hold an index instead.
    */
-  readonly field: string;
+  readonly fieldPath: string;
 }
 
 /**
@@ -53,8 +53,8 @@ const parseActiveImageTriggers = (text: string): readonly ImageTrigger[] => {
       .map(asRecord)
       .filter(({ paused }) => String(paused) !== 'true')
       .map(({ from, fieldPath }) => ({
-        stream: asString(asRecord(from)['name']) ?? '?',
-        field: asString(fieldPath) ?? '',
+        imageStream: asString(asRecord(from)['name']) ?? '?',
+        fieldPath: asString(fieldPath) ?? '',
       }));
   } catch {
     return [];
@@ -62,8 +62,8 @@ const parseActiveImageTriggers = (text: string): readonly ImageTrigger[] => {
 };
 
 /** An image trigger matters only if it may write to a container that this release updates. */
-const isTriggerForReleasedContainer = ({ field }: ImageTrigger, { images, template }: Target): boolean => {
-  const [, name] = /@\.name\s*==?\s*\\?["']([^"'\\]+)/.exec(field) ?? [];
+const isTriggerForReleasedContainer = ({ fieldPath }: ImageTrigger, { images, template }: Target): boolean => {
+  const [, name] = /@\.name\s*==?\s*\\?["']([^"'\\]+)/.exec(fieldPath) ?? [];
   return template !== null || name === undefined || images.some(({ container }) => container === name);
 };
 
@@ -81,7 +81,7 @@ export const checkOpenShiftImageTriggers = ({ cache, target }: CheckContext, rep
   if (trigger === undefined) return;
   report('openshift-image-trigger', {
     where: formatObjectRef(ref),
-    message: `${formatObjectRef(ref)} has an OpenShift image trigger, which reverts any promoted image to ImageStreamTag ${toSanitizedLine(trigger.stream)}.`,
+    message: `${formatObjectRef(ref)} has an OpenShift image trigger, which reverts any promoted image to ImageStreamTag ${toSanitizedLine(trigger.imageStream)}.`,
     advice: `Disable the trigger: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``,
   });
 };

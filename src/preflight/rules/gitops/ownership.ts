@@ -217,7 +217,7 @@ const toManagedFieldsPath = (pointer: string): FieldPath => splitJsonPointer(poi
 
 const checkGitOpsManagesAutoscaler = ({ cache, target: { autoscaler } }: CheckContext, report: ReportFinding): void => {
   if (autoscaler === null) return;
-  const pointers = autoscaler.fields.map(({ path }) => path);
+  const pointers = autoscaler.pinnedFields.map(({ path }) => path);
   const owner = findToolManagingFields(cache, autoscaler.ref, pointers.map(toManagedFieldsPath));
   if (owner === null) return;
   const snippet = buildIgnoreSnippet(owner, autoscaler.ref, pointers);

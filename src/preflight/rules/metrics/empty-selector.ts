@@ -44,8 +44,7 @@ export interface EmptySelector {
   readonly metric: string;
   /** The selector's name in messages: `failures`, or one selector of a `query`. */
   readonly selectorName: string;
-  /** The consequence while the selector matches nothing, such as "no request counts as a failure". */
-  readonly effect: string;
+  readonly consequence: string;
   readonly selector: CompiledSelector;
   readonly otherSelectors: readonly CompiledSelector[];
 }
@@ -57,7 +56,7 @@ export const toEmptyFailuresSelector = (
 ): EmptySelector => ({
   metric,
   selectorName: '`failures`',
-  effect: 'no request counts as a failure',
+  consequence: 'no request counts as a failure',
   selector,
   otherSelectors: [requests],
 });
@@ -280,7 +279,7 @@ const buildUnknownMetricFinding = async (
     ? metric.slice(0, -TOTAL_SUFFIX.length)
     : `${metric}${TOTAL_SUFFIX}`;
   const hasAlternative = (await seriesIndex.has(alternativeName, [])) === 'now';
-  const text = `matches nothing yet: metric ${formatMetricText(metric)} does not exist. Until it does, ${emptySelector.effect}.`;
+  const text = `matches nothing yet: metric ${formatMetricText(metric)} does not exist. Until it does, ${emptySelector.consequence}.`;
   const advice = hasAlternative
     ? `Metric ${formatMetricText(alternativeName)} exists. Check which name is correct.`
     : 'Check the name. A counter that only appears with the first error looks the same as a typo.';
@@ -297,7 +296,7 @@ const buildUnknownLabelFinding = async (
   const isForFailures = isFailureOnlyLabel(matcher);
   if (labelPresence === 'never' && (isForFailures || !hasStableSeries)) {
     const explanation = isForFailures ? ', which only appears with the first error' : '';
-    const text = `matches nothing yet: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${explanation}. Until one does, ${emptySelector.effect}.`;
+    const text = `matches nothing yet: no series of ${formatMetricText(metric)} has the label ${formatMetricText(label)}${explanation}. Until one does, ${emptySelector.consequence}.`;
     const advice = isForFailures ? null : 'Check the label name.';
     return createFinding('selector-unknown-label', { ...aboutSelector(emptySelector, 'warning', text), advice });
   }
@@ -345,7 +344,7 @@ const checkUnknownLabelValue = async (
       findings: [buildImpossibleLabelValueFinding(emptySelector, metric, matcher, values ?? [], prediction.instead)],
     };
   const valuesText = describeLabelValues(matcher, values);
-  const text = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
+  const text = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.consequence}.`;
   const warning = createFinding('selector-unknown-value', aboutSelector(emptySelector, 'warning', text));
   if (prediction.kind === 'will') return { ...EMPTY_DIAGNOSIS, planNotes: [warning] };
   return { ...EMPTY_DIAGNOSIS, findings: [{ ...warning, advice: 'Check the label value.' }] };

@@ -20,7 +20,7 @@ export const CONSUL_LISTS = CONSUL_KINDS.map(
   (kind): ListedKind => ({
     kind,
     why: 'detect Consul config entries that do not cover the canary',
-    when: ({ target }) => target.router === 'consul',
+    isNeeded: ({ target }) => target.router === 'consul',
   }),
 );
 

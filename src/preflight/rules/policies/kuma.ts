@@ -58,7 +58,7 @@ export const KUMA_LISTS = ALL_KUMA_POLICIES.map(
   ({ type }): ListedKind => ({
     kind: type,
     why: 'detect Kuma policies that do not cover the canary',
-    when: ({ target }) => target.router === 'kuma',
+    isNeeded: ({ target }) => target.router === 'kuma',
   }),
 );
 

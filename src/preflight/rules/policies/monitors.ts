@@ -102,7 +102,7 @@ const listLabelsHoldingServiceName = (
 };
 
 const listPromqlExpressions = (metric: ConfiguredMetric): readonly string[] => {
-  if (metric.kind === 'preset' || metric.provider !== undefined || metric.directSource !== undefined) return [];
+  if (metric.kind === 'preset' || metric.provider !== undefined || metric.metricEndpoint !== undefined) return [];
   if (metric.kind === 'counted') return [metric.requests, metric.failures];
   return [metric.kind === 'latency' ? metric.histogram : metric.query];
 };

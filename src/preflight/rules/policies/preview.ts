@@ -107,7 +107,7 @@ const checkAuthPoliciesCoverPreviewRoutes = (context: CheckContext, report: Repo
 
 const findPolicyMismatchErrors = (context: CheckContext): readonly Finding[] =>
   [networkPoliciesCheck, networkPluginsCheck, meshPoliciesCheck, gatewayPoliciesCheck]
-    .flatMap((check) => check.find(context, context.cache))
+    .flatMap((check) => check.findProblems(context, context.cache))
     .filter(({ severity, code }) => severity === 'error' && code === 'policy-mismatch');
 
 /**

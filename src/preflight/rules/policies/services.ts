@@ -106,7 +106,7 @@ export const gatewayPoliciesCheck = defineRule({
   lists: SERVICE_POLICY_KINDS.map(({ type }) => ({
     kind: type,
     why: 'detect gateway policies that do not cover the canary',
-    when: ({ target }) => target.canaryService !== null,
+    isNeeded: ({ target }) => target.canaryService !== null,
   })),
   extraReads: listGlooUpstreamReads,
   check: (context, report) => {

@@ -90,12 +90,12 @@ export const LINKERD_LISTS: readonly ListedKind[] = [
   {
     kind: SERVICE_PROFILE,
     why: 'detect Linkerd ServiceProfiles that override the route',
-    when: (context) => listServiceProfilePrefixes(context).length > 0,
+    isNeeded: (context) => listServiceProfilePrefixes(context).length > 0,
   },
   {
     kind: TRAEFIK_MIDDLEWARE,
     why: 'detect headers that bypass the canary',
-    when: ({ target }) => listIngressRoutes(target).length > 0,
+    isNeeded: ({ target }) => listIngressRoutes(target).length > 0,
   },
 ];
 

@@ -114,7 +114,9 @@ const belongsToRollout = ({ routes }: Target, object: KubeObject): boolean => {
 /** True if splitting one of the rollout's routes also splits this object's traffic. */
 const isImplicitlySplitRoute = ({ cache, routeKinds, target }: CheckContext, object: KubeObject): boolean => {
   const { service: name, namespace, router } = target;
-  const sharesSplit = routeKinds.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
+  const sharesSplit = routeKinds.find(
+    (path) => path.routerName === router && isSameKind(path.type, object),
+  )?.sharesSplit;
   if (name === null || sharesSplit === undefined) return false;
   return target.routes.some((ref) => {
     const route = cache.get(ref);
@@ -174,14 +176,16 @@ const checkServiceBypass = (context: CheckContext, report: ReportFinding, servic
  * its kind.
  */
 const findRouteInputPrefix = ({ routeKinds, target }: RuleContext, object: ObjectKind): string | null =>
-  routeKinds.find(({ router, type }) => router === target.router && isSameKind(type, object))?.routePrefix ?? null;
+  routeKinds.find(({ routerName, type }) => routerName === target.router && isSameKind(type, object))?.routePrefix ??
+  null;
 
 const canRouterSplitRoute = (context: RuleContext, object: KubeObject): boolean => {
   const { namespace, service: name, router } = context.target;
   return (
     name !== null &&
     context.routeKinds.some(
-      (path) => path.router === router && isSameKind(path.type, object) && path.canSplit(object, { namespace, name }),
+      (path) =>
+        path.routerName === router && isSameKind(path.type, object) && path.canSplit(object, { namespace, name }),
     )
   );
 };

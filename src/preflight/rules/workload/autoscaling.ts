@@ -11,9 +11,9 @@ import { type CheckContext, defineRule } from '../define-rule.ts';
 const checkAutoscalerFrozen = ({ target }: CheckContext, report: ReportFinding): void => {
   const { autoscaler, deployment, namespace } = target;
   if (autoscaler === null) return;
-  const { ref, fields } = autoscaler;
+  const { ref, pinnedFields } = autoscaler;
   const isPaused = ref.kind === 'ScaledObject';
-  if (!isPaused && !fields.some(({ path }) => path === MAX_REPLICAS_PATH)) return;
+  if (!isPaused && !pinnedFields.some(({ path }) => path === MAX_REPLICAS_PATH)) return;
   const state = isPaused ? 'is paused' : "has minReplicas and maxReplicas pinned to stable's current pod count";
   const reason = isPaused ? '' : ', because the pod count sets the weight';
   const message = `${formatObjectRef(ref)} ${state} during the rollout${reason}. Deployment ${namespace}/${deployment} does not autoscale until the rollout ends.`;
@@ -30,9 +30,11 @@ const checkAutoscalerFrozen = ({ target }: CheckContext, report: ReportFinding):
 const SHARED_METRIC_TYPES = ['Object', 'External'];
 
 const checkSharedHpaMetrics = ({ target }: CheckContext, report: ReportFinding): void => {
-  for (const { ref, body } of target.copiedResources) {
+  for (const { ref, manifest } of target.copiedResources) {
     if (ref.kind !== 'HorizontalPodAutoscaler') continue;
-    const types = asRecordArray(asRecord(asRecord(body)['spec'])['metrics']).map(({ type }) => asString(type) ?? '');
+    const types = asRecordArray(asRecord(asRecord(manifest)['spec'])['metrics']).map(
+      ({ type }) => asString(type) ?? '',
+    );
     const sharedTypes = [...new Set(types.filter((type) => SHARED_METRIC_TYPES.includes(type)))].sort();
     if (sharedTypes.length === 0) continue;
     const message = `${formatObjectRef(ref)}, the canary's copy, also scales on ${sharedTypes.join(' and ')} metrics. They measure the load on both versions, so the canary may scale to stable's size.`;

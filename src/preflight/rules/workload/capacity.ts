@@ -21,15 +21,15 @@ import { ALL_NODES, ALL_PODS, countSchedulablePods, selectEligibleNodes } from '
  * Computes how much the rollout adds to a ResourceQuota's usage, by resource name. Objects that pre-flight sends as a
  * dry run are omitted, because the API server checks those against the quota itself.
  */
-const computeAddedQuotaUsage = ({ added }: PeakDemand): ResourceAmounts =>
+const computeAddedQuotaUsage = ({ addedDemand }: PeakDemand): ResourceAmounts =>
   new Map([
-    ['pods', added.pods],
-    ['count/pods', added.pods],
-    ...[...added.requests].map(([name, amount]) => [`requests.${name}`, amount] as const),
-    ...[...added.limits].map(([name, amount]) => [`limits.${name}`, amount] as const),
+    ['pods', addedDemand.podCount],
+    ['count/pods', addedDemand.podCount],
+    ...[...addedDemand.requests].map(([name, amount]) => [`requests.${name}`, amount] as const),
+    ...[...addedDemand.limits].map(([name, amount]) => [`limits.${name}`, amount] as const),
     // In a quota, `cpu` is short for `requests.cpu`, and likewise for memory and storage
     // (kubernetes.io/docs/concepts/policy/resource-quotas).
-    ...[...added.requests].filter(([name]) => /^(cpu|memory|ephemeral-storage)$/.test(name)),
+    ...[...addedDemand.requests].filter(([name]) => /^(cpu|memory|ephemeral-storage)$/.test(name)),
     ['configmaps', 1],
     ['count/configmaps', 1],
     ['count/leases.coordination.k8s.io', 1],
@@ -39,12 +39,12 @@ const computeAddedQuotaUsage = ({ added }: PeakDemand): ResourceAmounts =>
  * Computes stable's own quota usage. A new ResourceQuota reports no usage until its controller has recalculated it
  * (kubernetes, pkg/controller/resourcequota), so it would otherwise look unused.
  */
-const computeStableQuotaUsage = ({ pods, requests, added }: PeakDemand): ResourceAmounts =>
+const computeStableQuotaUsage = ({ podCount, requests, addedDemand }: PeakDemand): ResourceAmounts =>
   new Map([
-    ['pods', pods - added.pods],
-    ['count/pods', pods - added.pods],
+    ['pods', podCount - addedDemand.podCount],
+    ['count/pods', podCount - addedDemand.podCount],
     ...[...requests].flatMap(([name, amount]) => {
-      const used = amount - (added.requests.get(name) ?? 0);
+      const used = amount - (addedDemand.requests.get(name) ?? 0);
       return [[`requests.${name}`, used] as const, [name, used] as const];
     }),
   ]);
@@ -87,7 +87,7 @@ const checkResourceQuota = (
   const shortages = describeQuotaShortages(quota, demand);
   if (shortages.length === 0) return;
   const where = `ResourceQuota ${target.namespace}/${toSanitizedLine(quota.metadata.name)}`;
-  const message = `${where} is too small for the rollout, which runs up to ${demand.pods} pods at a time (${shortages.slice(0, 10).join('; ')})`;
+  const message = `${where} is too small for the rollout, which runs up to ${demand.podCount} pods at a time (${shortages.slice(0, 10).join('; ')})`;
   const advice =
     'Raise the quota, run fewer stable pods, or use `promote-at: last-step`, which avoids a second full set of pods.';
   if (hasQuotaScopes(quota)) {
@@ -121,15 +121,15 @@ const checkNodeCapacity = (context: CheckContext, report: ReportFinding, plan: P
   // Stable must run somewhere, so an empty node list means that the cluster hides its nodes. Their capacity is then
   // unknown.
   if (cache.list(ALL_NODES).length === 0) return;
-  const { pods } = demand.added;
+  const { podCount } = demand.addedDemand;
   const { requests } = demand.perPodResources;
   const nodes = selectEligibleNodes(cache.list(ALL_NODES), getCanaryPodSpec(cache, plan.target, stable));
-  const schedulablePods = countSchedulablePods(requests, pods, nodes, cache.list(ALL_PODS));
-  if (schedulablePods >= pods) return;
+  const schedulablePods = countSchedulablePods(requests, podCount, nodes, cache.list(ALL_PODS));
+  if (schedulablePods >= podCount) return;
   const requestsText = [...requests].map(([name, amount]) => formatResourceAmount(name, amount)).join(', ');
   report('node-capacity', {
     where: 'nodes',
-    message: `The rollout starts up to ${pods} more pods${requestsText === '' ? '' : ` requesting ${requestsText} each`}, but the ${nodes.length} eligible nodes have capacity for only ${schedulablePods}.`,
+    message: `The rollout starts up to ${podCount} more pods${requestsText === '' ? '' : ` requesting ${requestsText} each`}, but the ${nodes.length} eligible nodes have capacity for only ${schedulablePods}.`,
     advice: 'Add nodes, unless the cluster autoscales.',
     rollbackRisk: { cause: 'no-nodes', isCertain: false },
   });

@@ -41,7 +41,7 @@ const checkHostPortConflicts = ({ cache, target, plan }: CheckContext, report: R
   const pod = getCanaryPodSpec(cache, target, stable);
   // If `maxUnavailable` lets pods be missing, stable's update needs no extra nodes for surge pods.
   const { unavailable, surge } = resolveUpdateLimits(stable);
-  const requiredNodes = demand.pods - (unavailable > 0 ? surge : 0);
+  const requiredNodes = demand.podCount - (unavailable > 0 ? surge : 0);
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const problemText = `${where} binds host ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so its pods cannot share a node. The rollout needs ${requiredNodes} nodes`;
   if (!cache.lists.has(toCacheKey(ALL_NODES))) {
@@ -102,7 +102,7 @@ const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, repor
   const { unavailable, surge } = resolveUpdateLimits(stable);
   const surgePods = unavailable > 0 ? 0 : surge;
   const requiredNodes =
-    antiAffinityScope === 'all' ? demand.pods - surge + surgePods : plan.stableReplicas + surgePods + 1;
+    antiAffinityScope === 'all' ? demand.podCount - surge + surgePods : plan.stableReplicas + surgePods + 1;
   const pod = getCanaryPodSpec(cache, target, stable);
   const eligibleNodes = selectEligibleNodes(cache.list(ALL_NODES), pod).length;
   if (eligibleNodes >= requiredNodes) return;

@@ -44,7 +44,7 @@ export const volumesCheck = defineRule({
     {
       kind: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', plural: 'persistentvolumeclaims' },
       why: "check that both versions can mount stable's volumes",
-      when: ({ cache, target }) => listMountedClaimNames(cache, target).length > 0,
+      isNeeded: ({ cache, target }) => listMountedClaimNames(cache, target).length > 0,
     },
   ],
   check: ({ cache, target }, report, claims) => {

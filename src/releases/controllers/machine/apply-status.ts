@@ -106,7 +106,7 @@ const computeTrafficState = ({ traffic, record }: Rollout, status: ControllerSta
   };
 };
 
-const syncStepsWithController = (rollout: Rollout, { phase, step }: ControllerStatus, now: Ms): Rollout => {
+const syncStepsWithController = (rollout: Rollout, { phase, stepIndex }: ControllerStatus, now: Ms): Rollout => {
   switch (phase) {
     case 'unnoticed':
       return rollout;
@@ -115,8 +115,8 @@ const syncStepsWithController = (rollout: Rollout, { phase, step }: ControllerSt
     case 'stuck':
       return updateCurrentStepRecord(rollout, now, 'running');
     case 'stepping': {
-      const hasRestarted = step < rollout.step;
-      const rolloutAtStep = advanceToStep(hasRestarted ? resetStepsAndMetrics(rollout) : rollout, step, now);
+      const hasRestarted = stepIndex < rollout.step;
+      const rolloutAtStep = advanceToStep(hasRestarted ? resetStepsAndMetrics(rollout) : rollout, stepIndex, now);
       return updateCurrentStepRecord(rolloutAtStep, now, 'running');
     }
     case 'promoting':

@@ -36,7 +36,7 @@ const ROLLBACK_FLAGS = ['--force', '--force-replace', '--force-conflicts', '--ti
 
 export const createHelmClient = (context: HelmContext): HelmClient => {
   const { tools, command, secrets } = context;
-  const { release } = command;
+  const { releaseName } = command;
   let inputsPromise: AsyncHelmResult<HelmInputs> | null = null;
   const fetchInputsOnce: HelmClient['readInputs'] = () => {
     inputsPromise ??= fetchHelmInputs(context);
@@ -44,16 +44,17 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
   };
 
   const readHelmHistory: HelmClient['readHistory'] = async () => {
-    const result = await runHelm(context, tools, ['history', release, '--output=json']);
+    const result = await runHelm(context, tools, ['history', releaseName, '--output=json']);
     if (result.kind === 'succeeded')
       return ok(asArray(parseHelmJsonOutput(result.stdout)).map(asRecord).map(parseHelmRevision));
     if (result.kind === 'failed' && result.error === 'release: not found') return ok([]);
-    return reportHelmFailure(context, result, `read the history of ${release}`);
+    return reportHelmFailure(context, result, `read the history of ${releaseName}`);
   };
 
   const readHelmRevision: HelmClient['readRevision'] = async (number) => {
-    const result = await runHelm(context, tools, ['status', release, `--revision=${number}`, '--output=json']);
-    if (result.kind !== 'succeeded') return reportHelmFailure(context, result, `read revision ${number} of ${release}`);
+    const result = await runHelm(context, tools, ['status', releaseName, `--revision=${number}`, '--output=json']);
+    if (result.kind !== 'succeeded')
+      return reportHelmFailure(context, result, `read revision ${number} of ${releaseName}`);
     const storedRelease = parseHelmRelease(result.stdout);
     secrets.addValues(storedRelease.config);
     return ok(storedRelease);
@@ -66,7 +67,7 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
       const { chart, flags } = writeHelmInputs(folder, command.flags, fetchedInputs.value);
       // `--dry-run` comes before the user's flags, so that none of those can consume it as its value and cause a real
       // upgrade. The user cannot override it either, because `parseHelmCommand` rejects `--dry-run`.
-      const words = ['upgrade', release, chart, '--dry-run=server', '--output=json', ...formatHelmFlags(flags)];
+      const words = ['upgrade', releaseName, chart, '--dry-run=server', '--output=json', ...formatHelmFlags(flags)];
       return runHelm(context, folder, words);
     });
     if (result.kind === 'succeeded') return ok(parseHelmRelease(result.stdout));
@@ -90,9 +91,9 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
       if (postRenderer.value !== null)
         finalFlags = [...omitHelmFlags(flags, POST_RENDERER_FLAGS), ...postRenderer.value.flags];
       if (!runsHooks) finalFlags = [{ name: '--no-hooks', value: null }, ...omitHelmFlags(finalFlags, ['--no-hooks'])];
-      const words = ['upgrade', release, chart, ...formatHelmFlags(finalFlags)];
+      const words = ['upgrade', releaseName, chart, ...formatHelmFlags(finalFlags)];
       const result = await runHelm(context, folder, words, postRenderer.value?.options);
-      return result.kind === 'succeeded' ? ok(null) : reportHelmFailure(context, result, `upgrade ${release}`);
+      return result.kind === 'succeeded' ? ok(null) : reportHelmFailure(context, result, `upgrade ${releaseName}`);
     });
   };
 
@@ -100,9 +101,9 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
     // Helm truncates the history before it rolls back, so with a limit, a failed attempt could delete its own target.
     const flags = ['--history-max=0', ...formatHelmFlags(selectHelmFlags(command.flags, ROLLBACK_FLAGS))];
     if (!runsHooks) flags.push('--no-hooks');
-    const result = await runHelm(context, tools, ['rollback', release, String(number), ...flags]);
+    const result = await runHelm(context, tools, ['rollback', releaseName, String(number), ...flags]);
     if (result.kind === 'succeeded') return ok(null);
-    return reportHelmFailure(context, result, `roll ${release} back to revision ${number}`);
+    return reportHelmFailure(context, result, `roll ${releaseName} back to revision ${number}`);
   };
 
   return {

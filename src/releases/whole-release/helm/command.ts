@@ -11,7 +11,7 @@ export interface HelmCommand {
    * passed to Helm in this form.
    */
   readonly args: readonly string[];
-  readonly release: string;
+  readonly releaseName: string;
   /** The chart reference. Null if the command names no chart, which is allowed for `command: rollback`. */
   readonly chart: string | null;
   /** The user's flags, except `--namespace` and `--output`, which the action sets itself. */
@@ -19,11 +19,11 @@ export interface HelmCommand {
   readonly namespace: string | null;
   readonly timeoutMs: Ms;
   /** The kind of object in which Helm stores its revisions, as selected by `HELM_DRIVER`. */
-  readonly storage: 'Secret' | 'ConfigMap';
+  readonly storageKind: 'Secret' | 'ConfigMap';
   /** The environment variables that the command references but the job does not set. */
   readonly unsetVariables: readonly string[];
   /** The values of the environment variables that were expanded in the command, keyed by name. */
-  readonly variables: Readonly<Record<string, string>>;
+  readonly expandedVariables: Readonly<Record<string, string>>;
   /** Returns true if any of these flags is present and not set to false. */
   readonly hasFlag: (...names: readonly string[]) => boolean;
 }
@@ -111,7 +111,7 @@ export const parseHelmCommand = (
     const advice = 'Write one Helm command, and compute its values in an earlier step';
     return problem([createFinding('helm-arguments', { where: 'helm', message: splitResult.problem, advice })]);
   }
-  const { words, unsetVariables, variables } = splitResult.value;
+  const { words, unsetVariables, expandedVariables } = splitResult.value;
   const args = words[0] === 'helm' ? words.slice(1) : words;
   const parsed = parseHelmArguments(args);
   if (!parsed.ok) {
@@ -131,14 +131,14 @@ export const parseHelmCommand = (
     flag !== undefined && !FALSE_VALUE.test(flag.value ?? '');
   return ok({
     args,
-    release: operands[1] ?? '',
+    releaseName: operands[1] ?? '',
     chart: operands[2]?.trim() ?? null,
     flags: omitHelmFlags(flags, ['--namespace', '--output']),
     namespace: findLastFlag('--namespace')?.value || environment['HELM_NAMESPACE'] || null,
     timeoutMs: parseGoDuration(findLastFlag('--timeout')?.value ?? '') || DEFAULT_HELM_TIMEOUT_MS,
-    storage: environment['HELM_DRIVER']?.startsWith('configmap') ? 'ConfigMap' : 'Secret',
+    storageKind: environment['HELM_DRIVER']?.startsWith('configmap') ? 'ConfigMap' : 'Secret',
     unsetVariables,
-    variables,
+    expandedVariables,
     hasFlag: (...names) => names.map(findLastFlag).some(isFlagEnabled),
   });
 };

@@ -23,7 +23,7 @@ const MAX_LISTED_FIELDS = 5;
 /** Sends Helm's server-side apply for each object as a dry run, and returns the objects that have conflicts. */
 export const findApplyConflicts = async (
   cluster: Cluster,
-  { release, hasFlag }: HelmCommand,
+  { releaseName, hasFlag }: HelmCommand,
   namespace: string,
   candidates: readonly ApplyCandidate[],
 ): Promise<readonly (ApplyCandidate & { readonly conflicts: readonly FieldConflict[] })[]> => {
@@ -31,7 +31,7 @@ export const findApplyConflicts = async (
   const results = await mapInBatches(candidates, async (candidate) => {
     const request = buildHelmServerSideApplyRequest(
       candidate.ref,
-      withHelmReleaseMetadata(candidate.desired, release, namespace),
+      withHelmReleaseMetadata(candidate.desired, releaseName, namespace),
       false,
     );
     const result = await cluster.send(request, { dryRun: true, signal: createApiTimeout() });

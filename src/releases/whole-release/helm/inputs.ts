@@ -10,10 +10,9 @@ import { formatHelmFlags, HELM_GLOBAL_FLAGS, type HelmFlag, omitHelmFlags, selec
 import { type AsyncHelmResult, type HelmContext, parseHelmJsonOutput, reportHelmFailure, runHelm } from './program.ts';
 
 export interface HelmInputs {
-  /** The chart as a `.tgz` archive. */
-  readonly chart: Uint8Array;
+  readonly chartArchive: Uint8Array;
   /** The merged values of all `--values` flags, or null if there are none. */
-  readonly values: string | null;
+  readonly mergedValues: string | null;
   /** The content of each file that `--set-file` names, in order. */
   readonly setFileContents: readonly Uint8Array[];
   readonly digest: string;
@@ -168,7 +167,7 @@ export const fetchHelmInputs = async (context: HelmContext): AsyncHelmResult<Hel
     files.value.map((file) => Buffer.from(file).toString('hex')),
   ];
   const digest = createHash('sha256').update(toCanonicalJson(contents)).digest('hex');
-  return ok({ chart: chart.value, values: values.value, setFileContents: files.value, digest });
+  return ok({ chartArchive: chart.value, mergedValues: values.value, setFileContents: files.value, digest });
 };
 
 /**
@@ -185,6 +184,7 @@ export const writeHelmInputs = (
   const flagsWithCopies = mapPathsInSetFileFlags(keptFlags, () =>
     folder.writeSecret(files.shift() ?? '').replace(/[\\,]/g, '\\$&'),
   );
-  const values = inputs.values === null ? [] : [{ name: '--values', value: folder.writeSecret(inputs.values) }];
-  return { chart: folder.writeFile('chart.tgz', inputs.chart), flags: [...values, ...flagsWithCopies] };
+  const values =
+    inputs.mergedValues === null ? [] : [{ name: '--values', value: folder.writeSecret(inputs.mergedValues) }];
+  return { chart: folder.writeFile('chart.tgz', inputs.chartArchive), flags: [...values, ...flagsWithCopies] };
 };

@@ -26,10 +26,10 @@ export const writeHelmPostRenderer = async (
   const version = await runHelm(context, context.tools, ['version', '--short']);
   if (version.kind !== 'succeeded') return reportHelmFailure(context, version, 'report its version');
   const script = folder.writeFile('print.cjs', PRINT_FILE_SCRIPT);
-  const { node } = context.tools;
+  const { nodePath } = context.tools;
   if (version.stdout.startsWith('v3.')) {
     const args = [script, folder.writeSecret(manifest)].map((value) => ({ name: '--post-renderer-args', value }));
-    return ok({ flags: [{ name: '--post-renderer', value: node }, ...args], options: {} });
+    return ok({ flags: [{ name: '--post-renderer', value: nodePath }, ...args], options: {} });
   }
   const plugin = {
     apiVersion: 'v1',
@@ -48,6 +48,6 @@ export const writeHelmPostRenderer = async (
     },
   };
   folder.writeFile(`plugins/${PLUGIN_NAME}/plugin.yaml`, JSON.stringify(plugin));
-  const environment = { HELM_PLUGINS: `${folder.path}/plugins`, CANARY_ROLLOUT_NODE: node };
-  return ok({ flags: [{ name: '--post-renderer', value: PLUGIN_NAME }], options: { environment } });
+  const extraEnv = { HELM_PLUGINS: `${folder.path}/plugins`, CANARY_ROLLOUT_NODE: nodePath };
+  return ok({ flags: [{ name: '--post-renderer', value: PLUGIN_NAME }], options: { extraEnv } });
 };

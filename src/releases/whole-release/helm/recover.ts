@@ -17,7 +17,7 @@ import { buildHelmStorageName, markRevisionFailed, readStoredHelmRevision, type 
 
 export interface RevisionRef {
   readonly namespace: string;
-  readonly release: string;
+  readonly releaseName: string;
   readonly revision: number;
 }
 
@@ -40,8 +40,8 @@ export const isOwnRevision = (stable: KubeObject | null, { number, status }: Hel
   return startedRevision === number || (status === 'pending-rollback' && startedRevision === number - 1);
 };
 
-export const formatUnblockReleaseAdvice = ({ namespace, release, revision }: RevisionRef, kind: string): string =>
-  `If no Helm process is running, unblock the release with \`kubectl delete ${kind.toLowerCase()} ${buildHelmStorageName(release, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
+export const formatUnblockReleaseAdvice = ({ namespace, releaseName, revision }: RevisionRef, kind: string): string =>
+  `If no Helm process is running, unblock the release with \`kubectl delete ${kind.toLowerCase()} ${buildHelmStorageName(releaseName, revision)} --namespace ${namespace}\`. That removes only the pending revision, and \`helm rollback\` would delete its new objects`;
 
 /** Helm may still be running if a hook Job has not ended or, with `--wait`, if a workload is not ready. */
 const hasUnfinishedWorkloads = async ({ cluster }: WholeRelease, storedRevision: StoredRevision): Promise<boolean> => {
@@ -83,7 +83,7 @@ const toHelmRevisionRecoveryFailure = (
   { kind, message }: CallProblem,
 ): RevisionRecovery => {
   if (kind !== 'forbidden' && kind !== 'invalid') return { kind: 'unreachable', why: message };
-  const state = `Revision ${revisionRef.revision} of the Helm release ${revisionRef.release} may be pending, and these credentials cannot change it`;
+  const state = `Revision ${revisionRef.revision} of the Helm release ${revisionRef.releaseName} may be pending, and these credentials cannot change it`;
   return { kind: 'blocked', advice: `${state}. ${formatUnblockReleaseAdvice(revisionRef, storage)}` };
 };
 
@@ -109,14 +109,14 @@ export const recoverPendingRevision = async (
   if (storedRevision.kind !== 'ok') return toHelmRevisionRecoveryFailure(revisionRef, 'Secret', storedRevision);
   if (!isRevisionPending(storedRevision.value) || !isStartedByAction(storedRevision.value))
     return { kind: 'settled', revision: storedRevision.value };
-  const name = `revision ${revisionRef.revision} of the Helm release ${revisionRef.release}`;
+  const name = `revision ${revisionRef.revision} of the Helm release ${revisionRef.releaseName}`;
   const waitingResult: RevisionRecovery = {
     kind: 'waiting',
     why: `${name}, which is in ${storedRevision.value.status}`,
   };
   if (await mayHelmBeRunning(wholeRelease, storedRevision.value, timeoutMs)) return waitingResult;
 
-  const request = markRevisionFailed(storedRevision.value, revisionRef.release);
+  const request = markRevisionFailed(storedRevision.value, revisionRef.releaseName);
   const markResult = await cluster.send(request, { dryRun: false, signal: createApiTimeout() });
   if (markResult.kind === 'conflict') return waitingResult;
   if (markResult.kind !== 'ok')

@@ -12,7 +12,7 @@ export interface StoredRevision extends HelmRevision {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
   /** The release's JSON exactly as Helm wrote it. */
-  readonly json: string;
+  readonly releaseJson: string;
   /** The release's manifest, followed by the manifest of each hook. */
   readonly manifests: readonly string[];
   /** The start time of the revision, by the clock of the machine that ran Helm. NaN if unknown. */
@@ -35,13 +35,13 @@ const decodeStoredRelease = (object: KubeObject): string => {
 };
 
 const parseStoredRevision = (ref: ObjectRef, object: KubeObject, revision: number): StoredRevision => {
-  const json = decodeStoredRelease(object);
-  const { info, manifest, hooks } = parseJsonObject(json);
+  const releaseJson = decodeStoredRelease(object);
+  const { info, manifest, hooks } = parseJsonObject(releaseJson);
   return {
     ...parseHelmRevision({ ...asRecord(info), revision }),
     ref,
     object,
-    json,
+    releaseJson,
     manifests: [manifest, ...asArray(hooks).map((hook) => asRecord(hook)['manifest'])].map(
       (text) => asString(text) ?? '',
     ),
@@ -55,14 +55,14 @@ const parseStoredRevision = (ref: ObjectRef, object: KubeObject, revision: numbe
  */
 export const readStoredHelmRevision = async (
   cluster: Cluster,
-  revisionRef: { readonly namespace: string; readonly release: string; readonly revision: number },
+  revisionRef: { readonly namespace: string; readonly releaseName: string; readonly revision: number },
   signal: AbortSignal,
 ): Promise<CallResult<StoredRevision>> => {
   const readRevisionFromKind = async (kind: typeof SECRET): Promise<CallResult<StoredRevision>> => {
     const ref = createObjectRef(
       kind,
       revisionRef.namespace,
-      buildHelmStorageName(revisionRef.release, revisionRef.revision),
+      buildHelmStorageName(revisionRef.releaseName, revisionRef.revision),
     );
     const result = await cluster.read(ref, signal);
     if (result.kind !== 'ok') return result;
@@ -94,7 +94,7 @@ const buildUpdateRevisionRequest = ({ ref, object }: StoredRevision, json: strin
 export const markRevisionFailed = (revision: StoredRevision, release: string): WriteRequest => {
   const operation = revision.isRollback ? 'Rollback' : 'Upgrade';
   const description = JSON.stringify(`${operation} "${release}" failed: the process that ran Helm was killed`);
-  const failedJson = revision.json
+  const failedJson = revision.releaseJson
     .replace(/"status":"pending-[a-z]+"/, '"status":"failed"')
     .replace(/"description":"(?:[^"\\]|\\.)*"/, `"description":${description}`);
   return buildUpdateRevisionRequest(revision, failedJson, 'failed');
@@ -104,7 +104,7 @@ export const markRevisionFailed = (revision: StoredRevision, release: string): W
  * Builds the request that gives a stored revision another manifest. Its hooks have the same key, and stay as they are.
  */
 export const buildReplaceManifestRequest = (revision: StoredRevision, manifest: string): WriteRequest => {
-  const json = revision.json.replace(/(?<="manifest":)"[^"\\]*(?:\\.[^"\\]*)*"/g, (text) =>
+  const json = revision.releaseJson.replace(/(?<="manifest":)"[^"\\]*(?:\\.[^"\\]*)*"/g, (text) =>
     parseJson(text) === revision.manifests[0] ? JSON.stringify(manifest) : text,
   );
   return buildUpdateRevisionRequest(revision, json);

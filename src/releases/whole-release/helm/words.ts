@@ -6,8 +6,7 @@ export interface ShellWords {
   readonly words: readonly string[];
   /** The variables that the command line references but that are not set. */
   readonly unsetVariables: readonly string[];
-  /** The values of the variables that were expanded, keyed by name. */
-  readonly variables: Readonly<Record<string, string>>;
+  readonly expandedVariables: Readonly<Record<string, string>>;
 }
 
 const SHELL_TOKEN =
@@ -33,7 +32,7 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
   const words: string[] = [];
   const unsetVariables: string[] = [];
   const unsupported: string[] = [];
-  const variables: Record<string, string> = {};
+  const expandedVariables: Record<string, string> = {};
   const expandShellVariables = (text: string): string =>
     text.replace(
       ESCAPE_OR_EXPANSION,
@@ -46,7 +45,7 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
         }
         const value = environment[name];
         if (value === undefined && fallback === undefined) unsetVariables.push(name);
-        if (value) variables[name] = value;
+        if (value) expandedVariables[name] = value;
         return value || (fallback ?? '');
       },
     );
@@ -67,5 +66,5 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
   }
   if (unsupported.length > 0) return problem(`Helm runs without a shell, so ${unsupported[0]} does not work here`);
   if (word !== null) words.push(word);
-  return ok({ words, unsetVariables, variables });
+  return ok({ words, unsetVariables, expandedVariables });
 };

@@ -54,9 +54,9 @@ const convertYamlToJsonWithKubectl: YamlConverter = async (folder, document) => 
     '--show-managed-fields',
     '--filename=-',
   ];
-  const environment = { KUBECONFIG: folder.writeFile('kubeconfig', UNUSABLE_KUBECONFIG), KUBERC: 'off' };
+  const extraEnv = { KUBECONFIG: folder.writeFile('kubeconfig', UNUSABLE_KUBECONFIG), KUBERC: 'off' };
   // The leading YAML comment stops kubectl from reading a document that starts with `{` as JSON.
-  const result = await folder.run('kubectl', args, { stdin: `#\n${document}`, environment });
+  const result = await folder.run('kubectl', args, { stdin: `#\n${document}`, extraEnv });
   if (result.kind !== 'exited' || result.code !== 0) return null;
   // kubectl prints the items of a list as consecutive JSON objects, so they are joined into one List.
   const json = `{"kind":"List","items":[${result.stdout.replace(/\n\}\r?\n\{/g, '},{')}]}`;
@@ -80,7 +80,7 @@ const convertYamlToJsonWithHelm: YamlConverter = async (folder, document) => {
   );
   const result = await folder.run('helm', ['template', 'convert', `${folder.path}/chart`, '--values', '-'], {
     stdin: JSON.stringify({ document: Buffer.from(document).toString('base64') }),
-    environment: { KUBECONFIG: folder.writeFile('kubeconfig', UNUSABLE_KUBECONFIG) },
+    extraEnv: { KUBECONFIG: folder.writeFile('kubeconfig', UNUSABLE_KUBECONFIG) },
   });
   if (result.kind !== 'exited' || result.code !== 0) return null;
   const json = Buffer.from(/^json: "(.*)"/m.exec(result.stdout)?.[1] ?? '', 'base64').toString();
@@ -95,12 +95,12 @@ const convertYamlToJsonWithHelm: YamlConverter = async (folder, document) => {
  * True if a YAML document that the built-in parser rejected can safely be passed to kubectl or Helm. A document with
  * many aliases cannot, because neither tool limits how many bytes aliases expand to.
  */
-const canKubectlOrHelmConvertDocument = ({ kind, source }: ManifestParseError): boolean =>
+const canKubectlOrHelmConvertDocument = ({ kind, documentText }: ManifestParseError): boolean =>
   kind === 'invalid' &&
-  source.format === 'yaml' &&
-  wouldKubectlAndHelmReadWholeDocument(source.text) &&
-  source.text.length * estimateMaxAliasExpansion(source.text) <=
-    MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
+  documentText.format === 'yaml' &&
+  wouldKubectlAndHelmReadWholeDocument(documentText.text) &&
+  documentText.text.length * estimateMaxAliasExpansion(documentText.text) <=
+    MAX_MANIFEST_BYTES / MAX_CONVERSIONS + documentText.text.length;
 
 /**
  * Uses kubectl or Helm to convert each YAML document that the built-in parser rejects. Stops at the first document that
@@ -113,9 +113,9 @@ export const convertUnparsedYaml = async (
 ): Promise<Conversions> => {
   const conversions = new Map<string, string>();
   for (const document of readManifestDocuments(text, options)) {
-    if (document.ok || conversions.has(document.problem.source.text)) continue;
+    if (document.ok || conversions.has(document.problem.documentText.text)) continue;
     if (!canKubectlOrHelmConvertDocument(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
-    const yaml = document.problem.source.text;
+    const yaml = document.problem.documentText.text;
     const json = await tools.withFolder(async (folder) => {
       const kubectlJson = await convertYamlToJsonWithKubectl(folder, yaml);
       if (kubectlJson !== null) return kubectlJson;

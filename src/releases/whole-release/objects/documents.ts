@@ -40,11 +40,11 @@ export const parseKubeObjects = (
   const objects: KubeObject[] = [];
   for (const document of readManifestDocuments(text, options)) {
     if (!document.ok) {
-      const { kind, line, source, message } = document.problem;
+      const { kind, line, documentText, message } = document.problem;
       const state = kind === 'unsupported' ? 'cannot be read' : 'is not valid YAML';
-      return problem(`${formatManifestLocation(file, line, source)} ${state}: ${message}`);
+      return problem(`${formatManifestLocation(file, line, documentText)} ${state}: ${message}`);
     }
-    const { value, locate, source } = document.value;
+    const { value, locate, documentText: source } = document.value;
     for (const { content, path } of listDocumentObjects(value)) {
       const missingField = findMissingRequiredField(content);
       if (missingField !== null)

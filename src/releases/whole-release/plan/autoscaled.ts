@@ -18,7 +18,7 @@ const declaresReplicas = (workload: KubeObject | null | undefined): boolean =>
 /** Lists the autoscaled workloads whose files set `replicas`, or did so in the last release. */
 export const findAutoscaledWorkloads = async (
   planning: PlanningContext,
-  { via, installed = [], helm }: DesiredRelease,
+  { via, installedObjects = [], helm }: DesiredRelease,
   items: readonly PlannedObject[],
   deleted: readonly ObjectRef[],
 ): Promise<ResultOrFindings<readonly PlannedObject[]>> => {
@@ -30,7 +30,7 @@ export const findAutoscaledWorkloads = async (
     // A server-side apply leaves a dropped field to the autoscaler, which owns it.
     if (helm?.isServerSide) return false;
     return declaresReplicas(
-      installed.find((old) => isSameKubeObject(namespace, old, live)) ?? readLastAppliedConfig(live),
+      installedObjects.find((old) => isSameKubeObject(namespace, old, live)) ?? readLastAppliedConfig(live),
     );
   });
   if (candidates.length === 0) return ok([]);

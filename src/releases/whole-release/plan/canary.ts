@@ -87,7 +87,7 @@ const addHelmChartToRolloutSpec = (
 export const toRolloutSpec = (
   planning: PlanningContext,
   releasePlan: WholeReleasePlan,
-  { stable, nextStable, restartsStable }: PlannedCanary,
+  { stable, stableAfterRelease, restartsStable }: PlannedCanary,
 ): Spec | null => {
   const { rolloutId, namespace } = planning;
   const retargetedServices = listPortChanges(releasePlan.items, stable)
@@ -95,12 +95,14 @@ export const toRolloutSpec = (
     .map(({ service }) => service);
   const spec = { ...addHelmChartToRolloutSpec(planning, releasePlan), retargetedServices };
   const { plan } = releasePlan;
-  if (nextStable === null) {
+  if (stableAfterRelease === null) {
     const images = selectImagesForStable(planning, releasePlan);
     return images.length === 0 ? null : { ...spec, images };
   }
   const deployment = withoutServerSetFields(
-    restartsStable ? withPodTemplateAnnotation(nextStable, CONFIG_VERSION_ANNOTATION, rolloutId) : nextStable,
+    restartsStable
+      ? withPodTemplateAnnotation(stableAfterRelease, CONFIG_VERSION_ANNOTATION, rolloutId)
+      : stableAfterRelease,
   );
   const start = { line: 1, column: 1 };
   const positions = { deployment: start, namespace: start, selector: start, template: start };
@@ -206,7 +208,7 @@ const buildMemberWholeReleasePlan = (
     ...(plan.helm && runsHelmLast && { helm: { ...plan.helm, runsLast: true, ...(movesPort && { movesPort }) } }),
   };
   if (member === members[0]) return { ...plan, ...ownFields };
-  return { ...plan, ...ownFields, changes: [], migrations: [], fieldOwners: {}, followsLead: true };
+  return { ...plan, ...ownFields, changes: [], migrations: [], fieldOwners: {}, leavesTasksToLead: true };
 };
 
 const pinTargetImages = (
@@ -226,7 +228,7 @@ const withChangedConfigKeys = (rolloutPlan: Plan, { plan, items, configHooks }: 
   const { target, configChanges } = rolloutPlan;
   if (configChanges === undefined) return rolloutPlan;
   const references = listConfigNames(asRecord(asRecord(target.template)['spec']));
-  const tested = plan.copies.filter((copy) => references.some((config) => isSameConfig(config, copy)));
+  const tested = plan.configCopies.filter((copy) => references.some((config) => isSameConfig(config, copy)));
   const keys = [...items, ...configHooks]
     .filter(({ ref }) => ref.namespace === target.namespace && tested.some((copy) => isSameConfig(copy, ref)))
     .flatMap(({ live, afterRelease }) => listChangedConfigKeys(live, afterRelease));

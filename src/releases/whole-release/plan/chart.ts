@@ -27,14 +27,14 @@ import type { Deletions } from './prune.ts';
 import { planRollbackDeletions } from './rollback.ts';
 
 export const buildPendingRevisionFinding = (
-  { command: { release, storage } }: HelmClient,
+  { command: { releaseName, storageKind } }: HelmClient,
   namespace: string,
   { number, status }: HelmRevision,
 ): Finding =>
   createFinding('helm-release-pending', {
     where: 'helm',
-    message: `Revision ${number} of the Helm release ${release} is in ${status}`,
-    advice: `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, release, revision: number }, storage)}`,
+    message: `Revision ${number} of the Helm release ${releaseName} is in ${status}`,
+    advice: `Wait for the other operation. ${formatUnblockReleaseAdvice({ namespace, releaseName, revision: number }, storageKind)}`,
   });
 
 type RenderedSource = Omit<HelmRollbackSource, 'rollback'> & Partial<HelmRollbackSource>;
@@ -69,7 +69,7 @@ const renderChartForPlan = async (
   });
   const pinnedSource = await wholeRelease.useGenerated(documents);
   if (!pinnedSource.ok || pinnedSource.value.chart === undefined) return pinnedSource;
-  return ok({ ...pinnedSource.value, rendered: pinnedSource.value.chart.release });
+  return ok({ ...pinnedSource.value, renderedRelease: pinnedSource.value.chart.release });
 };
 
 /**
@@ -99,10 +99,10 @@ export const readDesiredHelmRelease = async (
   const currentRevision =
     installedNumber === undefined ? ok(null) : await wholeRelease.readRevision(helm, installedNumber);
   if (!currentRevision.ok) return currentRevision;
-  const installed = currentRevision.value?.objects ?? [];
+  const installedObjects = currentRevision.value?.objects ?? [];
   const source: ResultOrFindings<RenderedSource> =
     rollbackSource.value === null
-      ? await renderChartForPlan(planning, helm, latestRevision === undefined, installed, report)
+      ? await renderChartForPlan(planning, helm, latestRevision === undefined, installedObjects, report)
       : ok(rollbackSource.value);
   if (!source.ok) return source;
 
@@ -113,19 +113,19 @@ export const readDesiredHelmRelease = async (
     helm.command.hasFlag(...ROLLBACK_ON_FAILURE_FLAGS) &&
     currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);
   const desiredSource = mayLoseHook ? withHooksAsMigrations(source.value) : source.value;
-  const { rendered, chart } = desiredSource;
+  const { renderedRelease, chart } = desiredSource;
   const hookJobs = listChartHookJobs(chart?.hooks ?? []);
   const isUnchanged =
     latestRevision?.number === installedNumber &&
     rollback === undefined &&
-    rendered !== undefined &&
-    serializeReleaseContent(rendered) === serializeReleaseContent(currentRevision.value?.release);
+    renderedRelease !== undefined &&
+    serializeReleaseContent(renderedRelease) === serializeReleaseContent(currentRevision.value?.release);
   return ok({
     ...desiredSource,
     via: 'helm',
     configHooks: desiredSource.configHooks ?? listConfigHooks(chart?.hooks),
     helm: {
-      release: helm.command.release,
+      release: helm.command.releaseName,
       revision: latestRevision?.number ?? 0,
       timeoutMs: helm.command.timeoutMs,
       ...(installedNumber !== undefined &&
@@ -134,16 +134,16 @@ export const readDesiredHelmRelease = async (
       ...(rollback?.undoneDigest !== undefined && { undoneDigest: rollback.undoneDigest }),
       ...(chart?.hasHookWithData && latestRevision !== undefined && { hasHookWithData: true }),
       ...(hookJobs.length > 0 && { hookJobs }),
-      ...(rendered?.isServerSide && { isServerSide: true }),
+      ...(renderedRelease?.isServerSide && { isServerSide: true }),
       ...(chart !== undefined && chart.generated.length > 0 && { generatesValues: true }),
     },
-    installed,
+    installedObjects,
     wasServerSide: currentRevision.value?.release.isServerSide === true,
     mustRun: !isUnchanged,
-    isLeftOver: (live) => isLeftOverFromRollback(namespace, installed, live),
+    isLeftOver: (live) => isLeftOverFromRollback(namespace, installedObjects, live),
     merge: (desired, live) =>
       simulateHelmUpgrade(
-        installed.find((object) => isSameKubeObject(namespace, object, desired)) ?? {},
+        installedObjects.find((object) => isSameKubeObject(namespace, object, desired)) ?? {},
         desired,
         live,
       ),
@@ -153,13 +153,13 @@ export const readDesiredHelmRelease = async (
 /** Lists the objects of the deployed revision that Helm will delete. A rollback keeps data, and what is in use. */
 export const planHelmDeletions = async (
   planning: PlanningContext,
-  { installed = [], undoneRevisionHooks = [], objects, migrations, helm }: DesiredRelease,
+  { installedObjects = [], undoneRevisionHooks = [], objects, migrations, helm }: DesiredRelease,
   locate: ObjectLocator,
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { wholeRelease, namespace, signal } = planning;
   const desiredObjects = [...objects, ...migrations.map(({ object }) => object)];
-  const refs = [...undoneRevisionHooks, ...installed]
+  const refs = [...undoneRevisionHooks, ...installedObjects]
     .filter((object) => !desiredObjects.some((other) => isSameKubeObject(namespace, object, other)))
     .flatMap((object) => locate(object) ?? []);
   if (helm?.rollbackTo !== undefined) return planRollbackDeletions(planning, refs, desiredObjects, report);

@@ -37,17 +37,17 @@ const buildStableDeploymentRefForPlanning = ({ namespace, spec }: PlanningContex
 
 /** A rollback of several Deployments may remove one that the last release added. */
 const listRequiredDeployments = ({ spec }: PlanningContext): readonly string[] =>
-  spec.command === 'rollback' && spec.group !== undefined ? [] : listNamedDeployments(spec);
+  spec.command === 'rollback' && spec.groupDeployments !== undefined ? [] : listNamedDeployments(spec);
 
 const checkReleaseContainsDeployment = (
   { name, namespace }: Pick<ObjectRef, 'name' | 'namespace'>,
-  { via, undoneDigest, rendered }: DesiredRelease,
+  { via, undoneDigest, renderedRelease }: DesiredRelease,
   refs: readonly ObjectRef[],
   report: ReportFinding,
 ): void => {
   const deployments = refs.filter(({ kind }) => kind === 'Deployment');
   const shouldContainDeployment =
-    via === 'helm' ? rendered !== undefined : via === 'apply' && undoneDigest === undefined;
+    via === 'helm' ? renderedRelease !== undefined : via === 'apply' && undoneDigest === undefined;
   if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace)) return;
   const deploymentNames = deployments.map((ref) =>
     ref.namespace === namespace ? ref.name : `${ref.name} (namespace ${ref.namespace})`,
@@ -61,7 +61,7 @@ export interface ClusterComparison {
   readonly items: readonly PlannedObject[];
   readonly deletions: Deletions;
   /** The autoscaled workloads, with the size that the files would have given them. */
-  readonly autoscaled: readonly PlannedObject[];
+  readonly autoscaledWorkloads: readonly PlannedObject[];
   /** The ConfigMaps and Secrets that are Helm hooks. */
   readonly configHooks: readonly PlannedObject[];
   /** The hooks that are updated in place. */
@@ -100,7 +100,7 @@ export const compareReleaseObjectsWithCluster = async (
   const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
   const locate = await createObjectRefResolver(planning, [
     ...releaseObjects,
-    ...(desiredRelease.installed ?? []),
+    ...(desiredRelease.installedObjects ?? []),
     ...(desiredRelease.configHooks ?? []),
     ...(desiredRelease.undoneRevisionHooks ?? []),
   ]);
@@ -170,7 +170,7 @@ export const compareReleaseObjectsWithCluster = async (
     readResult.items.some(
       ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
     );
-  const isLenient = desiredRelease.via === 'helm' && desiredRelease.rendered?.isServerSide !== true;
+  const isLenient = desiredRelease.via === 'helm' && desiredRelease.renderedRelease?.isServerSide !== true;
   const dryRun = await dryRunPlannedObjects(planning, [...items, ...dryRuns], { isLenient, mayBeMissing });
   if (dryRun.findings.length > 0) return problem(dryRun.findings);
   const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
@@ -181,7 +181,7 @@ export const compareReleaseObjectsWithCluster = async (
     permissivePolicies: permissivePolicies.value,
     items: dryRun.items.slice(0, readResult.items.length),
     deletions: deletions.value,
-    autoscaled: autoscaled.value,
+    autoscaledWorkloads: autoscaled.value,
     configHooks: hooks.items,
     persistentHooks: lastingHooks.items,
     migrations,

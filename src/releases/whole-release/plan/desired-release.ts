@@ -6,11 +6,12 @@ import { ok, problem } from '../../../base/util/units.ts';
 import { CREATED_BY_ANNOTATION, simulateKubectlApply } from '../objects/apply.ts';
 import { readRecordToUndo } from '../objects/record.ts';
 import type { ResultOrFindings } from '../source/manifests.ts';
+import { buildRollbackFromRecord } from './apply-rollback.ts';
 import { readDesiredHelmRelease } from './chart.ts';
 import { buildImageUpdateForOtherWorkloads } from './followers.ts';
 import { wasReleasedOutsideHelm } from './helm-rollback.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { buildReleasedApartFinding, buildRollbackFromRecord } from './rollback.ts';
+import { buildReleasedApartFinding } from './rollback.ts';
 
 const isFromUnpromotedRelease = (live: KubeObject): boolean =>
   getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
@@ -32,7 +33,7 @@ export const loadDesiredRelease = async (
   if (isRollback) {
     const record = readRecordToUndo(stable);
     if (record === null || (record.via === 'helm' && helm !== null))
-      return spec.group === undefined ? ok(null) : problem([buildReleasedApartFinding([spec.deployment])]);
+      return spec.groupDeployments === undefined ? ok(null) : problem([buildReleasedApartFinding([spec.deployment])]);
     if (record.via !== 'helm') return buildRollbackFromRecord(planning, record, report);
     const release = getObjectAnnotation(stable, 'meta.helm.sh/release-name') ?? 'RELEASE';
     const message = 'Helm made the last release, and this step has no `helm` input';
@@ -41,6 +42,6 @@ export const loadDesiredRelease = async (
   }
   const source = await wholeRelease.loadSource(namespace);
   if (!source.ok) return source;
-  if (!spec.wholeRelease?.apply.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
+  if (!spec.wholeRelease?.applyPaths.length) return buildImageUpdateForOtherWorkloads(planning, source.value);
   return ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease });
 };

@@ -33,7 +33,7 @@ import { aboutSkippedAction, checkDataPreserved, readRecordedEntries } from './r
 
 export interface HelmRollbackSource
   extends ReleaseSource,
-    Pick<DesiredRelease, 'rendered' | 'configHooks' | 'undoneRevisionHooks'> {
+    Pick<DesiredRelease, 'renderedRelease' | 'configHooks' | 'undoneRevisionHooks'> {
   readonly rollback: {
     /** The revision whose objects are in the cluster, at least in part. */
     readonly currentRevision: number;
@@ -70,7 +70,7 @@ export const wasReleasedOutsideHelm = async (planning: PlanningContext, helm: He
   const { wholeRelease, spec, namespace, stable } = planning;
   const history = await helm.readHistory();
   const latest = history.ok ? history.value.at(-1) : undefined;
-  if (stable === null || spec.group !== undefined || latest?.status !== 'deployed') return false;
+  if (stable === null || spec.groupDeployments !== undefined || latest?.status !== 'deployed') return false;
   const record = readReleaseRecord(stable);
   if (record?.via === 'helm' && record.openRollback !== undefined && record.isComplete !== true) return false;
   const followersAt = record?.via === 'followers' ? record.promotedAt : undefined;
@@ -164,11 +164,11 @@ export const loadHelmRollback = async (
   report: ReportFinding,
 ): Promise<ResultOrFindings<HelmRollbackSource>> => {
   const { wholeRelease, namespace, rolloutId, stable } = planning;
-  const { release } = helm.command;
+  const { releaseName } = helm.command;
   const revisions = await chooseRevisions(planning, helm, history);
   if (!revisions.ok) return revisions;
   if (revisions.value === null) {
-    const message = `The Helm release ${release} has no earlier successful revision`;
+    const message = `The Helm release ${releaseName} has no earlier successful revision`;
     const advice = 'Release the earlier version with `command: run`';
     return problem([createFinding('rollback-no-helm-revision', { where: 'helm', message, advice })]);
   }
@@ -184,7 +184,7 @@ export const loadHelmRollback = async (
   const objects = await correctRevisionObjects({
     wholeRelease,
     namespace,
-    release,
+    releaseName,
     revision,
     targetObjects: target.value.objects,
     installedObjects: current.value.objects,
@@ -194,9 +194,9 @@ export const loadHelmRollback = async (
   const hookRollback = {
     wholeRelease,
     namespace,
-    target: target.value,
-    current: current.value,
-    entries: entries.value ?? [],
+    targetRevision: target.value,
+    currentRevision: current.value,
+    rollbackEntries: entries.value ?? [],
   };
   const restoredHooks = await restoreRevisionHooks(hookRollback);
   if (!restoredHooks.ok) return restoredHooks;
@@ -224,7 +224,7 @@ export const loadHelmRollback = async (
     migrations: changedHooks.filter((hook) => !mayOwnVolumeClaims(hook)).map(toHookMigration),
     undoneRevisionHooks: listNewHooks(hookRollback),
     digest: computeReleaseDigest(rolloutId),
-    rendered: target.value.release,
+    renderedRelease: target.value.release,
     configHooks: hooks.filter((hook) => configHooks.some((other) => isSameKubeObject(namespace, hook, other))),
     rollback: { ...revisions.value, ...(record !== null && entries.value !== null && { undoneDigest: record.digest }) },
   });

@@ -69,11 +69,11 @@ const readRunningBuilds = async (
 };
 
 const checkReleasedTag = (
-  { ref, item }: NamedDeployment,
+  { ref, plannedObject }: NamedDeployment,
   canaries: readonly PlannedCanary[],
   report: ReportFinding,
 ): void => {
-  for (const image of listUnpinnedMovingTags(item?.afterRelease ?? null)) {
+  for (const image of listUnpinnedMovingTags(plannedObject?.afterRelease ?? null)) {
     const message = canaries.some((canary) => canary.ref === ref)
       ? `${image} is a moving tag. A stable pod that restarts may pull the new build, even after a failed canary`
       : `If ${image} was pushed again, that build was not released`;
@@ -119,7 +119,7 @@ export const planMovingTags = async (
 
   const imagePins = (readRecordToUndo(planning.stable) ?? record)?.previousBuilds ?? [];
   for (const { ref, stable } of canaries) {
-    const next = namedDeployments.find((deployment) => deployment.ref === ref)?.item?.afterRelease ?? stable;
+    const next = namedDeployments.find((deployment) => deployment.ref === ref)?.plannedObject?.afterRelease ?? stable;
     checkBuildIsKnown(stable, next, imagePins, report);
   }
   for (const { image } of plan.via === 'helm' ? imagePins : []) {

@@ -17,7 +17,7 @@ export const findNamedDeployments = (
   listNamedDeployments(spec).map((name) => {
     const ref = createObjectRef(DEPLOYMENT, namespace, name);
     const live = deployments.find(({ metadata }) => metadata.name === name) ?? null;
-    return { ref, live, item: items.find((item) => toCacheKey(item.ref) === toCacheKey(ref)) };
+    return { ref, live, plannedObject: items.find((item) => toCacheKey(item.ref) === toCacheKey(ref)) };
   });
 
 /** True if a rollback undoes a release in which this Deployment was named together with stable. */
@@ -27,9 +27,9 @@ export const isRolledBackWithStable = ({ spec, stable }: PlanningContext, live: 
 };
 
 /** An `image` input is assumed to be new until the pre-flight checks have compared it. */
-const hasNewPodVersion = ({ via, undoneDigest }: DesiredRelease, { item }: NamedDeployment): boolean => {
-  if (item === undefined) return via === 'followers' && undoneDigest === undefined;
-  return computePodTemplateDigest(item.live) !== computePodTemplateDigest(item.afterRelease);
+const hasNewPodVersion = ({ via, undoneDigest }: DesiredRelease, { plannedObject }: NamedDeployment): boolean => {
+  if (plannedObject === undefined) return via === 'followers' && undoneDigest === undefined;
+  return computePodTemplateDigest(plannedObject.live) !== computePodTemplateDigest(plannedObject.afterRelease);
 };
 
 /** Returns null if the Deployment is new or is removed, or if its pods stay as they are. */
@@ -39,12 +39,13 @@ export const planCanary = (
   deployment: NamedDeployment,
   changedConfig: readonly ObjectRef[],
 ): PlannedCanary | null => {
-  const { ref, live, item } = deployment;
-  if (live === null || (item === undefined && desiredRelease.via === 'helm')) return null;
-  const nextStable = item?.afterRelease ?? null;
-  if (hasNewPodVersion(desiredRelease, deployment)) return { ref, stable: live, nextStable, restartsStable: false };
-  if (nextStable === null) return null;
+  const { ref, live, plannedObject } = deployment;
+  if (live === null || (plannedObject === undefined && desiredRelease.via === 'helm')) return null;
+  const stableAfterRelease = plannedObject?.afterRelease ?? null;
+  if (hasNewPodVersion(desiredRelease, deployment))
+    return { ref, stable: live, stableAfterRelease, restartsStable: false };
+  if (stableAfterRelease === null) return null;
   const hasNewConfig =
-    changedConfig.some((config) => workloadReadsConfig(nextStable, config)) || hasStaleConfig(planning, live);
-  return hasNewConfig ? { ref, stable: live, nextStable, restartsStable: true } : null;
+    changedConfig.some((config) => workloadReadsConfig(stableAfterRelease, config)) || hasStaleConfig(planning, live);
+  return hasNewConfig ? { ref, stable: live, stableAfterRelease, restartsStable: true } : null;
 };

@@ -17,7 +17,7 @@ import { listPortChanges, listRemovedServicePorts } from './service-ports.ts';
 export interface OrderingInput {
   readonly items: readonly PlannedObject[];
   /** The Deployments in `deployment`, as they will be after the release. */
-  readonly nextStables: readonly KubeObject[];
+  readonly stablesAfterRelease: readonly KubeObject[];
   /** The same Deployments as they are now. */
   readonly liveStables: readonly KubeObject[];
   /** All Deployments in `deployment`, including those that are new. */
@@ -37,7 +37,7 @@ export interface OrderingInput {
 
 export interface ReleaseOrder {
   readonly changes: readonly ObjectChange[];
-  readonly copies: readonly ConfigCopy[];
+  readonly configCopies: readonly ConfigCopy[];
   /** The ConfigMaps and Secrets whose content changes for pods that are running. */
   readonly changedConfig: readonly ObjectRef[];
 }
@@ -63,8 +63,8 @@ const getApplyOrderRank = ({ ref }: Pick<ObjectChange, 'ref'>): number => {
   return ['apps', 'batch'].includes(getApiGroup(ref)) ? 101 : 100;
 };
 
-const workloadRunsAppImage = ({ nextStables }: OrderingInput, workload: KubeObject): boolean =>
-  matchImagesByRepository(workload, nextStables.map(getAppImage)).length > 0;
+const workloadRunsAppImage = ({ stablesAfterRelease }: OrderingInput, workload: KubeObject): boolean =>
+  matchImagesByRepository(workload, stablesAfterRelease.map(getAppImage)).length > 0;
 
 /**
  * True if a new object must be created before the canary starts. Besides config and other prerequisites, that includes
@@ -74,7 +74,7 @@ const workloadRunsAppImage = ({ nextStables }: OrderingInput, workload: KubeObje
 const isNeededBeforeCanary = (ordering: OrderingInput, { ref, afterRelease }: PlannedObject): boolean => {
   if (ordering.permissivePolicies.some((policy) => policy.ref === ref)) return true;
   if (ref.apiVersion === 'v1' && ref.kind === 'Service')
-    return !ordering.nextStables.some((app) => serviceSelectsWorkload(afterRelease, app));
+    return !ordering.stablesAfterRelease.some((app) => serviceSelectsWorkload(afterRelease, app));
   if (!isRollingWorkloadKind(ref)) return PREREQUISITE_KINDS.includes(ref.kind);
   return (
     (ordering.namedDeployments.some((item) => item.ref === ref) || !workloadRunsAppImage(ordering, afterRelease)) &&
@@ -96,7 +96,7 @@ const isReadByAny = (workloads: readonly KubeObject[], { ref }: PlannedObject): 
  * included.
  */
 export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder => {
-  const { items, nextStables, liveStables, isLeftOver, namespace, migrations, rolloutId } = ordering;
+  const { items, stablesAfterRelease, liveStables, isLeftOver, namespace, migrations, rolloutId } = ordering;
   // New objects that the canary needs are applied before it starts. An object that a rolled-back release left behind
   // counts as new. Config that stable already refers to, as `optional`, is tested in a copy instead.
   const earlyItems = items.filter(
@@ -107,7 +107,8 @@ export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder
   );
   // A hook that is immutable can only be replaced, so it runs like any other hook.
   const testedHooks = ordering.configHooks.filter(
-    (hook) => isReadByAny(liveStables, hook) && isReadByAny(nextStables, hook) && hook.live?.['immutable'] !== true,
+    (hook) =>
+      isReadByAny(liveStables, hook) && isReadByAny(stablesAfterRelease, hook) && hook.live?.['immutable'] !== true,
   );
   const changedConfig = [...items, ...testedHooks]
     .filter((item) => !earlyItems.includes(item))
@@ -120,7 +121,7 @@ export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder
   const changedHooks = testedHooks.filter((hook) => changedConfig.includes(hook));
   const chooseApplyPhase = (item: PlannedObject): ObjectChange['when'] => {
     if (earlyItems.includes(item)) return 'before';
-    if (changedConfig.includes(item) && isReadByAny(nextStables, item)) return 'canary';
+    if (changedConfig.includes(item) && isReadByAny(stablesAfterRelease, item)) return 'canary';
     // A Service that loses a port changes right before the routes, which may still send to that port.
     const losesPort =
       liveStables.flatMap((stable) => listPortChanges([item], stable)).flatMap(listRemovedServicePorts).length > 0;
@@ -145,8 +146,8 @@ export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder
     .filter((item) => earlyItems.includes(item) || isUnchangedAppWorkload(item))
     .filter(({ afterRelease }) => changedConfig.some((configItem) => workloadReadsConfig(afterRelease, configItem.ref)))
     .map(({ ref }): ObjectChange => ({ ref, action: 'restart', when: 'after' }));
-  const copies = changedConfig
-    .filter((item) => isReadByAny([...nextStables, ...migrations], item))
+  const configCopies = changedConfig
+    .filter((item) => isReadByAny([...stablesAfterRelease, ...migrations], item))
     .map(
       ({ ref: { kind, name } }): ConfigCopy => ({
         kind: kind === 'Secret' ? 'Secret' : 'ConfigMap',
@@ -157,7 +158,7 @@ export const orderReleaseObjectChanges = (ordering: OrderingInput): ReleaseOrder
     );
   return {
     changes: [...writes.toSorted((a, b) => getApplyOrderRank(a) - getApplyOrderRank(b)), ...restarts],
-    copies,
+    configCopies,
     changedConfig: changedConfig.map(({ ref }) => ref),
   };
 };

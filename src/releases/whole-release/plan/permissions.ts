@@ -88,7 +88,7 @@ const listPermissionsForFollowersInput = (text: string | null): readonly Permiss
 export const listKindPermissions = async (planning: PlanningContext): Promise<readonly Permission[]> => {
   const { wholeRelease, namespace } = planning;
   if (wholeRelease.spec === undefined) return [];
-  const { followers, prune } = wholeRelease.spec;
+  const { followers, pruneSelector } = wholeRelease.spec;
   const helm = wholeRelease.getHelmClient(namespace);
   const waitsForWorkloads =
     helm?.ok === true && helm.value.command.hasFlag('--wait', '--atomic', '--rollback-on-failure');
@@ -113,7 +113,7 @@ export const listKindPermissions = async (planning: PlanningContext): Promise<re
         toConditionalPermission(buildKindPermission(type, ['get', ...verbs], ''), `if the chart has ${type.plural}`),
       );
   }
-  if (prune !== null) {
+  if (pruneSelector !== null) {
     for (const type of [...PRUNED_KINDS, ...(kinds ?? [])])
       permissions.push(
         buildKindPermission(type, ['list'], 'find objects to `prune`'),
@@ -123,8 +123,8 @@ export const listKindPermissions = async (planning: PlanningContext): Promise<re
         ),
       );
   }
-  if (wholeRelease.spec.apply.length > 0) permissions.push(ROLLBACK_RECORD_PERMISSION);
-  if (prune !== null || kinds?.some(mayOwnVolumeClaims)) permissions.push(LIST_CLAIMS_PERMISSION);
+  if (wholeRelease.spec.applyPaths.length > 0) permissions.push(ROLLBACK_RECORD_PERMISSION);
+  if (pruneSelector !== null || kinds?.some(mayOwnVolumeClaims)) permissions.push(LIST_CLAIMS_PERMISSION);
   permissions.push(...listPermissionsForFollowersInput(followers));
   return permissions;
 };
@@ -132,14 +132,14 @@ export const listKindPermissions = async (planning: PlanningContext): Promise<re
 /** Helm stores its history in Secrets. Helm 4 also patches every object, and watches them with `--wait`. */
 const listHelmPermissions = (
   { wholeRelease, namespace }: PlanningContext,
-  { rendered }: DesiredRelease,
+  { renderedRelease }: DesiredRelease,
   refs: readonly ObjectRef[],
 ): readonly Permission[] => {
   const helm = wholeRelease.getHelmClient(namespace);
   if (!helm?.ok) return [];
   const waitsForWorkloads = helm.value.command.hasFlag('--wait', '--atomic', '--rollback-on-failure');
   const verbs: string[] = [];
-  if (rendered?.isServerSide) {
+  if (renderedRelease?.isServerSide) {
     verbs.push('patch');
     if (waitsForWorkloads) verbs.push('list', 'watch');
   }
@@ -188,7 +188,7 @@ export const listPermissionsForPlannedChanges = (
   if (
     desiredRelease.via === 'apply' &&
     desiredRelease.undoneDigest === undefined &&
-    planning.wholeRelease.spec?.prune != null
+    planning.wholeRelease.spec?.pruneSelector != null
   ) {
     for (const type of listKindsSearchedByPrune(refs, planning.namespace))
       permissions.push(

@@ -29,7 +29,9 @@ interface PlannedChanges extends ReleaseOrder, Pick<WholeReleasePlan, 'namedDepl
 const isFirstRelease = ({ stable }: PlanningContext, { via }: DesiredRelease): boolean =>
   via !== 'followers' && isFirstReleaseDue(stable);
 
-/** True if the last release ended before its workloads were ready. This one then waits for them, even if none changes. */
+/**
+ * True if the last release ended before its workloads were ready. This one then waits for them, even if none changes.
+ */
 const isRetryOfIncompleteRelease = ({ stable, spec }: PlanningContext): boolean => {
   const record = readReleaseRecord(stable);
   if (spec.command === 'rollback') return record?.openRollback !== undefined;
@@ -51,21 +53,21 @@ const planChanges = (
   const isReleased = ({ ref, live }: NamedDeployment): boolean =>
     live !== null && (ref.name === planning.stable?.metadata.name || !isLeftOver(live));
   const apps = planning.stable === null ? namedDeployments : namedDeployments.filter(isReleased);
-  const otherItems = items.filter((item) => !apps.some((app) => app.item === item));
+  const otherItems = items.filter((item) => !apps.some((app) => app.plannedObject === item));
   const order = orderReleaseObjectChanges({
     namespace: planning.namespace,
     rolloutId: planning.rolloutId,
     items: otherItems,
     configHooks: isFirst ? [] : configHooks,
     permissivePolicies,
-    nextStables: [
-      ...apps.flatMap(({ item, live }) => item?.afterRelease ?? live ?? []),
+    stablesAfterRelease: [
+      ...apps.flatMap(({ plannedObject, live }) => plannedObject?.afterRelease ?? live ?? []),
       ...otherItems
         .filter(({ live }) => isRolledBackWithStable(planning, live))
         .map(({ afterRelease }) => afterRelease),
     ],
     liveStables: apps.flatMap(({ live }) => live ?? []),
-    namedDeployments: namedDeployments.flatMap(({ item }) => item ?? []),
+    namedDeployments: namedDeployments.flatMap(({ plannedObject }) => plannedObject ?? []),
     isLeftOver,
     migrations: desiredRelease.migrations
       .filter(({ when }) => via !== 'helm' && when === 'before')
@@ -77,7 +79,7 @@ const planChanges = (
     : apps.flatMap((app) => planCanary(planning, desiredRelease, app, order.changedConfig) ?? []);
 
   const changes: ObjectChange[] = [];
-  for (const { ref, live, item } of apps) {
+  for (const { ref, live, plannedObject: item } of apps) {
     const action = live === null ? 'create' : 'update';
     if (canaries.some((canary) => canary.ref === ref)) changes.push({ ref, action, when: 'canary' });
     else if (item?.request != null || isFirst) changes.push({ ref, action, when: 'after' });
@@ -112,19 +114,19 @@ const buildReleasePlanFromClusterDiff = (
 ): Omit<WholeReleasePlan, 'warnings'> => {
   const { stable, spec } = planning;
   const { via, digest, undoneDigest, haltMessage, helm } = desiredRelease;
-  const { items, deletions, permissions, autoscaled, configHooks } = comparison;
-  const { changes, changedConfig, copies, namedDeployments, canaries } = planChanges(
+  const { items, deletions, permissions, autoscaledWorkloads, configHooks } = comparison;
+  const { changes, changedConfig, configCopies, namedDeployments, canaries } = planChanges(
     planning,
     desiredRelease,
     comparison,
     routeKinds,
   );
   const isFirst = isFirstRelease(planning, desiredRelease);
-  const migrations = withTestedHooksDeferred(comparison.migrations, copies);
+  const migrations = withTestedHooksDeferred(comparison.migrations, configCopies);
 
   const stables = namedDeployments.map(({ live }) => live);
   checkHooksReplacingStableConfig(stables, configHooks, migrations, report);
-  for (const workload of autoscaled) checkAutoscaledReplicas(desiredRelease, workload, report);
+  for (const workload of autoscaledWorkloads) checkAutoscaledReplicas(desiredRelease, workload, report);
   if (via === 'apply' && undoneDigest === undefined) checkFieldsOfOtherApplyManagers(items, report);
   checkRollbackKeepsMigrations(planning, report);
   const others =
@@ -133,7 +135,7 @@ const buildReleasePlanFromClusterDiff = (
       : findAffectedOtherDeployments(planning, { items, changes, changedConfig }, report);
 
   const extendedObjects = listExtensions(items, changes);
-  const { keptConfig = [], kept = [] } = deletions;
+  const { keptConfig = [], keptObjects = [] } = deletions;
   const staleRollbackRecords = [...new Set(namedDeployments.flatMap(({ live }) => listRollbackRecordNames(live)))];
   const record = readReleaseRecord(stable);
   const changesNoObject =
@@ -146,9 +148,9 @@ const buildReleasePlanFromClusterDiff = (
     digest,
     changes,
     migrations,
-    copies,
+    configCopies,
     ...(undoneDigest !== undefined && { undoneDigest }),
-    ...(helm !== undefined && { helm: { ...helm, ...(kept.length > 0 && { keptObjects: kept }) } }),
+    ...(helm !== undefined && { helm: { ...helm, ...(keptObjects.length > 0 && { keptObjects: keptObjects }) } }),
     ...(isFirst && { isFirst }),
     ...(runsOnlyJobs && { runsOnlyJobs }),
     fieldOwners: recordFieldOwners([
@@ -159,8 +161,8 @@ const buildReleasePlanFromClusterDiff = (
     ...(isKubectlServerSide && { isKubectlServerSide }),
     ...(keptConfig.length > 0 && { keptConfig }),
     ...(extendedObjects.length > 0 && { extendedObjects }),
-    ...(autoscaled.length > 0 && { autoscaled: autoscaled.map(({ ref }) => ref) }),
-    ...(spec.group !== undefined && { group: spec.group }),
+    ...(autoscaledWorkloads.length > 0 && { autoscaledWorkloads: autoscaledWorkloads.map(({ ref }) => ref) }),
+    ...(spec.groupDeployments !== undefined && { group: spec.groupDeployments }),
     ...(staleRollbackRecords.length > 0 && { staleRollbackRecords }),
     ...(haltMessage !== undefined && { haltMessage }),
     ...(others.untested.length > 0 && spec.command !== 'rollback' && { untested: others.untested }),
@@ -192,8 +194,8 @@ export const planMultiObjectRelease = async (
   const comparison = await compareReleaseObjectsWithCluster(planning, desiredResult.value, report);
   if (!comparison.ok) return comparison;
   const planned = buildReleasePlanFromClusterDiff(planning, desiredResult.value, comparison.value, routeKinds, report);
-  const { via, changes, migrations, copies } = planned.plan;
-  if (changes.length > MAX_OBJECT_CHANGES || Math.max(migrations.length, copies.length) > 200) {
+  const { via, changes, migrations, configCopies } = planned.plan;
+  if (changes.length > MAX_OBJECT_CHANGES || Math.max(migrations.length, configCopies.length) > 200) {
     const message = `The release changes ${changes.length} objects and has ${migrations.length} hooks. The limits are 2,000 and 200`;
     const advice = 'Release a part of it in a separate step';
     return problem([createFinding('application-too-large', { where: via, message, advice })]);
@@ -231,7 +233,7 @@ export const toPlanWithoutCanary = (plan: PlannedWholeRelease, deployments: read
     ...plan,
     migrations,
     changes: orderedChanges,
-    copies: migrations.length === 0 ? [] : plan.copies,
+    configCopies: migrations.length === 0 ? [] : plan.configCopies,
     extendedObjects:
       plan.extendedObjects?.filter(({ kind }) => migrations.length > 0 || kind === 'CustomResourceDefinition') ?? [],
   };

@@ -29,11 +29,11 @@ export interface DesiredRelease
   /** Merges a desired object into the live one. The result does not have the API server's defaults yet. */
   readonly merge: (desired: KubeObject, live: KubeObject) => KubeObject;
   /** The objects of the current Helm revision. Helm deletes those that the new revision lacks. */
-  readonly installed?: readonly KubeObject[];
+  readonly installedObjects?: readonly KubeObject[];
   /** In a rollback without Helm, the objects that the undone release created. */
   readonly createdByUndoneRelease?: readonly ObjectRef[];
   /** The rendered chart, or the revision that a rollback restores. */
-  readonly rendered?: HelmRelease;
+  readonly renderedRelease?: HelmRelease;
   /** The ConfigMaps and Secrets that are Helm hooks, and that the app may read. */
   readonly configHooks?: readonly KubeObject[];
   /** In a Helm rollback, the hooks that only the undone revision has. Helm would leave them. */

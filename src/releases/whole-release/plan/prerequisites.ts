@@ -152,7 +152,7 @@ export const checkLatePrerequisites = (
   const backends = items
     .filter((item) => isRollingWorkloadKind(item.ref) && isAppliedEarly(item, plan.changes))
     .map(({ afterRelease }) => afterRelease);
-  const workloads = [...backends, ...canaries.flatMap(({ nextStable }) => nextStable ?? [])];
+  const workloads = [...backends, ...canaries.flatMap(({ stableAfterRelease }) => stableAfterRelease ?? [])];
   for (const item of items) checkLatePolicy(item, plan.changes, report);
   for (const item of items) {
     const { ref, live, request } = item;

@@ -27,7 +27,7 @@ import type { DesiredRelease, PlanningContext } from './planning.ts';
 export interface Deletions {
   readonly deleted: readonly ObjectRef[];
   /** In a rollback, the new objects that stay. */
-  readonly kept?: readonly ObjectRef[];
+  readonly keptObjects?: readonly ObjectRef[];
   readonly keptConfig?: readonly ConfigName[];
 }
 
@@ -103,7 +103,7 @@ export const planPruning = async (
   report: ReportFinding,
 ): Promise<ResultOrFindings<Deletions>> => {
   const { cluster, spec } = wholeRelease;
-  const selector = spec?.prune ?? null;
+  const selector = spec?.pruneSelector ?? null;
   if (selector === null) return ok({ deleted: [] });
   const namespacedRefs = releasedRefs.filter((ref) => ref.namespace === namespace);
   const lists = await mapInBatches(listKindsSearchedByPrune(releasedRefs, namespace), async (type) => ({

@@ -8,14 +8,14 @@ export interface NamedDeployment {
   readonly ref: ObjectRef;
   readonly live: KubeObject | null;
   /** The Deployment in the chart or manifests. Unset if its new version comes from `image`. */
-  readonly item: PlannedObject | undefined;
+  readonly plannedObject: PlannedObject | undefined;
 }
 
 export interface PlannedCanary {
   readonly ref: ObjectRef;
   readonly stable: KubeObject;
   /** Stable after the release. Null if the new version comes from `image`. */
-  readonly nextStable: KubeObject | null;
+  readonly stableAfterRelease: KubeObject | null;
   /** True if only its config changes, so that stable is restarted through an annotation. */
   readonly restartsStable: boolean;
 }

@@ -55,13 +55,13 @@ const NAMED_PORT_ADVICE =
 
 const checkTargetPortMoves = (
   change: PortChange,
-  { stable, nextStable }: PlannedCanary,
+  { stable, stableAfterRelease }: PlannedCanary,
   plan: Plan,
   report: ReportFinding,
 ): void => {
   // A switch between a port's number and its name moves nothing.
   const moves = listTargetPortMoves(change).filter(({ from, to }) =>
-    [stable, nextStable ?? stable].some(
+    [stable, stableAfterRelease ?? stable].some(
       (workload) => resolveContainerPort(workload, from) !== resolveContainerPort(workload, to),
     ),
   );

@@ -22,10 +22,10 @@ import {
 export interface HookRollback {
   readonly wholeRelease: WholeRelease;
   readonly namespace: string;
-  readonly target: InstalledRevision;
-  readonly current: InstalledRevision;
+  readonly targetRevision: InstalledRevision;
+  readonly currentRevision: InstalledRevision;
   /** The entries of the rollback record of the current revision. The list is empty if it has no record. */
-  readonly entries: readonly ReplacedObject[];
+  readonly rollbackEntries: readonly ReplacedObject[];
 }
 
 export interface RestoredHook {
@@ -52,31 +52,37 @@ const restoreHook = (
 };
 
 /** Lists the current revision's hooks that the target revision has neither as upgrade hooks nor as objects. */
-const listAddedHooks = ({ namespace, target, current }: HookRollback): readonly KubeObject[] =>
-  current.persistentHooks.filter(
-    (hook) => ![...target.persistentHooks, ...target.objects].some((other) => isSameKubeObject(namespace, hook, other)),
+const listAddedHooks = ({ namespace, targetRevision, currentRevision }: HookRollback): readonly KubeObject[] =>
+  currentRevision.persistentHooks.filter(
+    (hook) =>
+      ![...targetRevision.persistentHooks, ...targetRevision.objects].some((other) =>
+        isSameKubeObject(namespace, hook, other),
+      ),
   );
 
 /**
  * Returns the earlier manifest of an added hook, or null if the release created it. It may be older than the release,
  * for example as an install hook. If the record has an entry, it decides whether the hook existed.
  */
-const findEarlierManifest = ({ namespace, target, entries }: HookRollback, hook: KubeObject): KubeObject | null => {
-  const manifest = target.allPersistentHooks.find((other) => isSameKubeObject(namespace, hook, other));
-  const entry = entries.find(({ ref }) => isSameKubeObject(namespace, hook, { ...ref, metadata: ref }));
+const findEarlierManifest = (
+  { namespace, targetRevision, rollbackEntries }: HookRollback,
+  hook: KubeObject,
+): KubeObject | null => {
+  const manifest = targetRevision.allPersistentHooks.find((other) => isSameKubeObject(namespace, hook, other));
+  const entry = rollbackEntries.find(({ ref }) => isSameKubeObject(namespace, hook, { ...ref, metadata: ref }));
   if (entry !== undefined) return entry.before === null ? null : hook;
   if (manifest === undefined) return null;
   // An upgrade renders install hooks but does not apply them, so a generated password in one may never have been live.
-  return target.number > 1 && (hook.kind === 'Secret' || hook.kind === 'ConfigMap') ? hook : manifest;
+  return targetRevision.number > 1 && (hook.kind === 'Secret' || hook.kind === 'ConfigMap') ? hook : manifest;
 };
 
 /** Returns the lasting hooks that the earlier version had, with the content that they had before the release. */
 export const restoreRevisionHooks = async (
   rollback: HookRollback,
 ): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
-  const { wholeRelease, namespace, target, current, entries } = rollback;
+  const { wholeRelease, namespace, targetRevision, currentRevision, rollbackEntries } = rollback;
   const hooks = [
-    ...target.persistentHooks,
+    ...targetRevision.persistentHooks,
     ...listAddedHooks(rollback).flatMap((hook) => findEarlierManifest(rollback, hook) ?? []),
   ];
   const { cluster } = wholeRelease;
@@ -84,20 +90,19 @@ export const restoreRevisionHooks = async (
   const locate = await createObjectRefResolver({ wholeRelease, namespace, rolloutId: '', signal }, hooks);
   if (!locate.ok) return locate;
   const results = await mapInBatches(hooks, async (manifest): Promise<ResultOrFindings<readonly RestoredHook[]>> => {
-    const currentManifest = [...current.persistentHooks, ...current.objects].find((object) =>
+    const currentManifest = [...currentRevision.persistentHooks, ...currentRevision.objects].find((object) =>
       isSameKubeObject(namespace, object, manifest),
     );
-    const uncorrected = {
-      object: manifest,
-      isChanged: toCanonicalJson(manifest) !== toCanonicalJson(currentManifest),
-    };
+    const uncorrected = { object: manifest, isChanged: toCanonicalJson(manifest) !== toCanonicalJson(currentManifest) };
     const ref = locate.value(manifest);
     if (ref === null) return ok([uncorrected]);
     const live = await cluster.read(ref, createApiTimeout());
     // The comparison with the cluster reports a missing permission, together with the others.
     if (live.kind === 'missing' || live.kind === 'forbidden') return ok([uncorrected]);
     if (live.kind !== 'ok') return problem([toApiErrorFinding(live, formatObjectName(ref), cluster.server)]);
-    return ok([restoreHook(manifest, currentManifest ?? manifest, live.value, listEntriesOfObject(entries, ref))]);
+    return ok([
+      restoreHook(manifest, currentManifest ?? manifest, live.value, listEntriesOfObject(rollbackEntries, ref)),
+    ]);
   });
   return concatResultLists(results);
 };

@@ -30,7 +30,7 @@ import {
 export interface HelmRollback {
   readonly wholeRelease: WholeRelease;
   readonly namespace: string;
-  readonly release: string;
+  readonly releaseName: string;
   readonly revision: number;
   /** The objects of the revision that is restored. */
   readonly targetObjects: readonly KubeObject[];

@@ -39,15 +39,15 @@ const reduceToImages = (workload: KubeObject): KubeObject => {
 
 const buildEntry = async (
   context: TaskContext,
-  { ref, predict }: UpcomingWrite,
+  { ref, predictResult }: UpcomingWrite,
 ): Promise<TaskInput<ReplacedObject>> => {
-  const live = predict === 'created' ? ok(null) : await readLiveObject(context, ref);
+  const live = predictResult === 'created' ? ok(null) : await readLiveObject(context, ref);
   if (!live.ok) return live;
-  if (live.value === null || predict === 'created') return ok({ ref, before: null, after: null });
+  if (live.value === null || predictResult === 'created') return ok({ ref, before: null, after: null });
   const toContent = context.plan.via === 'followers' ? reduceToImages : toRecordedContent;
   const before = toContent(live.value);
-  if (predict === 'deleted') return ok({ ref, before, after: null });
-  const next = await predict(withoutAddedEntries(live.value));
+  if (predictResult === 'deleted') return ok({ ref, before, after: null });
+  const next = await predictResult(withoutAddedEntries(live.value));
   if (!next.ok) {
     // A job without the files still knows the entries that were added for the canary. The clean-up removes their list.
     if (next.problem.kind !== 'failed' || readAddedEntryIds(live.value).length === 0) return next;

@@ -68,7 +68,7 @@ export const readUndoneWrites = async (
   ref: ObjectRef,
   live: KubeObject | null,
 ): Promise<CallResult<readonly ReplacedObject[]>> => {
-  const entries = listEntriesOfObject(release.entries, ref);
+  const entries = listEntriesOfObject(release.rollbackEntries, ref);
   if (entries.length > 0 || live === null) return { kind: 'ok', value: entries };
   const earlier = await reconstructEarlierVersion(release, ref, live);
   if (earlier.kind !== 'ok') return earlier;
@@ -77,8 +77,8 @@ export const readUndoneWrites = async (
 };
 
 /** Lists the objects that the release created, in the order of their creation. */
-export const listCreatedRefs = ({ record, entries }: UndoneRelease): readonly ObjectRef[] => {
-  const entriesByObject = groupReplacedObjects(entries);
+export const listCreatedRefs = ({ record, rollbackEntries }: UndoneRelease): readonly ObjectRef[] => {
+  const entriesByObject = groupReplacedObjects(rollbackEntries);
   const recordedRefs = [...entriesByObject.values()].flatMap(([first]) => (first?.before === null ? [first.ref] : []));
   const otherChanges = record.changes.filter(
     ({ ref, action }) => action === 'create' && !entriesByObject.has(toCacheKey(ref)),
@@ -96,13 +96,13 @@ const readUndoneRelease = async (context: TaskContext): Promise<TaskInput<Undone
     const record = parseReleaseRecord(live.value);
     if (record?.digest !== digest) continue;
     const entries = await readRollbackRecords(wholeRelease, stable.namespace, record.rollbackRecords ?? []);
-    if (entries.kind === 'ok') return ok({ wholeRelease, stable, record, entries: entries.value });
+    if (entries.kind === 'ok') return ok({ wholeRelease, stable, record, rollbackEntries: entries.value });
     if (entries.kind !== 'missing') return problem(toTaskError(stable, entries));
-    if (plan.haltMessage !== undefined) return ok({ wholeRelease, stable, record, entries: [] });
+    if (plan.haltMessage !== undefined) return ok({ wholeRelease, stable, record, rollbackEntries: [] });
     return problem(createTaskFailure('release-incomplete', 'The rollback record was deleted during the rollback'));
   }
   const record = { via: plan.via, digest, changes: [], ...(plan.keyOwner && { keyOwner: plan.keyOwner }) };
-  return ok({ wholeRelease, stable, record, entries: [] });
+  return ok({ wholeRelease, stable, record, rollbackEntries: [] });
 };
 
 export const loadUndoneRelease = async (context: TaskContext): Promise<TaskInput<UndoneRelease>> => {

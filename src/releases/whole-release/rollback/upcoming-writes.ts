@@ -23,7 +23,7 @@ import type { TaskContext } from '../tasks/task.ts';
 export interface UpcomingWrite {
   readonly ref: ObjectRef;
   /** Returns the object as it will be. Null means that it stays as it is. */
-  readonly predict: 'created' | 'deleted' | ((live: KubeObject) => Promise<TaskInput<KubeObject | null>>);
+  readonly predictResult: 'created' | 'deleted' | ((live: KubeObject) => Promise<TaskInput<KubeObject | null>>);
 }
 
 /** Returns stable with the version that the canary has tested. */
@@ -51,7 +51,7 @@ const predictPromotedStable = async (
 export const listHookWrites = (context: TaskContext): readonly UpcomingWrite[] =>
   listEarlyHooks(context).map((hook) => ({
     ref: hook.ref,
-    predict: (live) => predictHookContent(context, hook, live),
+    predictResult: (live) => predictHookContent(context, hook, live),
   }));
 
 /** Lists the hooks that the canary tested in a copy. They are written at the promotion, before Helm runs. */
@@ -60,7 +60,7 @@ export const listTestedHookWrites = (context: TaskContext, copies: readonly Conf
     .filter(({ isHook }) => isHook)
     .map(({ kind, name }) => {
       const ref = buildConfigMapOrSecretRef(context, kind, name);
-      return { ref, predict: (live) => predictTestedHookContent(context, ref, live) };
+      return { ref, predictResult: (live) => predictTestedHookContent(context, ref, live) };
     });
 
 /** Lists what changes together with stable's pods. The rest of these objects is written, and recorded, later. */
@@ -73,15 +73,15 @@ export const listPromotionWrites = (
   const writes: UpcomingWrite[] = [];
   for (const copy of copies.filter(({ isHook }) => !isHook)) {
     const ref = buildConfigMapOrSecretRef(context, copy.kind, copy.name);
-    writes.push({ ref, predict: (live) => loadPromotedConfig(context, copy, live) });
+    writes.push({ ref, predictResult: (live) => loadPromotedConfig(context, copy, live) });
   }
   for (const change of portChanges) {
     const ref = createObjectRef(SERVICE, stable.namespace, change.service);
-    writes.push({ ref, predict: async (live) => ok(withRetargetedPorts(live, change, 'promote')) });
+    writes.push({ ref, predictResult: async (live) => ok(withRetargetedPorts(live, change, 'promote')) });
   }
   for (const { target } of memberPlans) {
     const ref = { ...stable, name: target.deployment };
-    writes.push({ ref, predict: (live) => predictPromotedStable(context, ref, target, live) });
+    writes.push({ ref, predictResult: (live) => predictPromotedStable(context, ref, target, live) });
   }
   return writes;
 };
@@ -89,7 +89,7 @@ export const listPromotionWrites = (
 export const listChangeWrites = (context: TaskContext, changes: readonly ObjectChange[]): readonly UpcomingWrite[] =>
   changes.map((change) => {
     const { ref, action, when } = change;
-    if (action === 'delete') return { ref, predict: 'deleted' };
-    if (when === 'before') return { ref, predict: 'created' };
-    return { ref, predict: (live) => loadChangedVersion(context, change, live) };
+    if (action === 'delete') return { ref, predictResult: 'deleted' };
+    if (when === 'before') return { ref, predictResult: 'created' };
+    return { ref, predictResult: (live) => loadChangedVersion(context, change, live) };
   });

@@ -17,7 +17,7 @@ import { runTasksUntilBlocked, type TaskContext } from '../tasks/task.ts';
 import { appendUnfinishedTasksToFailureReason } from './driver.ts';
 
 export interface DirectReleaseOptions {
-  readonly cancelled: AbortSignal;
+  readonly cancelSignal: AbortSignal;
   readonly checkLockLoss: LockLossCheck;
   readonly timeoutMs: Ms;
   readonly warn: (text: string) => void;
@@ -42,7 +42,7 @@ const runReleaseTasksUntilDone = async (
   const { clock } = context.wholeRelease;
   let progress: WholeReleaseProgress = NO_WHOLE_RELEASE_PROGRESS;
   let lastResponseAt = clock.now();
-  const isCancelled = (): boolean => options.cancelled.aborted;
+  const isCancelled = (): boolean => options.cancelSignal.aborted;
   const stop = (code: Reason['code'], text: string, remainingTasks: readonly Task[] = []): PhaseResult => ({
     stopReason: appendUnfinishedTasksToFailureReason({ code, text, metric: null }, remainingTasks),
     progress,
@@ -110,7 +110,7 @@ export const applyWithoutCanary = async (
   const { stopReason: cleanUpFailure } = await runReleaseTasksUntilDone(
     context,
     listTasksForReleasePhase(context, 'clean-up', { ...NO_WHOLE_RELEASE_PROGRESS, startTimes }, isRolledBack),
-    { ...options, cancelled: new AbortController().signal },
+    { ...options, cancelSignal: new AbortController().signal },
     Number.POSITIVE_INFINITY,
   );
   if (cleanUpFailure !== null) options.warn(`Could not clean up. ${cleanUpFailure.text}`);

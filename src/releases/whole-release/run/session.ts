@@ -98,10 +98,8 @@ export interface WholeRelease {
 }
 
 export interface WholeReleaseOptions extends Pick<WholeRelease, 'cluster' | 'clock' | 'spec' | 'secrets' | 'tools'> {
-  /** The name of the kubeconfig context in use. */
-  readonly context: string | null;
-  /** Writes a line only to the job's log, never to a report. */
-  readonly logOnly: (text: string) => void;
+  readonly contextName: string | null;
+  readonly writeToJobLog: (text: string) => void;
 }
 
 const NO_INPUTS_FINDING: Finding = createFinding('apply-unreadable', {
@@ -115,10 +113,10 @@ export const createWholeRelease = ({
   spec,
   secrets,
   tools,
-  context,
-  logOnly,
+  contextName,
+  writeToJobLog,
 }: WholeReleaseOptions): WholeRelease => {
-  const command = spec?.helm == null ? null : parseHelmCommand(spec.helm, tools.environment, context);
+  const command = spec?.helmArguments == null ? null : parseHelmCommand(spec.helmArguments, tools.env, contextName);
   if (command?.ok) secrets.addCommand(command.value);
   const clients = new Map<string, HelmClient>();
   const revisions = new Map<number, InstalledRevision>();
@@ -131,7 +129,7 @@ export const createWholeRelease = ({
    */
   const logToolError = (tool: string, error: string): void => {
     const text = `${tool} failed: ${secrets.hideInToolError(error)}`;
-    if (text !== lastToolError) logOnly(text);
+    if (text !== lastToolError) writeToJobLog(text);
     lastToolError = text;
   };
   const reader: SourceReader = { tools, secrets, logToolError };
@@ -156,7 +154,7 @@ export const createWholeRelease = ({
     if (spec === undefined) return problem([NO_INPUTS_FINDING]);
     const client = getHelmClient(namespace);
     if (client !== null) return client.ok ? loadHelmChart(reader, spec, client.value, isInstall) : client;
-    if (spec.apply.length > 0) return loadManifests(reader, spec);
+    if (spec.applyPaths.length > 0) return loadManifests(reader, spec);
     const splitResult = await separateMigrationJobsFromObjects(reader, spec, [], { images });
     if (!splitResult.ok) return splitResult;
     return ok({ ...splitResult.value, digest: computeReleaseDigest([images, spec.followers, splitResult.value]) });
@@ -180,7 +178,7 @@ export const createWholeRelease = ({
 
   const findDeploymentNamespace: WholeRelease['findNamespace'] = async (deployment) => {
     if (command !== null) return command.ok ? command.value.namespace : null;
-    if (spec === undefined || spec.apply.length === 0) return null;
+    if (spec === undefined || spec.applyPaths.length === 0) return null;
     const source = await getSource('');
     if (!source.ok) return null;
     const match = source.value.objects.find(

@@ -186,7 +186,7 @@ const hasPreUpgradeHookAnnotation = (job: KubeObject): boolean =>
  */
 export const separateMigrationJobsFromObjects = async (
   reader: SourceReader,
-  { migrations: entries, helm }: WholeReleaseSpec,
+  { migrations: entries, helmArguments }: WholeReleaseSpec,
   objects: readonly KubeObject[],
   { images = [], hooks = [] }: { readonly images?: readonly string[]; readonly hooks?: readonly SourceMigration[] },
 ): Promise<ResultOrFindings<Omit<ReleaseSource, 'digest'>>> => {
@@ -220,7 +220,7 @@ export const separateMigrationJobsFromObjects = async (
     isJobKind(candidate) &&
     namedMigrations.value.some(({ object }) => object.metadata.name === candidate.metadata.name);
   const hookJobs =
-    helm === null ? jobs.filter((job) => hasPreUpgradeHookAnnotation(job) && !isNamedMigration(job)) : [];
+    helmArguments === null ? jobs.filter((job) => hasPreUpgradeHookAnnotation(job) && !isNamedMigration(job)) : [];
   return ok({
     objects: objects.filter((candidate) => !isNamedMigration(candidate) && !hookJobs.includes(candidate)),
     migrations: [...hooks, ...hookJobs.map(createMigrationMapper('release')), ...namedMigrations.value],
@@ -235,12 +235,7 @@ const withAnnotatedJobsAsMigrations = (source: ReleaseSource, spec: WholeRelease
     if (namedJobs.includes(object.metadata.name)) continue;
     for (const annotation of listJobHooks(object, source.objects)) {
       const deleteOn = readHookDeleteResults(object);
-      const migration = {
-        ...createMigrationMapper('release')(object),
-        when: annotation.when,
-        deleteOn,
-        annotation,
-      };
+      const migration = { ...createMigrationMapper('release')(object), when: annotation.when, deleteOn, annotation };
       const index = migrations.findIndex((other) => other.object === object && other.annotation === undefined);
       if (index === -1) migrations.push(migration);
       else migrations[index] = migration;
@@ -254,7 +249,7 @@ export const loadManifests = async (
   reader: SourceReader,
   spec: WholeReleaseSpec,
 ): Promise<ResultOrFindings<ReleaseSource>> => {
-  const readResult = await readManifestPaths(reader, 'apply', spec.apply);
+  const readResult = await readManifestPaths(reader, 'apply', spec.applyPaths);
   if (!readResult.ok) return readResult;
   const splitResult = await separateMigrationJobsFromObjects(reader, spec, readResult.value, {});
   if (!splitResult.ok) return splitResult;

@@ -139,7 +139,7 @@ export const buildRevertConfigTask = (context: TaskContext, { kind, name }: Conf
       wholeRelease,
       stable,
       record: { ...plan, changes: [] },
-      entries: saved.kind === 'ok' ? saved.value : [],
+      rollbackEntries: saved.kind === 'ok' ? saved.value : [],
     };
     return writeWithRetry(context, ref, async (live) => {
       const writes = await readUndoneWrites(release, ref, live);

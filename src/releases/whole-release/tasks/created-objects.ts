@@ -46,7 +46,7 @@ const listPossibleUsers = async (
 
 interface RemovalOptions {
   /** The release's other objects, as they will be by the time of the removal. */
-  readonly remaining?: readonly KubeObject[];
+  readonly remainingObjects?: readonly KubeObject[];
   /** The Deployments that run a rejected version. They go even if they are in use. */
   readonly rejectedDeployments?: readonly string[];
 }
@@ -56,15 +56,15 @@ export const findCreatedObjectsToKeep = async (
   wholeRelease: WholeRelease,
   namespace: string,
   created: readonly LiveObject[],
-  { remaining = [], rejectedDeployments = [] }: RemovalOptions,
+  { remainingObjects = [], rejectedDeployments = [] }: RemovalOptions,
 ): Promise<readonly ObjectRef[] | null> => {
   const candidates = created.map(({ live }) => live);
-  const users = [...remaining];
+  const users = [...remainingObjects];
   for (const candidateNamespace of new Set(created.map(({ ref }) => ref.namespace || namespace))) {
     const liveUsers = await listPossibleUsers(wholeRelease, candidateNamespace);
     if (liveUsers === null) return null;
     const isKnown = (user: KubeObject): boolean =>
-      [...candidates, ...remaining].some((object) => isSameKubeObject(namespace, object, user));
+      [...candidates, ...remainingObjects].some((object) => isSameKubeObject(namespace, object, user));
     users.push(...liveUsers.filter((user) => !isKnown(user)));
   }
   const removable = candidates.filter(

@@ -84,7 +84,7 @@ const storeManifest = async (
   revision: number,
   chooseManifest: (stored: StoredRevision) => string | null,
 ): Promise<TaskResult> => {
-  const revisionRef = { namespace: stable.namespace, release: helm.command.release, revision };
+  const revisionRef = { namespace: stable.namespace, releaseName: helm.command.releaseName, revision };
   const stored = await readStoredHelmRevision(cluster, revisionRef, createApiTimeout());
   if (stored.kind !== 'ok') return toTaskError(stable, stored);
   const manifest = chooseManifest(stored.value);
@@ -165,7 +165,7 @@ const runHelmRollbackWithRetry = async (
     return annotateStableAndRunHelm(context, revision + 1, logLine, () => helm.rollback(targetRevision, note === null));
   };
 
-  const logLine = `Running helm rollback ${helm.command.release} ${targetRevision}`;
+  const logLine = `Running helm rollback ${helm.command.releaseName} ${targetRevision}`;
   let result = await rollBackAfter(latestRevision, logLine);
   if (result.kind === 'failed' && restoredObjects.value.length > 0)
     result = await rollBackAfter(
@@ -205,7 +205,7 @@ export const rollBackHelmRelease = async (
   const presentObjects = [...installed.value.objects, ...latest.value.objects.filter((object) => !isInstalled(object))];
   const droppedObjects = await readLiveObjectsExcept(context, presentObjects, target.value.objects);
   if (!droppedObjects.ok) return droppedObjects.problem;
-  const options = { remaining: objects.value };
+  const options = { remainingObjects: objects.value };
   const retainedRefs = await findCreatedObjectsToKeep(wholeRelease, stable.namespace, droppedObjects.value, options);
   if (retainedRefs === null) return { kind: 'unreachable', why: 'the users of the objects that Helm would delete' };
   const keptRefs = droppedObjects.value

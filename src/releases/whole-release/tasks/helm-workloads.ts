@@ -19,7 +19,7 @@ import { readLiveObject, writeWithRetry } from './task.ts';
 
 export const readAutoscaledWorkloads = async (context: TaskContext): Promise<TaskInput<readonly LiveObject[]>> => {
   const workloads: LiveObject[] = [];
-  for (const ref of context.plan.autoscaled ?? []) {
+  for (const ref of context.plan.autoscaledWorkloads ?? []) {
     const live = await readLiveObject(context, ref);
     if (!live.ok) return live;
     if (live.value !== null) workloads.push({ ref, live: live.value });

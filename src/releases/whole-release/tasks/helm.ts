@@ -97,7 +97,7 @@ const waitForEarlierHelmRun = async (
   const stable = liveStable.value;
   if (!wasHelmStartedSincePlan(stable, helmPlan)) return ok({ ownRevision: null, stable });
 
-  const releaseRef = { namespace: context.stable.namespace, release: helmPlan.release };
+  const releaseRef = { namespace: context.stable.namespace, releaseName: helmPlan.release };
   const options = { timeoutMs: helmPlan.timeoutMs ?? DEFAULT_HELM_TIMEOUT_MS, log: context.log };
   const recovery = await recoverOwnPendingRevision(context.wholeRelease, releaseRef, stable, options);
   if (recovery.kind === 'blocked') return problem(createTaskFailure('release-incomplete', recovery.advice));
@@ -153,7 +153,7 @@ const upgradeHelmRelease = async (
   if (!autoscaled.ok) return autoscaled.problem;
   const runsHooks =
     context.plan.helm?.hasHookWithData !== true && !context.plan.migrations.some(({ isHook }) => isHook);
-  const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
+  const logLine = `Running helm upgrade ${helm.command.releaseName}${runsHooks ? '' : ' with --no-hooks'}`;
   const invokeHelmUpgrade = (): Promise<TaskResult> =>
     annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
       const rendering = await renderChartWithKeptValues(context, helm, source.value, autoscaled.value);
@@ -208,7 +208,7 @@ const runPlannedHelmUpgradeOrRollback = async (context: TaskContext, helmPlan: H
     targetRevision: rollbackTo,
     isKept: () => false,
     installedRevision: helmPlan.installedRevision ?? helmPlan.revision,
-    rollbackEntries: undone.value.entries,
+    rollbackEntries: undone.value.rollbackEntries,
   });
 };
 

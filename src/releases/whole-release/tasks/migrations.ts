@@ -63,7 +63,7 @@ const buildMigrationManifest = (
     [CREATED_BY_ANNOTATION]: context.rolloutId,
   });
   // Helm runs a pre-upgrade hook before it writes the chart's ordinary config, so such a hook sees only new hooks.
-  const copies = context.plan.copies.filter(
+  const copies = context.plan.configCopies.filter(
     ({ isHook }) => when === 'before' && (isHook || context.plan.via !== 'helm'),
   );
   if (ref.kind === 'Pod')

@@ -46,10 +46,10 @@ export const loadNextVersion = async (
   ref: ObjectRef,
   live: KubeObject | null,
 ): Promise<TaskInput<KubeObject | null>> => {
-  const { undoneDigest, imagePins, autoscaled = [] } = context.plan;
+  const { undoneDigest, imagePins, autoscaledWorkloads = [] } = context.plan;
   const version = await (undoneDigest === undefined ? loadVersionFromFiles : loadEarlierVersion)(context, ref, live);
   if (!version.ok || version.value === null) return version;
   const next = withPinnedImages(version.value, imagePins);
-  const isAutoscaled = autoscaled.some((other) => toCacheKey(other) === toCacheKey(ref));
+  const isAutoscaled = autoscaledWorkloads.some((other) => toCacheKey(other) === toCacheKey(ref));
   return ok(isAutoscaled && live !== null ? withAutoscaledReplicas(next, live) : next);
 };

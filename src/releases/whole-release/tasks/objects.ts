@@ -29,7 +29,7 @@ const serializeFirstReleaseRecord = ({ plan: { via, digest } }: TaskContext): st
  */
 const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
   const { cluster, spec } = context.wholeRelease;
-  const selector = spec?.prune ?? null;
+  const selector = spec?.pruneSelector ?? null;
   if (selector === null || (await loadChartOrManifestsMatchingPlan(context)) === null)
     return createTaskFailure('release-incomplete', describeMissingFiles(context));
   // The object's labels may have changed since planning, so the API server evaluates the `prune` selector again. The

@@ -42,7 +42,7 @@ const wasDeployedFromFiles = async (
     const applied = readLastAppliedConfig(live) ?? live;
     return toCanonicalJson(listWorkloadImages(applied)) === toCanonicalJson(listWorkloadImages(live));
   }
-  const next = { namespace: stable.namespace, release: plan.helm.release, revision: plan.helm.revision + 1 };
+  const next = { namespace: stable.namespace, releaseName: plan.helm.release, revision: plan.helm.revision + 1 };
   return (await readStoredHelmRevision(wholeRelease.cluster, next, createApiTimeout())).kind !== 'missing';
 };
 

@@ -39,7 +39,7 @@ export const describeMissingFiles = ({ plan }: Pick<TaskContext, 'plan'>): strin
  */
 export const findHelmClientForPlannedRelease = ({ wholeRelease, stable, plan }: ReleaseContext): HelmClient | null => {
   const helm = wholeRelease.getHelmClient(stable.namespace);
-  return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
+  return helm?.ok && helm.value.command.releaseName === plan.helm?.release ? helm.value : null;
 };
 
 /**
@@ -138,7 +138,7 @@ export const correctRevision = async (
 ): Promise<TaskInput<readonly KubeObject[]>> => {
   const { wholeRelease, stable } = context;
   const target = await wholeRelease.readRevision(helm, revision);
-  const rollback = { wholeRelease, namespace: stable.namespace, release: helm.command.release, revision };
+  const rollback = { wholeRelease, namespace: stable.namespace, releaseName: helm.command.releaseName, revision };
   const objects = target.ok
     ? await correctRevisionObjects({
         ...rollback,
@@ -175,10 +175,11 @@ const loadCorrectedRevision = async (
   if (!target.ok || !current.ok) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
   const release = await loadUndoneRelease(context);
   if (!release.ok) return release;
-  const { entries } = release.value;
-  const objects = await correctRevision(context, helm, revision, current.value.objects, entries);
+  const { rollbackEntries } = release.value;
+  const objects = await correctRevision(context, helm, revision, current.value.objects, rollbackEntries);
   if (!objects.ok) return objects;
-  const rollback = { wholeRelease, namespace: stable.namespace, target: target.value, current: current.value, entries };
+  const revisions = { targetRevision: target.value, currentRevision: current.value };
+  const rollback = { wholeRelease, namespace: stable.namespace, ...revisions, rollbackEntries };
   const hooks = toTaskInput(await restoreRevisionHooks(rollback));
   if (!hooks.ok) return hooks;
   const corrected = [...hooks.value.map(({ object }) => object), ...objects.value];

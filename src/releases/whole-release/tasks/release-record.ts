@@ -40,7 +40,7 @@ const toReleaseRecordEntry = ({ ref, action, when }: ObjectChange): ReleaseRecor
 
 /** The results of one attempt of the release, which its release record stores. */
 interface Attempt {
-  readonly records: readonly RollbackRecordRef[];
+  readonly rollbackRecords: readonly RollbackRecordRef[];
   /** The Helm revision that it made. Null if its record lacks what Helm replaced. */
   readonly helmRevision: number | null;
 }
@@ -68,7 +68,7 @@ const buildOpenRollbackRecord = (context: TaskContext, live: KubeObject, attempt
   const { via, digest, undoneDigest = digest, helm } = context.plan;
   const undone = findUndoneRecord(context, live) ?? { via, digest: undoneDigest, changes: [], migrations: [] };
   const { isComplete: _wasComplete, ...record }: ReleaseRecord = undone;
-  const records = joinRecords(record.openRollback?.records, attempt.records);
+  const records = joinRecords(record.openRollback?.records, attempt.rollbackRecords);
   const openRollback = { records, ...(helm?.rollbackTo !== undefined && { revision: helm.rollbackTo }) };
   return { ...record, ...describeStable(context, live), openRollback };
 };
@@ -107,7 +107,7 @@ const buildReleaseRecord = (context: TaskContext, live: KubeObject, attempt: Att
     migrations: migrations
       .filter(({ ref, when }) => when === 'before' && ref.kind === 'Job')
       .map(({ ref }) => `Job ${ref.name}`),
-    rollbackRecords: joinRecords(earlierRecords, attempt.records),
+    rollbackRecords: joinRecords(earlierRecords, attempt.rollbackRecords),
     ...(helm &&
       attempt.helmRevision !== null && {
         revisions: { own: attempt.helmRevision, earlier: earlier?.revisions?.earlier ?? helm.revision },
@@ -163,7 +163,7 @@ const writeReleaseRecords = async (context: TaskContext, stage: RecordStage): Pr
   if (!liveStable.ok) return liveStable.problem;
   const hasHelmWrites = index.value !== null && hasRecordedStep(index.value, 'upgrade');
   const attempt = {
-    records: index.value === null ? [] : [toRollbackRecordRef(index.value)],
+    rollbackRecords: index.value === null ? [] : [toRollbackRecordRef(index.value)],
     helmRevision: hasHelmWrites ? Number(getObjectAnnotation(liveStable.value, HELM_REVISION_ANNOTATION)) || 0 : null,
   };
   const buildRecord = (live: KubeObject): ReleaseRecord => {

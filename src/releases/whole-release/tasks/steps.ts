@@ -58,7 +58,7 @@ const listChangesInPhases = (
 ): readonly ObjectChange[] => plan.changes.filter((change) => when.includes(change.when));
 
 const listCanaryConfigCopies = (context: TaskContext): readonly ConfigCopy[] =>
-  context.plan.copies.filter((copy) =>
+  context.plan.configCopies.filter((copy) =>
     listChangesInPhases(context, 'canary').some(({ ref }) => isSameConfig(copy, ref)),
   );
 
@@ -110,7 +110,7 @@ const listTasksBeforeCanary = (context: TaskContext): readonly Task[] => {
   if (shouldSaveGeneratedValues(context)) tasks.push(buildSaveGeneratedValuesTask(context));
   for (const change of earlyChanges) tasks.push(buildCreateBeforeCanaryTask(context, change));
   tasks.push(...listExtensionTasks(context));
-  for (const copy of context.plan.copies) tasks.push(buildCreateConfigCopyTask(context, copy));
+  for (const copy of context.plan.configCopies) tasks.push(buildCreateConfigCopyTask(context, copy));
   for (const ref of listWorkloadsToAwait(earlyChanges))
     tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
   tasks.push(...listSaveReplacedObjectsTasks(context, 'prepare', listHookWrites(context)));
@@ -233,11 +233,11 @@ const listCleanUpTasks = (
   { startTimes }: WholeReleaseProgress,
   isRolledBack: boolean,
 ): readonly Task[] => {
-  const { copies, migrations, helm, changes, extendedObjects = [] } = context.plan;
+  const { configCopies, migrations, helm, changes, extendedObjects = [] } = context.plan;
   const tasks = isRolledBack
     ? [...listUndoEarlyWritesTasks(context)]
     : extendedObjects.map((ref) => buildKeepExtensionTask(context, ref));
-  for (const { kind, copy } of copies)
+  for (const { kind, copy } of configCopies)
     tasks.push(buildDeleteTemporaryConfigTask(context, buildConfigMapOrSecretRef(context, kind, copy)));
   for (const copy of listOwnChartConfig(context))
     tasks.push(buildDeleteTemporaryConfigTask(context, buildConfigBackupRef(context, copy)));
@@ -280,7 +280,7 @@ export const listTasksForReleasePhase = (
   progress: WholeReleaseProgress,
   isRolledBack: boolean,
 ): readonly Task[] => {
-  if (context.plan.followsLead) return listFollowerTasks(context, step);
+  if (context.plan.leavesTasksToLead) return listFollowerTasks(context, step);
   switch (step) {
     case 'prepare':
       return listTasksBeforeCanary(context);

@@ -43,14 +43,14 @@ const SPEC: Spec = {
   ...{ command: 'run', images: [], manifest: null, deployment: 'checkout', canaryDeployment: null, namespace: 'shop' },
   ...{ service: null, route: null, podLogs: 'off', failOnRollback: true, lockWaitMs: 0, onExpired: 'rollback' },
   ...{ timeoutMs: 60 * MINUTE, readyTimeoutMs: 5 * MINUTE, drainMs: 30_000, noDataTimeoutMs: 5 * MINUTE },
-  steps: DEFAULT_WEIGHTS.map((weight) => ({ weight, intervalMs: MINUTE, approval: false })),
+  steps: DEFAULT_WEIGHTS.map((weight) => ({ weight, intervalMs: MINUTE, needsApproval: false })),
   metrics: [
     {
       ...{ kind: 'preset', preset: 'auto', name: 'auto', onNoData: 'wait', dryRun: false, replicaLabels: [] },
       ...{ bound: null, ceiling: null, floor: null, slo: null },
     },
   ],
-  providers: { prometheus: null, scrape: null, scrapeRouter: null },
+  providers: { prometheus: null, podScrape: null, routerScrape: null },
   analysis: { sensitivity: 'balanced', requireEvidence: null, ignoreFirstMs: 0, minRequests: 20, mode: 'decide' },
   policy: {
     until: null,
@@ -58,9 +58,9 @@ const SPEC: Spec = {
     onCancel: 'rollback',
     approval: { approvers: [], selfApproval: true, timeoutMs: 0 },
   },
-  clusterOptions: { allow: [], copy: [], promoteAt: 'all-traffic' },
+  clusterOptions: { allow: [], copiedKinds: [], promoteAt: 'all-traffic' },
   watchdog: null,
-  smoke: [],
+  smokeTests: [],
 };
 
 export const buildReadyVersionStatus = (ready: number): VersionStatus => ({
@@ -118,7 +118,7 @@ export const buildBenchPlan = async (scenario: Scenario, provider: MetricsProvid
       settleMs: 0,
       revertWaitMs: 0,
       readsPerPoll: 1,
-      smoke: [],
+      smokeTests: [],
       lockedObjectUids: {},
       originalRoutes: null,
     },
@@ -127,7 +127,7 @@ export const buildBenchPlan = async (scenario: Scenario, provider: MetricsProvid
     capabilities: {
       ...{
         splitUnit: 'requests',
-        granularity: 10,
+        weightGranularity: 10,
         verificationLevel: 'V1',
         settleMs: 0,
         allowsZeroWeight: true,

@@ -5,7 +5,7 @@
 import type { Observation } from '../../../../src/base/model/observation.ts';
 import type { Reason } from '../../../../src/base/model/reason.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
-import { getStickyRound } from '../../../../src/base/model/sticky-round.ts';
+import { getCookieGeneration } from '../../../../src/base/model/sticky-round.ts';
 import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
@@ -107,7 +107,7 @@ type SimulatedCluster = ReturnType<typeof createSimulatedCluster>;
 
 const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observation => ({
   ...{
-    at: cluster.state.now,
+    polledAt: cluster.state.now,
     desiredTraffic: toTrafficSplit(0),
     observedTraffic: null,
     trafficProblem: null,
@@ -143,7 +143,7 @@ const pollMetricsOnce = async (
   const advancedRollout: Rollout = updateRollout(rollout, {
     observation: buildObservation(rollout, cluster),
     analysis: {
-      suspectedMs: rollout.analysis.suspectedMs + (isIntervalOver && hasSuspectMetric(rollout) ? POLL_MS : 0),
+      stepExtensionMs: rollout.analysis.stepExtensionMs + (isIntervalOver && hasSuspectMetric(rollout) ? POLL_MS : 0),
     },
     stage: isIntervalOver
       ? stage
@@ -195,7 +195,7 @@ const analyseWeight = async (
   cluster.scale(pods);
   while (cluster.readyPods() < pods) cluster.pass(TICK_MS);
   state.weight = step?.weight ?? ALL_TRAFFIC;
-  if (plan.target.sticky !== undefined) state.stickyRound = getStickyRound(before);
+  if (plan.target.sticky !== undefined) state.stickyRound = getCookieGeneration(before);
   let rollout = step === undefined ? enterFullLoadStage(before, state.now) : enterBakeStage(before, index, state.now);
   const isWaiting = (): boolean =>
     step === undefined

@@ -78,7 +78,6 @@ describe('verifyCommentCommand', () => {
       value: {
         author: 'mona',
         commandId: `comment-${comment.id}`,
-        commentId: comment.id,
         createdAt: COMMENT_CREATED_AT,
         repository: 'acme/checkout',
         pullRequest: 7,
@@ -266,7 +265,6 @@ describe('findCommentRolloutMismatch', () => {
   const verifiedComment: VerifiedComment = {
     author: 'mona',
     commandId: 'comment-1001',
-    commentId: 1001,
     createdAt: COMMENT_CREATED_AT,
     repository: 'Acme/shop',
     pullRequest: 7,

@@ -18,7 +18,7 @@ const WORKFLOW_WITH_RUN_NAME = `run-name: smoke test \${{ inputs.check-id }}\n${
 
 const startWorkflowsClient = async (
   options: GitHubOptions,
-  ref: string | null = 'main',
+  gitRef: string | null = 'main',
 ): Promise<{ readonly github: MockGitHub; readonly workflows: Workflows }> => {
   const github = await startMockGitHub(options);
   servers.push(github);
@@ -27,14 +27,21 @@ const startWorkflowsClient = async (
   const repository = { owner: 'acme', name: 'checkout' };
   return {
     github,
-    workflows: createWorkflowsClient({ client, apiUrl, serverUrl, repository, ref, parse: parseWorkflowFile }),
+    workflows: createWorkflowsClient({
+      client,
+      apiUrl,
+      serverUrl,
+      repository,
+      gitRef,
+      parseWorkflow: parseWorkflowFile,
+    }),
   };
 };
 
 const buildRunRequest = (changes: Partial<WorkflowRunRequest> = {}): WorkflowRunRequest => ({
   file: 'smoke.yml',
-  ref: 'main',
-  id: 'r1-1',
+  gitRef: 'main',
+  correlationId: 'r1-1',
   inputs: { 'check-id': 'r1-1', rollout: 'r1', weight: '5' },
   ...changes,
 });
@@ -67,7 +74,7 @@ describe('dispatching a check workflow', () => {
     const { github, workflows } = await startWorkflowsClient({
       workflows: [{ file: 'smoke.yml', text: WORKFLOW_WITH_RUN_NAME }],
     });
-    await workflows.start(buildRunRequest({ id: 'r1-11', inputs: { 'check-id': 'r1-11' } }));
+    await workflows.start(buildRunRequest({ correlationId: 'r1-11', inputs: { 'check-id': 'r1-11' } }));
     await workflows.start(buildRunRequest());
     const secondStart = await workflows.start(buildRunRequest());
 

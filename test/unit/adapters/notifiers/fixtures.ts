@@ -73,7 +73,7 @@ export const openTestNotifier = (
   const notifier = target.open({
     values: NOTIFIER_INPUT_VALUES,
     headers: {},
-    environment: OTLP_ENVIRONMENT,
+    env: OTLP_ENVIRONMENT,
     warn,
     ...overrides,
   });

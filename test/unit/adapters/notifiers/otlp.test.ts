@@ -5,7 +5,7 @@ import { otlpTracesTarget } from '../../../../src/adapters/notifiers/otlp/traces
 import { OTLP_ENVIRONMENT, openTestNotifier } from './fixtures.ts';
 
 const exportTrace = async (environment: Readonly<Record<string, string>>) => {
-  const notifier = openTestNotifier(otlpTracesTarget, { environment: { ...OTLP_ENVIRONMENT, ...environment } });
+  const notifier = openTestNotifier(otlpTracesTarget, { env: { ...OTLP_ENVIRONMENT, ...environment } });
   await notifier.notify('promoted');
   return notifier;
 };

@@ -34,7 +34,7 @@ describe('a notification', () => {
       expect(JSON.stringify(message.blocks)).not.toMatch(
         /\*\*|&#\d|&nbsp|<\/?(?:sub|details|code|br)|\]\(http|Analysis details/,
       );
-      for (const line of fixture.pods?.flatMap(({ lines }) => lines) ?? [])
+      for (const line of fixture.pods?.flatMap(({ logLines }) => logLines) ?? [])
         expect(JSON.stringify(message)).not.toContain(line);
     }
   });
@@ -59,7 +59,7 @@ describe('a notification', () => {
 
 describe.each(NOTIFICATION_TARGETS)('the notification target $name', (target) => {
   test('a notification target is disabled until it is configured', () => {
-    expect(target.open({ values: {}, headers: {}, environment: {}, warn: () => undefined })).toBeNull();
+    expect(target.open({ values: {}, headers: {}, env: {}, warn: () => undefined })).toBeNull();
   });
 
   test('sends a notification for every final status, and keeps secrets out of its saved memos', async () => {

@@ -102,7 +102,7 @@ export const buildPodCounterQuery = (
   metric: 'errors',
   version: 'stable',
   replicaLabels: ['replica'],
-  pods: buildAppPodListRef('stable'),
+  podList: buildAppPodListRef('stable'),
   requests: 'http_requests_total{pod=~"s-.*"}',
   failures: 'http_requests_total{pod=~"s-.*", code=~"5.."}',
   ...overrides,
@@ -115,7 +115,7 @@ export const buildPodLatencyQuery = (
   metric: 'slow',
   version: 'stable',
   replicaLabels: [],
-  pods: buildAppPodListRef('stable'),
+  podList: buildAppPodListRef('stable'),
   histogram: 'http_request_duration_seconds_bucket',
   ...overrides,
   kind: 'latency',
@@ -127,7 +127,7 @@ export const POD_MEASURED_QUERY: BoundQuery = {
   kind: 'measured',
   query: 'sum(x)',
   replicaLabels: [],
-  pods: buildAppPodListRef('stable'),
+  podList: buildAppPodListRef('stable'),
 };
 
 export const formatRequestsTotal = (ok: number, failed?: number): string =>

@@ -114,7 +114,7 @@ describe('built-in presets', () => {
   });
 
   test.each(variants)('preset variant $title has a unit if and only if it has a histogram', ({ variant }) => {
-    expect(variant.unit === null).toBe(variant.histogram === null);
+    expect(variant.latencyUnit === null).toBe(variant.histogram === null);
     expect(variant.histogram ?? '_bucket{').toContain('_bucket{');
   });
 
@@ -123,7 +123,7 @@ describe('built-in presets', () => {
     ({ variant }) => {
       for (const selector of [variant.requests, variant.failures, variant.histogram ?? '']) {
         const routes = findPlaceholders(selector).filter(({ name }) => name === 'route');
-        expect(routes.filter(({ from }) => selector.charAt(from - 1) !== '(')).toEqual([]);
+        expect(routes.filter(({ startOffset }) => selector.charAt(startOffset - 1) !== '(')).toEqual([]);
       }
     },
   );

@@ -118,7 +118,7 @@ describe('APISIX pre-flight findings', () => {
   test("accepts stable's ApisixUpstream if it is copied for the canary", () => {
     const rolloutTarget = buildRouterTarget([ref], {
       router: 'apisix',
-      copiedResources: [{ ref: buildUpstreamRef('checkout-canary'), body: { spec: { scheme: 'grpc' } } }],
+      copiedResources: [{ ref: buildUpstreamRef('checkout-canary'), manifest: { spec: { scheme: 'grpc' } } }],
     });
 
     expect(listFindings(buildSnapshot(buildApisixRoute(), 'checkout'), rolloutTarget)).toEqual([]);

@@ -45,7 +45,7 @@ const acceptByController =
     }));
     return { ...acceptedRoute, status: { parents } };
   };
-const getControllerName = ({ controllers: [name = 'unheard.of'] }: GatewayProfile): string =>
+const getControllerName = ({ controllerNames: [name = 'unheard.of'] }: GatewayProfile): string =>
   name.includes('/') ? name : `${name}/controller`;
 const buildSnapshot = (
   name: string,
@@ -89,12 +89,14 @@ describe('Gateway API implementation profiles', () => {
 
   test('gateway profiles have unique names and controllers, and refer only to existing presets', () => {
     const names = ALL_PROFILES.map(({ name }) => name);
-    const controllers = ALL_PROFILES.flatMap((profile) => profile.controllers);
+    const controllers = ALL_PROFILES.flatMap((profile) => profile.controllerNames);
 
     expect(new Set(names).size).toBe(names.length);
     expect(new Set(controllers).size).toBe(controllers.length);
     expect(
-      ALL_PROFILES.flatMap(({ dataPlane: { preset } }) => preset ?? []).filter((name) => !PRESET_NAMES.includes(name)),
+      ALL_PROFILES.flatMap(({ dataPlane: { presetName } }) => presetName ?? []).filter(
+        (name) => !PRESET_NAMES.includes(name),
+      ),
     ).toEqual([]);
   });
 });

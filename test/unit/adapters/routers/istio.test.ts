@@ -61,7 +61,7 @@ const buildClaimedSnapshot = (...route: readonly unknown[]): ClusterSnapshot =>
 
 const buildDestinationRuleCopy = (host: string, ...subsets: readonly string[]): CopiedResource => ({
   ref: { ...ref, kind: 'DestinationRule', plural: 'destinationrules', name: 'checkout-canary' },
-  body: { spec: { host, subsets: subsets.map((name) => ({ name, labels: {} })) } },
+  manifest: { spec: { host, subsets: subsets.map((name) => ({ name, labels: {} })) } },
 });
 
 describe("the canary's destination in a VirtualService", () => {

@@ -41,7 +41,7 @@ export const knativeTarget: Target = buildRouterTarget([knativeServiceRef], {
   canaryService: null,
   images: [{ container: 'user-container', image: 'app:2' }],
   revisions: {
-    workload: 'knative',
+    workloadAdapter: 'knative',
     title: 'Knative Service',
     stable: STABLE_REVISION,
     previousVersion: OLD_KNATIVE_TEMPLATE,

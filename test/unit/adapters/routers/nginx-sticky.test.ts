@@ -107,7 +107,7 @@ describe('`sticky` on an Ingress without affinity', () => {
       { cookie: null, weight: '20' },
       { cookie, weight: '20', behavior: 'sticky' },
     ]);
-    const nextRound = { ...buildStickyTraffic(5000), stickyCookieResets: 1 };
+    const nextRound = { ...buildStickyTraffic(5000), cookieGeneration: 1 };
     expect(listStatesAfterEachWrite(set(world, buildStickyTraffic(2000)), nextRound).map(readAffinity)).toMatchObject([
       { cookie, weight: '50' },
       { cookie: `${cookie}-r1`, weight: '50' },

@@ -65,7 +65,7 @@ test('an outranked HTTPRoute is an error with `match`, a warning with `preview`,
   const other = buildRoute('other', BY_QUERY);
   const preview = { headerRouting: HEADER_ROUTING, pod: null };
 
-  expect(listSeverities(other, { preview: { ...preview, isForUsers: true } })).toEqual(['error']);
+  expect(listSeverities(other, { preview: { ...preview, selectsRealUsers: true } })).toEqual(['error']);
   expect(listSeverities(other, { preview })).toEqual(['warning']);
   expect(listSeverities(other, {})).toEqual([]);
 });

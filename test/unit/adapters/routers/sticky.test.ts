@@ -114,7 +114,7 @@ describe('sticky sessions on an HTTPRoute', () => {
 
   test("replaces only stable's cookie in a new round, and can still read, roll back and restore the route", () => {
     const { at, spec, current, back, restore } = startOnHttpRoute([{ backendRefs: [stable] }]);
-    const snapshot = at(buildStickyTraffic(500), { ...buildStickyTraffic(2_000), stickyCookieResets: 1 });
+    const snapshot = at(buildStickyTraffic(500), { ...buildStickyTraffic(2_000), cookieGeneration: 1 });
 
     expect(spec(snapshot)['rules']).toMatchObject([
       {

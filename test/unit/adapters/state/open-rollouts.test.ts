@@ -117,7 +117,7 @@ describe('listOpenRollouts', () => {
     expect(await listOpenRollouts(cluster, 'shop', signal)).toEqual({
       kind: 'ok',
       value: [
-        { namespace: 'shop', deployment: 'api', lockOnly: true },
+        { namespace: 'shop', deployment: 'api', hasOnlyLease: true },
         { namespace: 'shop', deployment: 'web' },
       ],
     });

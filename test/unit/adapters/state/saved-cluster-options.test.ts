@@ -25,7 +25,7 @@ const KEDA_PAUSED_FIELD = {
   originalValue: 'false',
   pinnedValue: 'true',
 };
-const COPIED_HPA: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, body: { spec: {} } };
+const COPIED_HPA: CopiedResource = { ref: { ...HPA, name: 'checkout-canary' }, manifest: { spec: {} } };
 
 test('accepts a saved route in another namespace only if its kind supports cross-namespace backends', () => {
   expect(findUnreadableReason({ routes: [createObjectRef(HTTP_ROUTE, 'edge', 'y')] })).toBeNull();
@@ -34,11 +34,11 @@ test('accepts a saved route in another namespace only if its kind supports cross
 });
 
 test('accepts a saved state with a pinned autoscaler and a copied resource', () => {
-  const keda = { ref: createObjectRef(SCALED_OBJECT, 'shop', 'checkout'), fields: [KEDA_PAUSED_FIELD] };
+  const keda = { ref: createObjectRef(SCALED_OBJECT, 'shop', 'checkout'), pinnedFields: [KEDA_PAUSED_FIELD] };
 
   expect(
     findUnreadableReason({
-      autoscaler: { ref: HPA, fields: [MIN_REPLICAS_FIELD, MAX_REPLICAS_FIELD] },
+      autoscaler: { ref: HPA, pinnedFields: [MIN_REPLICAS_FIELD, MAX_REPLICAS_FIELD] },
       copiedResources: [COPIED_HPA],
     }),
   ).toBeNull();
@@ -46,11 +46,17 @@ test('accepts a saved state with a pinned autoscaler and a copied resource', () 
 });
 
 test.each<readonly [string, PinnedAutoscaler]>([
-  ['kube-system/checkout-canary', { ref: { ...HPA, namespace: 'kube-system' }, fields: [MIN_REPLICAS_FIELD] }],
-  ['another resource', { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, fields: [MIN_REPLICAS_FIELD] }],
-  ['a field of another kind', { ref: HPA, fields: [KEDA_PAUSED_FIELD] }],
-  ['an unrelated annotation', { ref: HPA, fields: [{ ...KEDA_PAUSED_FIELD, path: '/metadata/annotations/owner' }] }],
-  ['an invalid field value', { ref: HPA, fields: [{ ...MIN_REPLICAS_FIELD, pinnedValue: { any: 'thing' } }] }],
+  ['kube-system/checkout-canary', { ref: { ...HPA, namespace: 'kube-system' }, pinnedFields: [MIN_REPLICAS_FIELD] }],
+  [
+    'another resource',
+    { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, pinnedFields: [MIN_REPLICAS_FIELD] },
+  ],
+  ['a field of another kind', { ref: HPA, pinnedFields: [KEDA_PAUSED_FIELD] }],
+  [
+    'an unrelated annotation',
+    { ref: HPA, pinnedFields: [{ ...KEDA_PAUSED_FIELD, path: '/metadata/annotations/owner' }] },
+  ],
+  ['an invalid field value', { ref: HPA, pinnedFields: [{ ...MIN_REPLICAS_FIELD, pinnedValue: { any: 'thing' } }] }],
 ])('rejects a saved state whose pinned autoscaler refers to %s', (_what, autoscaler) => {
   expect(findUnreadableReason({ autoscaler })).toMatch(/autoscaler|another namespace/);
 });

@@ -47,7 +47,7 @@ const buildFullyPopulatedRollout = (): Rollout =>
         { kind: 'paused', by: 'mona', since: 5 },
         { kind: 'approval', since: 5 },
       ],
-      reopensAs: 'progressing',
+      phaseOnReopen: 'progressing',
     },
     analysis: { unanalysedPeriods: [{ from: 1, to: 2 }] },
     reason: { code: 'hold-expired', text: 'too long', metric: null },
@@ -180,7 +180,7 @@ describe('serialisation of a rollout', () => {
         weight,
         intervalMs: 1,
         canaryReplicas: 1,
-        approval: false,
+        needsApproval: false,
       })),
     });
 

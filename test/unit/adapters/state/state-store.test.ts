@@ -151,7 +151,7 @@ describe('the lock', () => {
       kind: 'held',
       holder: 'run-1',
       runUrl: firstRunHolder.runUrl,
-      step: expect.any(String),
+      holderStep: expect.any(String),
     });
   });
 

@@ -13,13 +13,13 @@ const createToolsWithFiles = (files: Readonly<Record<string, string>>): Tools & 
     writeFileSync(join(root, name), text, { mode: 0o755 });
   }
   mkdirSync(join(root, 'temp'));
-  const environment = { PATH: join(root, 'bin'), HELM_KUBETOKEN: 'other', KUBECONFIG: 'other' };
+  const env = { PATH: join(root, 'bin'), HELM_KUBETOKEN: 'other', KUBECONFIG: 'other' };
   return {
     root,
     ...createLocalTools({
       workspace: join(root, 'repo'),
       tempFolder: join(root, 'temp'),
-      environment,
+      env,
       exportKubeconfig: () => 'ours\n',
     }),
   };

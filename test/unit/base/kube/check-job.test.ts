@@ -10,7 +10,7 @@ const target = { namespace: 'shop', deployment: 'checkout', rolloutId: 'r1', ann
 const buildCheckJobSpec = (spec: Json, placeholderValues = {}): unknown => {
   const check = { file: 'k8s/a.yaml', timeoutMs: 60_000, trigger: 'start', manifest: { spec } } as const;
   return (
-    buildCheckJobCreateRequest(check, { target, step: 0, placeholderValues, stateConfigMapUid: 'u' }).body as {
+    buildCheckJobCreateRequest(check, { target, stepIndex: 0, placeholderValues, stateConfigMapUid: 'u' }).body as {
       spec: unknown;
     }
   ).spec;

@@ -21,7 +21,7 @@ const createFolderWithFiles = (files: Readonly<Record<string, string | Buffer>>)
 };
 
 const tryLoadKubeconfig = (options: Partial<KubeconfigOptions>) =>
-  loadKubeconfig({ kubeconfig: null, context: null, environment: {}, findProxy: () => null, ...options });
+  loadKubeconfig({ kubeconfig: null, contextName: null, env: {}, findProxy: () => null, ...options });
 const loadValidKubeconfig = (options: Partial<KubeconfigOptions>): LoadedKubeconfig => {
   const result = tryLoadKubeconfig(options);
   if (!result.ok) throw new Error(result.problem.message);
@@ -166,7 +166,7 @@ describe('merging the files of $KUBECONFIG', () => {
     (_name, { files, list, context: contextName = null, expected }) => {
       const folder = createFolderWithFiles(files);
       const KUBECONFIG = list.map((name) => join(folder, name)).join(delimiter);
-      const { server, namespace, config } = loadValidKubeconfig({ environment: { KUBECONFIG }, context: contextName });
+      const { server, namespace, config } = loadValidKubeconfig({ env: { KUBECONFIG }, contextName });
 
       expect([server, namespace, config.getCurrentUser()?.token || null]).toEqual([
         `https://${expected[0]}.example`,
@@ -186,7 +186,7 @@ describe('merging the files of $KUBECONFIG', () => {
     });
     const resolvePluginCommand = (name: string): unknown => {
       const KUBECONFIG = [join(folder, 'x', name), join(folder, 'y/b')].join(delimiter);
-      const { renewableCredential } = loadValidKubeconfig({ environment: { KUBECONFIG } });
+      const { renewableCredential } = loadValidKubeconfig({ env: { KUBECONFIG } });
       return renewableCredential?.kind === 'exec' ? renewableCredential.command : renewableCredential;
     };
 
@@ -203,13 +203,13 @@ describe('kubeconfig sources', () => {
   test("prefers the input, then $KUBECONFIG, then ~/.kube/config, then the pod's ServiceAccount", () => {
     const serviceAccountDir = createFolderWithFiles(serviceAccountFiles);
     const folder = createFolderWithFiles({ ...homeFiles, file: buildFullKubeconfig('file') });
-    const environment = { ...podEnvironment, HOME: folder, KUBECONFIG: join(folder, 'file') };
+    const env = { ...podEnvironment, HOME: folder, KUBECONFIG: join(folder, 'file') };
     const origins = [
-      loadValidKubeconfig({ serviceAccountDir, environment, kubeconfig: buildFullKubeconfig('input') }),
-      loadValidKubeconfig({ serviceAccountDir, environment }),
-      loadValidKubeconfig({ serviceAccountDir, environment: { ...environment, KUBECONFIG: '' } }),
-      loadValidKubeconfig({ serviceAccountDir, environment: podEnvironment }),
-    ].map(({ origin, server }) => [origin, server]);
+      loadValidKubeconfig({ serviceAccountDir, env, kubeconfig: buildFullKubeconfig('input') }),
+      loadValidKubeconfig({ serviceAccountDir, env }),
+      loadValidKubeconfig({ serviceAccountDir, env: { ...env, KUBECONFIG: '' } }),
+      loadValidKubeconfig({ serviceAccountDir, env: podEnvironment }),
+    ].map(({ sourceDescription, server }) => [sourceDescription, server]);
 
     expect(origins).toEqual([
       ['the kubeconfig input', 'https://input.example'],
@@ -225,13 +225,11 @@ describe('kubeconfig sources', () => {
       '.kube/config': buildFullKubeconfig('home').replace(buildCurrentContextYaml('main'), ''),
     });
 
-    expect(loadValidKubeconfig({ serviceAccountDir, environment: { ...podEnvironment, HOME } }).namespace).toBe(
-      'runners',
-    );
+    expect(loadValidKubeconfig({ serviceAccountDir, env: { ...podEnvironment, HOME } }).namespace).toBe('runners');
     expect(
-      loadValidKubeconfig({ serviceAccountDir, environment: { ...podEnvironment, HOME }, context: 'main' }).namespace,
+      loadValidKubeconfig({ serviceAccountDir, env: { ...podEnvironment, HOME }, contextName: 'main' }).namespace,
     ).toBe('home');
-    expect(getLoadError({ environment: { HOME } })).toMatch(/^kubeconfig-no-context: .*: main$/);
+    expect(getLoadError({ env: { HOME } })).toMatch(/^kubeconfig-no-context: .*: main$/);
   });
 
   test.each<[string, Readonly<Record<string, string>>, RegExp]>([
@@ -240,38 +238,36 @@ describe('kubeconfig sources', () => {
     ['is invalid YAML', { file: `${KUBECONFIG_HEADER}clusters: [` }, /^kubeconfig-unreadable: .*\$KUBECONFIG.*line 3/],
   ])('does not fall back to the in-cluster config if the $KUBECONFIG file %s', (_name, files, pattern) => {
     const serviceAccountDir = createFolderWithFiles(serviceAccountFiles);
-    const environment = { ...podEnvironment, KUBECONFIG: join(createFolderWithFiles(files), 'file') };
+    const env = { ...podEnvironment, KUBECONFIG: join(createFolderWithFiles(files), 'file') };
 
-    expect(getLoadError({ serviceAccountDir, environment })).toMatch(pattern);
+    expect(getLoadError({ serviceAccountDir, env })).toMatch(pattern);
   });
 
   test('KUBECONFIG=/dev/null selects the in-cluster config', () => {
-    const environment = { ...podEnvironment, HOME: createFolderWithFiles(homeFiles), KUBECONFIG: devNull };
+    const env = { ...podEnvironment, HOME: createFolderWithFiles(homeFiles), KUBECONFIG: devNull };
 
-    expect(
-      loadValidKubeconfig({ serviceAccountDir: createFolderWithFiles(serviceAccountFiles), environment }).server,
-    ).toBe('https://10.0.0.1');
-    expect(getLoadError({ environment: { KUBECONFIG: devNull } })).toContain('kubeconfig-missing');
+    expect(loadValidKubeconfig({ serviceAccountDir: createFolderWithFiles(serviceAccountFiles), env }).server).toBe(
+      'https://10.0.0.1',
+    );
+    expect(getLoadError({ env: { KUBECONFIG: devNull } })).toContain('kubeconfig-missing');
   });
 
   test('reports an unreadable ~/.kube/config instead of skipping it', () => {
     const HOME = createFolderWithFiles({ '.kube/config/file': '' });
 
-    expect(getLoadError({ environment: { HOME } })).toMatch(
-      /^kubeconfig-unreadable: Cannot read ~\/\.kube\/config.*EISDIR/,
-    );
+    expect(getLoadError({ env: { HOME } })).toMatch(/^kubeconfig-unreadable: Cannot read ~\/\.kube\/config.*EISDIR/);
   });
 
   test.each(['~/.kube/config', '$HOME/.kube/config', `\${HOME}/.kube/config`])(
     'expands the home folder in the kubeconfig path %s',
     (path) => {
-      const environment = { HOME: createFolderWithFiles(homeFiles) };
+      const env = { HOME: createFolderWithFiles(homeFiles) };
 
-      expect(loadValidKubeconfig({ environment, kubeconfig: path }).server).toBe('https://home.example');
-      expect(loadValidKubeconfig({ environment, kubeconfig: `"${path}"` }).server).toBe('https://home.example');
-      expect(
-        loadValidKubeconfig({ environment: { ...environment, KUBECONFIG: `gone${delimiter}${path}` } }).server,
-      ).toBe('https://home.example');
+      expect(loadValidKubeconfig({ env, kubeconfig: path }).server).toBe('https://home.example');
+      expect(loadValidKubeconfig({ env, kubeconfig: `"${path}"` }).server).toBe('https://home.example');
+      expect(loadValidKubeconfig({ env: { ...env, KUBECONFIG: `gone${delimiter}${path}` } }).server).toBe(
+        'https://home.example',
+      );
     },
   );
 
@@ -288,16 +284,16 @@ describe('kubeconfig sources', () => {
       join(folder, 'coded'),
       join(folder, 'wide'),
     ]) {
-      expect(loadValidKubeconfig({ environment: { KUBECONFIG } }).server).toBe('https://a.example');
+      expect(loadValidKubeconfig({ env: { KUBECONFIG } }).server).toBe('https://a.example');
     }
   });
 });
 
 test('expands `kubeconfig: $NAME`, and suggests the secrets syntax if the variable is unset', () => {
-  const environment = { KUBE_CONFIG_DATA: buildFullKubeconfig('a') };
+  const env = { KUBE_CONFIG_DATA: buildFullKubeconfig('a') };
 
   for (const kubeconfig of ['$KUBE_CONFIG_DATA', `\${KUBE_CONFIG_DATA}`])
-    expect(loadValidKubeconfig({ kubeconfig, environment }).server).toBe('https://a.example');
+    expect(loadValidKubeconfig({ kubeconfig, env }).server).toBe('https://a.example');
   expect(getLoadError({ kubeconfig: '$KUBE_CONFIG' })).toContain(`Use \`\${{ secrets.NAME }}\``);
 });
 
@@ -369,7 +365,7 @@ test("suggests `--raw` if a kubeconfig's required credentials are REDACTED or DA
 test('lists context names in an error only if the kubeconfig is well formed', () => {
   const malformed = `${KUBECONFIG_HEADER}${buildClustersYaml('c', 'a')}contexts:\n- name: 7aKsecretsecretsecret\n`;
 
-  expect(getLoadError({ kubeconfig: buildFullKubeconfig('a'), context: 'x' })).toMatch(
+  expect(getLoadError({ kubeconfig: buildFullKubeconfig('a'), contextName: 'x' })).toMatch(
     /^kubeconfig-unknown-context: .*"x".*main/,
   );
   expect(getLoadError({ kubeconfig: malformed })).not.toContain('7aKsecret');

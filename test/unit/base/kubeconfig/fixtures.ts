@@ -23,8 +23,8 @@ export const buildTestKubeconfig = (
 export const createTestClusterClient = (changes: Partial<ClusterOptions>): ConnectedCluster => {
   const result = createClusterClient({
     kubeconfig: null,
-    context: null,
-    environment: {},
+    contextName: null,
+    env: {},
     userAgent: 'canary-rollout/test',
     findProxy: () => null,
     ...changes,

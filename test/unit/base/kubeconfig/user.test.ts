@@ -190,7 +190,7 @@ test.each<[string, string]>([
 test("uses a plugin's renewed client certificate for new connections", async () => {
   const server = await startMockApiServer();
   const kubeconfig = buildTestKubeconfig(server.origin, { exec: { command: 'login' } });
-  const loaded = loadKubeconfig({ kubeconfig, context: null, environment: {}, findProxy: () => null });
+  const loaded = loadKubeconfig({ kubeconfig, contextName: null, env: {}, findProxy: () => null });
   if (!loaded.ok) throw new Error(loaded.problem.message);
   const keyPair = { cert: 'first', key: 'first' };
   registerCredentialProvider(loaded.value, async () => ({ token: null, expiresAt: null, ...keyPair }));

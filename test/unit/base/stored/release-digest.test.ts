@@ -20,7 +20,14 @@ spec: { template: { spec: { containers: [{ name: migrate, image: shop:2 }] } } }
 test('the digest of a release with a migration is the one that version 1.0.0 stored', async () => {
   const tools = { loadManifests: (path: string) => ({ kind: 'files', files: [{ path, text: MANIFESTS }] }) };
   const reader = { tools: tools as unknown as Tools, secrets: createSecretMasker(), logToolError: () => {} };
-  const spec = { helm: null, apply: ['a.yaml'], images: [], followers: null, migrations: ['job/migrate'], prune: null };
+  const spec = {
+    helmArguments: null,
+    applyPaths: ['a.yaml'],
+    images: [],
+    followers: null,
+    migrations: ['job/migrate'],
+    pruneSelector: null,
+  };
 
   expect(await loadManifests(reader, spec)).toMatchObject({ value: { digest: 'fd83f65a15831b38', migrations: [{}] } });
 });

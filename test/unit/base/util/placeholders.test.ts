@@ -24,9 +24,9 @@ describe('query placeholders', () => {
     const placeholders = findPlaceholders('up{a="{{pods}}", b="{{ arm }}"}[{{nonsense}}]');
 
     expect(placeholders).toEqual([
-      { name: 'pods', from: 6, to: 14 },
-      { name: 'arm', from: 20, to: 29 },
-      { name: 'nonsense', from: 32, to: 44 },
+      { name: 'pods', startOffset: 6, endOffset: 14 },
+      { name: 'arm', startOffset: 20, endOffset: 29 },
+      { name: 'nonsense', startOffset: 32, endOffset: 44 },
     ]);
   });
 

@@ -12,7 +12,7 @@ export const TEST_MIGRATION_REQUEST: MigrationRequest = {
   deployment: null,
   namespace: null,
   actionRef: 'OWNER/canary-rollout@v1',
-  catalogue: ADAPTER_CATALOG,
+  catalog: ADAPTER_CATALOG,
 };
 
 export const migrateFromYaml = (text: string): MigrationResult =>

@@ -209,7 +209,7 @@ describe('migration source files', () => {
 
   test('reports the file and line of invalid YAML', () => {
     expect(migrateFromYaml('a: 1\n---\nkind: Rollout\nspec:\n\tx: 1\n').skipped).toEqual([
-      { place: 'k8s/app.yaml:5', why: expect.stringContaining('tabs') },
+      { location: 'k8s/app.yaml:5', reason: expect.stringContaining('tabs') },
     ]);
   });
 

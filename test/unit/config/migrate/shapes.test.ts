@@ -64,7 +64,7 @@ describe('migrating manifests modelled on public ones', () => {
   test('skips an unrendered Helm template, and suggests `helm template`', () => {
     expect(migrateShape('chart')).toEqual({
       migrations: [],
-      skipped: [{ place: 'k8s/app.yaml:2', why: expect.stringContaining('helm template') }],
+      skipped: [{ location: 'k8s/app.yaml:2', reason: expect.stringContaining('helm template') }],
     });
   });
 
@@ -93,7 +93,7 @@ describe('migrating manifests modelled on public ones', () => {
       metrics: [{ preset: 'auto' }],
     });
     expect(formatMigrationRows(result, 'lost')).toMatch(/:13 \S+experiment/);
-    expect(result.skipped.map(({ place }) => place)).toEqual(['k8s/app.yaml:23']);
+    expect(result.skipped.map(({ location }) => location)).toEqual(['k8s/app.yaml:23']);
   });
 
   test('follows `workloadRef` to the Deployment in another document, and uses its image', () => {
@@ -150,7 +150,7 @@ describe('migrating manifests modelled on public ones', () => {
   test("recognises another project's Canary kind, and a canary strategy set on a plain Deployment", () => {
     const result = migrateShape('look-alikes');
 
-    expect(result.skipped).toEqual([{ place: 'k8s/app.yaml:12', why: expect.stringContaining('flanksource') }]);
+    expect(result.skipped).toEqual([{ location: 'k8s/app.yaml:12', reason: expect.stringContaining('flanksource') }]);
     expect(formatMigrationRows(result, 'by-hand')).toMatch(/:10 spec.strategy.type: .*Deployment/);
   });
 });

@@ -96,5 +96,5 @@ test.each(['off', 'OFF', 'false', 'no'])('`scrape: %s` is not reported as an unu
 
   const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 
-  expect(result).toMatchObject({ spec: { providers: { scrape: null, scrapeOff: true } }, warnings: [] });
+  expect(result).toMatchObject({ spec: { providers: { podScrape: null, isPodScrapeOff: true } }, warnings: [] });
 });

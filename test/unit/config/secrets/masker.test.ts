@@ -116,7 +116,7 @@ test('masks only the text fields of an outcome, and is idempotent', () => {
       reason: { code: 'walrus', text },
       warnings: [`got ${text}`],
     },
-    pods: [{ pod: 'walrus', lines: [text] }],
+    pods: [{ pod: 'walrus', logLines: [text] }],
   });
 
   expect(secrets.hide(build('walrus'))).toEqual(build('***'));

@@ -5,7 +5,7 @@ import { alignCanaryAndStableScrapes } from '../../../../src/core/analysis/count
 
 const buildReading = (pod: string, from: number, requests: number, failures = 0): OpenReading => ({
   ...{ pod, from: from * 1000, to: (from + 30) * 1000, requests, failures: [failures], counts: {} },
-  ...{ step: 0, warmUpPhase: 'warm' },
+  ...{ stepIndex: 0, warmUpPhase: 'warm' },
 });
 
 const alignCanaryWithStable = (
@@ -13,23 +13,28 @@ const alignCanaryWithStable = (
   stable: readonly OpenReading[],
   referenceTargetCount = 1,
 ) =>
-  alignCanaryAndStableScrapes(canary, { subject: canary, reference: stable, referenceTargetCount, scrapeMs: 30_000 });
+  alignCanaryAndStableScrapes(canary, {
+    testedReadings: canary,
+    referenceReadings: stable,
+    referenceTargetCount,
+    scrapeMs: 30_000,
+  });
 
 describe('time alignment of canary and stable readings', () => {
   const canary = [buildReading('c', 40, 100, 10)];
 
   test('leaves a canary reading pending until stable has been scraped after it', () => {
     expect(alignCanaryWithStable(canary, [buildReading('s', 20, 900)])).toMatchObject({
-      settled: [],
-      provisional: [],
-      uncovered: canary,
+      settledPairs: [],
+      provisionalPairs: [],
+      uncoveredReadings: canary,
     });
   });
 
   test('compares a canary reading with the overlapping parts of stable’s readings', () => {
     const stable = [buildReading('s', -10, 900, 9), buildReading('s', 20, 900, 9), buildReading('s', 50, 1_200, 12)];
 
-    expect(alignCanaryWithStable(canary, stable).settled).toMatchObject([
+    expect(alignCanaryWithStable(canary, stable).settledPairs).toMatchObject([
       { reference: { requests: 300 + 800, failures: [3 + 8] } },
     ]);
   });
@@ -37,7 +42,7 @@ describe('time alignment of canary and stable readings', () => {
   test('scores all of stable’s failures from an incident that began in an overlapping reading', () => {
     const stable = [buildReading('s', -10, 900), buildReading('s', 20, 900), buildReading('s', 50, 900, 90)];
 
-    expect(alignCanaryWithStable(canary, stable).settled).toMatchObject([
+    expect(alignCanaryWithStable(canary, stable).settledPairs).toMatchObject([
       { worstCaseReference: { requests: 900, failures: [90] }, reference: { requests: 900, failures: [60] } },
     ]);
   });
@@ -48,9 +53,9 @@ describe('time alignment of canary and stable readings', () => {
       fc.property(failureCounts, fc.integer({ min: 1, max: 29 }), (failures, offset) => {
         const stable = [0, ...failures, 0].map((count, index) => buildReading('s', 30 * index, 100, count));
         const readings = stable.slice(1).map((_, index) => buildReading('c', 30 * index + offset, 10));
-        const { settled } = alignCanaryWithStable(readings, stable);
+        const { settledPairs } = alignCanaryWithStable(readings, stable);
 
-        const counted = settled.reduce((sum, { reference }) => sum + (reference?.failures[0] ?? 0), 0);
+        const counted = settledPairs.reduce((sum, { reference }) => sum + (reference?.failures[0] ?? 0), 0);
         expect(counted).toBeCloseTo(
           failures.reduce((sum, count) => sum + count),
           3,
@@ -63,28 +68,28 @@ describe('time alignment of canary and stable readings', () => {
     const stable = [buildReading('a', 15, 300, 3), buildReading('b', 30, 300, 3), buildReading('a', 45, 300, 3)];
 
     expect(alignCanaryWithStable(canary, stable, 2)).toMatchObject({
-      settled: [],
-      provisional: [{ reference: { requests: 300 }, totalReferenceRequests: 600 }],
+      settledPairs: [],
+      provisionalPairs: [{ reference: { requests: 300 }, totalReferenceRequests: 600 }],
       openReadings: canary,
-      uncovered: [],
+      uncoveredReadings: [],
     });
   });
 
   test('also compares the canary’s first reading with stable’s previous scrape if stable has no failures', () => {
     const stable = [-20, 10, 40, 70].map((from) => buildReading('s', from, 900));
 
-    expect(alignCanaryWithStable([...canary, buildReading('c', 70, 100)], stable).settled).toMatchObject([
+    expect(alignCanaryWithStable([...canary, buildReading('c', 70, 100)], stable).settledPairs).toMatchObject([
       { reference: { requests: 1_800 }, totalReferenceRequests: 900 },
       { reference: { requests: 900 }, totalReferenceRequests: 900 },
     ]);
   });
 
   test('counts stable’s requests once for all canary pods', () => {
-    const { settled } = alignCanaryWithStable(
+    const { settledPairs } = alignCanaryWithStable(
       [buildReading('c', 0, 50), buildReading('d', 0, 50)],
       [buildReading('s', 0, 900, 9)],
     );
 
-    expect(settled).toMatchObject([{ subject: { requests: 100 }, reference: { requests: 900, failures: [9] } }]);
+    expect(settledPairs).toMatchObject([{ subject: { requests: 100 }, reference: { requests: 900, failures: [9] } }]);
   });
 });

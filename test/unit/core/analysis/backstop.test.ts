@@ -105,7 +105,7 @@ describe('the obvious-failure rule under any calibration', () => {
             spec: COUNTED_ERROR_METRIC,
             calibration,
             requestsPerSecond: 12,
-            failureRatios: [{ bound: null, failureRatio }],
+            failureRatios: [{ latencyBound: null, failureRatio }],
           };
           const forecast = estimateCostOfFullyBrokenCanary(profile, schedule)?.requests ?? Number.POSITIVE_INFINITY;
 

@@ -103,7 +103,7 @@ const recordPodPoll = (rollout: Rollout, pods: readonly SimulatedPod[], now: Ms)
     );
   const observation = {
     ...EMPTY_OBSERVATION,
-    at: START + now,
+    polledAt: START + now,
     stable: buildStatusWithInstances(getContainerInstances('stable')),
     canary: buildStatusWithInstances(getContainerInstances('canary')),
   };
@@ -111,9 +111,9 @@ const recordPodPoll = (rollout: Rollout, pods: readonly SimulatedPod[], now: Ms)
     kind: 'observe',
     id: 1,
     since: START + now,
-    desired: observation.desiredTraffic,
+    desiredTraffic: observation.desiredTraffic,
     stage: null,
-    depth: 'pods',
+    pollDepth: 'pods',
   };
   return recordRolloutEvent(withOpenEffect(rollout, effect), {
     kind: 'observed',

@@ -44,7 +44,7 @@ describe('request counts of a version', () => {
 
   test('leaves requests from before the rollout, such as an earlier canary’s, out of the totals', () => {
     const [counted] = countSamplesInOrder([
-      [buildPodCounterSample({ a: [RISING_POINTS] }), { since: 1_500, isNew: () => true }],
+      [buildPodCounterSample({ a: [RISING_POINTS] }), { countFrom: 1_500, isNew: () => true }],
     ]);
 
     expect(counted?.totals).toEqual({ requests: 10, failures: 0 });
@@ -293,8 +293,8 @@ describe('the container instance that a pod’s counters belong to', () => {
 });
 
 describe('counting of latency histograms', () => {
-  const bounds = [0.1, 0.5];
-  const latency = createMetricState('latency', bounds);
+  const latencyBounds = [0.1, 0.5];
+  const latency = createMetricState('latency', latencyBounds);
   const buildHistogram = (fast: CounterPoints, middle: CounterPoints, total: CounterPoints) =>
     buildPodBucketSample([
       [0.1, fast],
@@ -317,7 +317,7 @@ describe('counting of latency histograms', () => {
         [2_000, 120],
       ],
     );
-    const [counted] = countSamplesInOrder([[sample, { bounds }]], latency);
+    const [counted] = countSamplesInOrder([[sample, { latencyBounds }]], latency);
 
     expect(sumAnalysedReadings(counted)).toEqual([
       { requests: 100, failures: 20 },
@@ -335,7 +335,7 @@ describe('counting of latency histograms', () => {
         [2_000, 120],
       ],
     );
-    const [counted] = countSamplesInOrder([[sample, { bounds: [] }]], createMetricState('latency', []));
+    const [counted] = countSamplesInOrder([[sample, { latencyBounds: [] }]], createMetricState('latency', []));
 
     expect([sumAnalysedReadings(counted), counted?.stepCounts]).toEqual([[], { requests: 0, failures: 0 }]);
   });
@@ -345,8 +345,8 @@ describe('counting of latency histograms', () => {
     const second = buildHistogram([[2_000, 9]], [[2_000, 25]], [[2_000, 30]]);
     const counted = countSamplesInOrder(
       [
-        [first, { bounds }],
-        [second, { bounds, now: 2_100 }],
+        [first, { latencyBounds }],
+        [second, { latencyBounds, now: 2_100 }],
       ],
       latency,
     );

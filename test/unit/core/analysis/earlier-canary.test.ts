@@ -21,7 +21,7 @@ const SCRAPE_MS = 15_000;
 const POLL_MS = 5_000;
 const SCRAPE_COUNT = 12;
 const SIGNALS: Signals = {
-  ...{ disabledChecks: [], statusLabel: null, podLabel: null, routeLabels: [], routes: [] },
+  ...{ disabledChecks: [], statusLabel: null, podLabel: null, routeLabels: [], busiestRoutes: [] },
   ...{ probes: [], scrapeCounting: 'not-counted', baselineFailureRatios: [] },
 };
 

@@ -363,7 +363,7 @@ describe('computeEvidenceScore', () => {
 
     const { starts } = accumulateEvidence(ticks, { ...DEFAULT_SETTINGS, stepCount: 2 });
 
-    expect(starts.map(({ step }) => step)).toEqual([0, 1]);
+    expect(starts.map(({ startStep }) => startStep)).toEqual([0, 1]);
   });
 });
 

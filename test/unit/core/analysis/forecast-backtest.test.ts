@@ -37,7 +37,7 @@ const buildMetricHistory = (
 ): MetricHistory => ({
   spec: { ...COUNTED_ERROR_METRIC, ...spec },
   calibration: buildTestCalibration(calibration),
-  streams: [{ bound: null, intervals: generatePodIntervals(traffic) }],
+  streams: [{ latencyBound: null, intervals: generatePodIntervals(traffic) }],
 });
 
 type ReplayedBacktest = Extract<Backtest, { kind: 'replayed' }>;
@@ -54,7 +54,7 @@ const runBacktestOrThrow = (
 describe('runBacktest', () => {
   test('replays each stable pod in each window of the plan’s length', () => {
     expect(runBacktestOrThrow([buildMetricHistory(STEADY_TRAFFIC)])).toMatchObject({
-      pods: 6,
+      testedPodCount: 6,
       windowMs: 300_000,
       runCount: 6 * 35,
     });
@@ -86,7 +86,7 @@ describe('runBacktest', () => {
       const recent = intervalsToCounterSample(intervals.filter(({ from }) => from >= HISTORY_END - 15 * 60_000));
       const calibration = { ...calibrateMetric(COUNTED_ERROR_METRIC, recent, 1), evidenceWeight: 1 };
       const backtest = runBacktestOrThrow([
-        { spec: COUNTED_ERROR_METRIC, calibration, streams: [{ bound: null, intervals }] },
+        { spec: COUNTED_ERROR_METRIC, calibration, streams: [{ latencyBound: null, intervals }] },
       ]);
 
       expect(backtest.rollbackCount / backtest.runCount).toBeLessThanOrEqual(1 / 30);
@@ -119,7 +119,10 @@ describe('runBacktest', () => {
     const intervals = (unevenMetric.streams[0]?.intervals ?? []).map((tick) =>
       tick.pod.endsWith('-3') ? { ...tick, failures: Math.min(tick.requests, 5 * tick.failures) } : tick,
     );
-    const backtest = runBacktestOrThrow([{ ...unevenMetric, streams: [{ bound: null, intervals }] }, healthyMetric]);
+    const backtest = runBacktestOrThrow([
+      { ...unevenMetric, streams: [{ latencyBound: null, intervals }] },
+      healthyMetric,
+    ]);
 
     expect(backtest.rollbackCount).toBeGreaterThanOrEqual(30);
     expect(backtest.failedRunsByMetric['errors']).toBeGreaterThanOrEqual(30);
@@ -142,7 +145,11 @@ describe('runBacktest', () => {
         : tick,
     );
     const backtest = runBacktestOrThrow([
-      { ...steadyMetric, calibration: buildTestCalibration({ dispersion: 8 }), streams: [{ bound: null, intervals }] },
+      {
+        ...steadyMetric,
+        calibration: buildTestCalibration({ dispersion: 8 }),
+        streams: [{ latencyBound: null, intervals }],
+      },
     ]);
 
     expect(backtest.rollbackCount / backtest.runCount).toBeLessThanOrEqual(1 / 30);
@@ -170,7 +177,7 @@ describe('runBacktest', () => {
 
   test('reports that a backtest is impossible without traffic or history', () => {
     const idle = buildMetricHistory({ ...STEADY_TRAFFIC, requestsPerSecond: 0 });
-    const emptyHistory: MetricHistory = { ...idle, streams: [{ bound: null, intervals: [] }] };
+    const emptyHistory: MetricHistory = { ...idle, streams: [{ latencyBound: null, intervals: [] }] };
 
     expect(runBacktest([idle], BACKTEST_PLAN)).toEqual({ kind: 'impossible', why: 'short' });
     expect(runBacktest([emptyHistory], BACKTEST_PLAN)).toEqual({ kind: 'impossible', why: 'short' });
@@ -191,15 +198,15 @@ describe('runBacktest', () => {
       ({ pod, from }) => !pod.endsWith('-0') || from > HISTORY_END - 1_800_000,
     );
 
-    expect(runBacktestOrThrow([{ ...traffic, streams: [{ bound: null, intervals: ticksWithLatePod }] }]).runCount).toBe(
-      5 * 35 + 6,
-    );
+    expect(
+      runBacktestOrThrow([{ ...traffic, streams: [{ latencyBound: null, intervals: ticksWithLatePod }] }]).runCount,
+    ).toBe(5 * 35 + 6);
   });
 
   test('replays only 75 of 150 pods, to limit the computation', () => {
     const backtest = runBacktestOrThrow([buildMetricHistory({ ...STEADY_TRAFFIC, pods: 150, requestsPerSecond: 300 })]);
 
-    expect(backtest.pods).toBe(75);
+    expect(backtest.testedPodCount).toBe(75);
     expect(backtest.runCount).toBe(75 * 35);
   });
 });

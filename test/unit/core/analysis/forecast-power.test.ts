@@ -31,7 +31,7 @@ const buildTrafficProfile = (requestsPerSecond: number, failureRatio: number, di
   spec: COUNTED_ERROR_METRIC,
   calibration: buildTestCalibration({ dispersion }),
   requestsPerSecond,
-  failureRatios: [{ bound: null, failureRatio }],
+  failureRatios: [{ latencyBound: null, failureRatio }],
 });
 
 const getDetection = (detections: readonly Detection[], worse: RegressionFactor): Detection => {
@@ -62,7 +62,7 @@ const simulateDetection = (
   const [rate] = failureRatios;
   const healthyRatio = rate?.failureRatio ?? 0;
   const random = createMulberry32Random(7);
-  const settings = buildEvidenceSettings(spec, calibration, SCHEDULE.steps.length, rate?.bound ?? null);
+  const settings = buildEvidenceSettings(spec, calibration, SCHEDULE.steps.length, rate?.latencyBound ?? null);
   const { dispersion } = calibration;
   const drawFailures = (requests: number, ratio: number): number =>
     Math.min(requests, dispersion * drawPoissonCount(random, (requests * ratio) / dispersion));

@@ -100,9 +100,9 @@ describe('buildPlanForecast', () => {
       intervalsToHistogramSample(generatePodIntervals(STEADY_TRAFFIC)),
     ]);
 
-    expect(getPowerAnalysis(forecast, 'slow')).toMatchObject({ unit: 's', failureRates: [{ bound: 0.5 }] });
+    expect(getPowerAnalysis(forecast, 'slow')).toMatchObject({ unit: 's', failureRates: [{ latencyBound: 0.5 }] });
     expect(getPowerAnalysis(forecast, 'slow').failureRates[0]?.failureRatio).toBeCloseTo(0.01, 3);
-    expect(forecast.backtest).toMatchObject({ kind: 'replayed', pods: 4 });
+    expect(forecast.backtest).toMatchObject({ kind: 'replayed', testedPodCount: 4 });
   });
 
   test('never estimates an earlier detection when two metrics share the evidence score', () => {
@@ -171,7 +171,13 @@ describe('buildPlanForecast', () => {
 
 describe('advice in the forecast', () => {
   const buildSteps = (weights: readonly number[], intervalMs: number): Plan['steps'] =>
-    weights.map((weight) => ({ configuredWeight: weight, weight, intervalMs, canaryReplicas: 1, approval: false }));
+    weights.map((weight) => ({
+      configuredWeight: weight,
+      weight,
+      intervalMs,
+      canaryReplicas: 1,
+      needsApproval: false,
+    }));
   const computeAdvice = (changes: Partial<Plan>, trafficChanges: Partial<StableTrafficOptions>) =>
     buildForecastOrThrow(buildCalibratedPlan([COUNTED_ERROR_METRIC], changes), [
       intervalsToCounterSample(generatePodIntervals({ ...STEADY_TRAFFIC, ...trafficChanges })),

@@ -13,7 +13,7 @@ const SIGNALS: Signals = {
     statusLabel: null,
     podLabel: 'pod',
     routeLabels: [],
-    routes: [],
+    busiestRoutes: [],
     scrapeCounting: 'not-counted',
   },
   ...{ baselineFailureRatios: [], probes: [] },

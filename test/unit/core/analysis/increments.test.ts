@@ -14,7 +14,7 @@ const SCRAPE_INTERVAL_MS = 1_000;
 const OPTIONS = {
   keyPrefix: 'requests|canary',
   podKeyPrefix: 'pod|canary',
-  since: 0,
+  countFrom: 0,
   scrapeMs: SCRAPE_INTERVAL_MS,
   decreasesByPod: new Map(),
 };
@@ -105,7 +105,7 @@ describe('extractCounterIncrements', () => {
   test('skips intervals before the start time, but counts the interval that contains it', () => {
     const points = buildSeries('a', 'p', [1_000, 0], [2_000, 10], [3_000, 30], [4_000, 60]);
 
-    const extracted = extractCounterIncrements({}, [points], { ...OPTIONS, since: 2_500 });
+    const extracted = extractCounterIncrements({}, [points], { ...OPTIONS, countFrom: 2_500 });
 
     expect(extracted.increments).toEqual([
       { from: 2_000, to: 3_000, amount: 20, pod: 'p', seriesId: 'a' },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import {
-  type LoadResult,
+  type LoadRequestResult,
   type LoadState,
   loadStateSchema,
   type PlannedRequest,
@@ -16,7 +16,7 @@ interface MockResponse {
 }
 
 const REQUEST: PlannedRequest = {
-  ...{ method: 'GET', path: '/a', port: '80', scheme: 'http', rate: 5 },
+  ...{ method: 'GET', path: '/a', port: '80', scheme: 'http', requestsPerSecond: 5 },
   ...{ expectedStatus: null, timeoutMs: 5_000, minResponseBytes: null, comparesLatency: true },
 };
 const ANALYSIS_SETTINGS = { rollbackOdds: 30, minFailures: 3, ignoreFirstMs: 0 };
@@ -29,7 +29,7 @@ const runLoad = (
   const request = { ...REQUEST, ...change };
   let state = INITIAL_LOAD_STATE;
   for (let second = 0; second < 360 && state.failure === null; second += 1) {
-    const results = Array.from({ length: 2 * request.rate }, (_, slot): LoadResult => {
+    const results = Array.from({ length: 2 * request.requestsPerSecond }, (_, slot): LoadRequestResult => {
       const version = slot % 2 === 0 ? 'canary' : 'stable';
       const { status = 200, bytes = 1_000, ms = 40 } = respond(version, second);
       const podAgeMs = version === 'canary' ? second * 1_000 : Number.POSITIVE_INFINITY;
@@ -88,7 +88,7 @@ test('does not fail the canary for a cold start or a single two-second pause', (
   const isPaused = (version: VersionRole, second: number): boolean =>
     version === 'canary' && (second === 70 || second === 71);
   expect(
-    runLoad((version, second) => (isPaused(version, second) ? { status: 503 } : {}), { rate: 25 }).failure,
+    runLoad((version, second) => (isPaused(version, second) ? { status: 503 } : {}), { requestsPerSecond: 25 }).failure,
   ).toBeNull();
 });
 

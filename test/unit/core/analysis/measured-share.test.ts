@@ -75,7 +75,7 @@ const listObservedShares = (world: World): readonly (number | null)[] => {
   let rollout: Rollout = { ...initial, phase: 'progressing', step: 0, stage };
   const shares: (number | null)[] = [];
   for (let second = 0; second <= STEP_SECONDS; second += 1) {
-    const at = START + 1_000 * second;
+    const polledAt = START + 1_000 * second;
     const buildStatus = (pods: readonly Pod[]) => ({
       ...buildStatusWithInstances({}),
       replicas: pods.length,
@@ -83,13 +83,13 @@ const listObservedShares = (world: World): readonly (number | null)[] => {
     });
     if (second % world.clusterPollInterval === 0) {
       const [canary, stable] = [buildStatus(world.pods.canary), buildStatus(world.pods.stable)];
-      rollout = { ...rollout, observation: { ...EMPTY_OBSERVATION, at, canary, stable } };
+      rollout = { ...rollout, observation: { ...EMPTY_OBSERVATION, polledAt, canary, stable } };
     }
     const samples = [
       buildSample(world, 'canary', canaryDeployment, second),
       buildSample(world, 'stable', deployment, second),
     ];
-    rollout = recordMetricSamples(rollout, ['errors'], samples, at);
+    rollout = recordMetricSamples(rollout, ['errors'], samples, polledAt);
     shares.push(computeObservedShare(rollout));
   }
   return shares;

@@ -54,6 +54,6 @@ test("keeps stable's OOM kill in the saved state after its pod is gone", () => {
   const saved = podsStateSchema.parse(JSON.parse(JSON.stringify(recordPoll([], [buildKilledPod()]))));
   const state = recordPoll([buildKilledPod()], [], saved);
 
-  expect(state.oomKills?.canary).toMatchObject([{ container: 'app', limit: '512Mi' }]);
+  expect(state.oomKills?.canary).toMatchObject([{ container: 'app', memoryLimit: '512Mi' }]);
   expect(findCanaryOnlyOomKill(state)).toBeNull();
 });

@@ -184,7 +184,9 @@ describe('burst size estimation without history', () => {
 
     expect(saved).toMatchObject({
       rollout: {
-        analysis: { metrics: [{ streams: [{ overdispersion: { dispersion: 5, failures: 5, bursts: 1 } }] }] },
+        analysis: {
+          metrics: [{ streams: [{ overdispersion: { dispersion: 5, testedFailures: 5, testedBursts: 1 } }] }],
+        },
       },
     });
   });

@@ -14,7 +14,7 @@ const SIGNALS: Signals = {
     statusLabel: 'code',
     podLabel: 'pod',
     routeLabels: [],
-    routes: [],
+    busiestRoutes: [],
     scrapeCounting: 'not-counted',
   },
   baselineFailureRatios: [],

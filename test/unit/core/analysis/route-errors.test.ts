@@ -12,7 +12,7 @@ const buildCounts = ([failures, requests]: Counts) => ({
 
 const compareRoutes = (canary: Counts, stable: Counts, dispersion = 1) =>
   findWorstRoute(
-    [{ step: 0, canary: buildCounts(canary), stable: buildCounts(stable), expectedRequests: 1_000 }],
+    [{ stepIndex: 0, canary: buildCounts(canary), stable: buildCounts(stable), expectedRequests: 1_000 }],
     dispersion,
   );
 

@@ -24,7 +24,7 @@ const buildHistory = (perMinute: number, minutes = 15): Sample => ({
 
 const { analysis } = buildTestSpec({});
 const buildStepSettings = (minRequests = 20) => ({
-  steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, approval: false })),
+  steps: [5, 20, 50].map((percent) => ({ weight: percent * 100, intervalMs: MINUTE, needsApproval: false })),
   analysis: { ...analysis, minRequests, isMinRequestsPerStep: true as const },
   noDataTimeoutMs: 5 * MINUTE,
 });

@@ -16,10 +16,10 @@ test.each([
     kind: 'counted',
     signals: { scrapeCounting: scrapes, probes: [PROBE, PROBE] },
   } as unknown as MetricSpec;
-  const step = { configuredWeight: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, approval: false };
+  const step = { configuredWeight: 5_000, weight: 5_000, intervalMs: 60_000, canaryReplicas: 2, needsApproval: false };
   const rollout = buildTestRollout({ plan: buildTestPlan({ metrics: [spec], steps: [step] }), step: 0 });
   const traffic = { ...rollout.traffic, desired: { ...rollout.traffic.desired, canary: 5_000 } };
-  const metric = { name: 'errors', traffic: { steps: [{ step: 0, ms: 12_000, canary: 0, stable }] } };
+  const metric = { name: 'errors', traffic: { countsByStep: [{ step: 0, ms: 12_000, canary: 0, stable }] } };
 
   const evidence = findUnansweredEvidence({ ...rollout, traffic }, metric as unknown as MetricState);
 

@@ -35,7 +35,7 @@ interface IncidentScenario {
 
 const isVerdictFailed = (evidence: Evidence, step: number): boolean => {
   const stream = {
-    bound: null,
+    latencyBound: null,
     pending: { stable: null, canary: null },
     total: { stable: NO_REQUESTS, canary: NO_REQUESTS },
     evidence,

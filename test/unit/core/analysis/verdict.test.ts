@@ -40,7 +40,7 @@ const REQUIRES_EVIDENCE: Partial<AnalysisContext> = {
   analysis: { ...DEFAULT_PLANNED_ANALYSIS, requireEvidence: 3 },
   isLastStep: true,
 };
-const HELD_LONG_ENOUGH: Partial<AnalysisContext> = { isHeldLongEnough: true };
+const HELD_LONG_ENOUGH: Partial<AnalysisContext> = { hasReachedMaxHold: true };
 const UPDATED_STABLE: Partial<AnalysisContext> = { versionUnderTest: 'stable', stepCount: 2 };
 const INCIDENT_POLL = buildPollCounts([8, 100], [152, 1_900]);
 
@@ -414,16 +414,16 @@ describe('robustness of verdicts', () => {
 
   test('never rolls back for fewer than three failures, and every verdict survives a JSON round trip', () => {
     fc.assert(
-      fc.property(ticks, limits, fc.boolean(), (polls, limit, isHeldLongEnough) => {
+      fc.property(ticks, limits, fc.boolean(), (polls, limit, hasReachedMaxHold) => {
         const sortedPolls = polls.toSorted((a, b) => a.step - b.step);
         const verdict = analyseSingleMetric(
           { spec: { ...COUNTED_ERROR_METRIC, ...limit }, ticks: sortedPolls },
-          { isHeldLongEnough },
+          { hasReachedMaxHold },
         );
         const failures = sortedPolls.reduce((sum, { subject }) => sum + subject[0], 0);
 
         expect(verdict.kind === 'failed' && failures < 3).toBe(false);
-        expect(verdict.kind === 'held' && isHeldLongEnough).toBe(false);
+        expect(verdict.kind === 'held' && hasReachedMaxHold).toBe(false);
         expect(JSON.parse(JSON.stringify(verdict))).toEqual(verdict);
         expect(verdict.explanation).not.toMatch(/NaN|undefined|Infinity|null/);
       }),

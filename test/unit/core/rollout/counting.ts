@@ -17,8 +17,8 @@ export const EMPTY_ERROR_METRIC_STATE = createMetricState('errors', [null]);
 
 export const DEFAULT_COUNTING_OPTIONS: CountingOptions = {
   version: 'canary',
-  bounds: [null],
-  since: 0,
+  latencyBounds: [null],
+  countFrom: 0,
   scrapeMs: 1_000,
   ignoreFirstMs: 0,
   podStatus: null,

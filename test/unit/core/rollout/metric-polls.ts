@@ -13,7 +13,7 @@ export const ROLLOUT_START: Ms = 1_000_000;
 
 /** An observation without route or pod data. Tests add the fields that they need. */
 export const EMPTY_OBSERVATION: NonNullable<Rollout['observation']> = {
-  at: ROLLOUT_START,
+  polledAt: ROLLOUT_START,
   desiredTraffic: toTrafficSplit(500),
   observedTraffic: null,
   trafficProblem: null,

@@ -6,7 +6,7 @@ import { UNGATED_ROLLOUT_POLICY } from '../../../fakes/rollout-policy.ts';
 
 const REQUEST_SPLIT_CAPABILITIES: RouterCapabilities = {
   splitUnit: 'requests',
-  granularity: 10,
+  weightGranularity: 10,
   verificationLevel: 'V1',
   settleMs: 2_000,
   allowsZeroWeight: true,
@@ -68,9 +68,9 @@ export const DEFAULT_PLANNED_ANALYSIS: PlannedAnalysis = {
 export const AUTOSCALED_TARGET: Pick<Plan['target'], 'autoscaler' | 'copiedResources'> = {
   autoscaler: {
     ref: { ...HPA_KIND, namespace: 'shop', name: 'checkout' },
-    fields: [{ path: '/spec/minReplicas', originalValue: 1, pinnedValue: 3 }],
+    pinnedFields: [{ path: '/spec/minReplicas', originalValue: 1, pinnedValue: 3 }],
   },
-  copiedResources: [{ ref: { ...HPA_KIND, namespace: 'shop', name: 'checkout-canary' }, body: {} }],
+  copiedResources: [{ ref: { ...HPA_KIND, namespace: 'shop', name: 'checkout-canary' }, manifest: {} }],
 };
 
 /** The original state of a canary Deployment that the user already has. */
@@ -82,7 +82,7 @@ export const EXISTING_CANARY_PAIR: NonNullable<Plan['target']['existingCanary']>
 
 /** Target settings for a workload whose canary becomes the next stable, as in Knative. */
 export const CANARY_AS_NEXT_STABLE: NonNullable<Plan['target']['revisions']> = {
-  workload: 'versions',
+  workloadAdapter: 'versions',
   title: 'Service',
   stable: 'checkout-1',
   previousVersion: null,
@@ -117,7 +117,7 @@ export const buildThreeStepPlan = (change: Partial<Plan> = {}): Plan => {
       weight,
       intervalMs: 30_000,
       canaryReplicas: Math.max(1, Math.ceil((weight / 10_000) * 3)),
-      approval: false,
+      needsApproval: false,
     })),
     metrics: [COUNTED_ERROR_METRIC],
     fromImages: [{ container: 'checkout', image: 'checkout:1' }],

@@ -26,13 +26,13 @@ interface Scenario {
 }
 
 const podSteps: Plan['steps'] = [
-  { configuredWeight: 2_500, weight: 2_500, intervalMs: 30_000, canaryReplicas: 1, approval: false },
-  { configuredWeight: 5_000, weight: 5_000, intervalMs: 30_000, canaryReplicas: 3, approval: false },
+  { configuredWeight: 2_500, weight: 2_500, intervalMs: 30_000, canaryReplicas: 1, needsApproval: false },
+  { configuredWeight: 5_000, weight: 5_000, intervalMs: 30_000, canaryReplicas: 3, needsApproval: false },
 ];
 
 const approvedSteps: Plan['steps'] = buildThreeStepPlan().steps.map((step, index) => ({
   ...step,
-  approval: index === 0,
+  needsApproval: index === 0,
 }));
 const untilPromotionPlan: Partial<Plan> = { policy: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'promotion' } } };
 const lastStepPlan: Partial<Plan> = { promoteAt: 'last-step' };

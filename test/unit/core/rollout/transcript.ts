@@ -21,10 +21,11 @@ const formatWriteIntent = (intent: WriteIntent): string => {
 };
 
 const formatEffect = (effect: Effect): string => {
-  if (effect.kind === 'write') return `${formatWriteIntent(effect.intent)}${effect.superseded ? ' (superseded)' : ''}`;
+  if (effect.kind === 'write')
+    return `${formatWriteIntent(effect.intent)}${effect.isSuperseded ? ' (superseded)' : ''}`;
   if (effect.kind === 'query') return `query ${effect.metrics.join(', ')}`;
   if (effect.kind === 'workflow') return effect.cancels ? 'cancel workflow' : 'ask workflow';
-  return effect.kind === 'observe' ? `look (${effect.depth})` : effect.kind;
+  return effect.kind === 'observe' ? `look (${effect.pollDepth})` : effect.kind;
 };
 
 const formatEvent = (event: RolloutEvent, before: Rollout): string => {
@@ -43,8 +44,8 @@ const listOpenedEffects = ({ before, after }: WalkTraceEntry): readonly string[]
   const superseded = after.effects.pending.filter(
     (effect) =>
       effect.kind === 'write' &&
-      effect.superseded &&
-      before.effects.pending.some((old) => old.id === effect.id && old.kind === 'write' && !old.superseded),
+      effect.isSuperseded &&
+      before.effects.pending.some((old) => old.id === effect.id && old.kind === 'write' && !old.isSuperseded),
   );
   return [...superseded.map(formatEffect), ...fresh];
 };

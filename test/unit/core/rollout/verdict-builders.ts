@@ -52,7 +52,7 @@ export const DEFAULT_ANALYSIS_CONTEXT: AnalysisContext = {
   analysis: DEFAULT_PLANNED_ANALYSIS,
   versionUnderTest: 'canary',
   stepCount: 5,
-  isHeldLongEnough: false,
+  hasReachedMaxHold: false,
   isLastStep: false,
   canaryPods: 1,
 };

@@ -161,7 +161,7 @@ export const runSimulatedRollout = (plan: Plan, faults: SimulatedFaults, options
         return {
           ...id,
           kind: 'observed',
-          observation: { ...observeSimulatedWorld(world, effect, faults, plan), at: sentAt },
+          observation: { ...observeSimulatedWorld(world, effect, faults, plan), polledAt: sentAt },
         };
       if (effect.kind === 'resize') return { ...id, kind: 'written', outcome: { kind: 'done', notes: [] } };
       if (effect.kind === 'smoke') return { ...id, kind: 'smoked', outcome: { kind: 'passed' } };

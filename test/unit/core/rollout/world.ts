@@ -363,7 +363,7 @@ export const observeSimulatedWorld = (
   faults: SimulatedFaults,
   plan: Plan,
 ): Observation => {
-  const desiredWeight = effect.desired.canary;
+  const desiredWeight = effect.desiredTraffic.canary;
   const isStableReady = isSimulatedStableReady(world, faults);
   // A rolling update keeps the old pods until the new ones are up.
   const hasPods = isStableReady || (isStableUpdatedInPlace(plan) && !faults.stableDies);
@@ -377,11 +377,11 @@ export const observeSimulatedWorld = (
   const isConfirmed = isWeightInEffect && arePodsUp && (faults.confirms || desiredWeight === 0);
   const isChangedByOthers = hasReachedOffset(faults.foreignAt, world) && desiredWeight > 0;
   const getContainerInstances = (pod: VersionRole, restarts: number) =>
-    effect.depth === 'pods' ? { [pod]: `uid/${restarts}/` } : null;
+    effect.pollDepth === 'pods' ? { [pod]: `uid/${restarts}/` } : null;
   const template = hasReachedOffset(faults.stableChangedAt, world) ? 'template-9' : 'template-1';
   return {
-    at: world.now,
-    desiredTraffic: effect.desired,
+    polledAt: world.now,
+    desiredTraffic: effect.desiredTraffic,
     observedTraffic: { canary: world.weight, headerRouting: null, mirror: 0 },
     trafficProblem: null,
     routeChangedBy: null,

@@ -12,7 +12,7 @@ const buildInvocation = (values: Readonly<Record<string, string>>): Invocation =
     context: { workspace: mkdtempSync(join(tmpdir(), 'post-')) },
     inputs: { values, unknown: [] },
     secrets: createSecretMasker(),
-    mask: () => undefined,
+    maskSecrets: () => undefined,
   }) as unknown as Invocation;
 
 const INPUTS_WITH_MISSING_MANIFEST = {

@@ -89,7 +89,7 @@ test('resolves paths from the current directory, and lets only typed paths leave
 
   expect(readInputsFromFlags(parsed, {}, here)).toMatchObject({
     values: { manifest: 'package.json', apply: `${outsidePath}\nk8s/*.yaml` },
-    explicitPaths: [outsidePath],
+    commandLinePaths: [outsidePath],
   });
   expect(join(parent, readInputsFromFlags(parsed, {}, parent).values['manifest'] ?? '')).toBe(
     join(here, 'package.json'),
@@ -114,22 +114,28 @@ test('the kubeconfig for Helm and kubectl has the selected context and the --as 
     '--as-uid',
     '7',
   ]);
-  const [terminal, cancelled] = [{ isInteractive: false } as Terminal, new AbortController().signal];
+  const [terminal, cancelSignal] = [{ isInteractive: false } as Terminal, new AbortController().signal];
   const parts = {
     programName: '',
     command: 'plan',
     workspace: '.',
-    environment: {},
+    env: {},
     parsedOptions,
     terminal,
-    cancelled,
+    cancelSignal,
   };
-  const { connect } = createCliInvocation({
+  const { connectToCluster } = createCliInvocation({
     ...parts,
     secrets: createSecretMasker(),
     flags: readInputsFromFlags(parsedOptions, {}, '.'),
   });
-  const cluster = connect?.({ kubeconfig, context: 'b', environment: {}, userAgent: 'test', findProxy: () => null });
+  const cluster = connectToCluster?.({
+    kubeconfig,
+    contextName: 'b',
+    env: {},
+    userAgent: 'test',
+    findProxy: () => null,
+  });
 
   expect(parseYaml(cluster?.ok === true ? cluster.value.exportKubeconfig() : '')).toMatchObject({
     clusters: [{ cluster: { server: 'https://b.example' } }],

@@ -64,14 +64,15 @@ const resolveInputs = async (command: string, situation: Situation = {}): Promis
   });
   const ignore = (): void => undefined;
   const run: Invocation = {
-    environment,
+    env: environment,
     context: { ...readRunContext({}), workspace },
     inputs: { values: { ...flags, command }, unknown: [] },
     log: { entry: ignore, warning: (text) => situation.warnings?.push(text), headline: ignore },
-    cancelled: new AbortController().signal,
+    cancelSignal: new AbortController().signal,
     secrets: createSecretMasker(),
-    mask: ignore,
-    connect: () => ok({ defaultNamespace: contextNamespace, context: 'prod', read } as unknown as ConnectedCluster),
+    maskSecrets: ignore,
+    connectToCluster: () =>
+      ok({ defaultNamespace: contextNamespace, context: 'prod', read } as unknown as ConnectedCluster),
   };
   const result = await withRepositoryDefaults({ run, workspace, options: { tag } });
   if (!result.ok) return { error: result.problem };

@@ -25,9 +25,15 @@ import {
 type OwnerMetadata = Parameters<typeof buildOwnedDeployment>[0];
 
 const checkStableOwner = (metadata: OwnerMetadata, changes: GitopsContextOverrides = {}) =>
-  gitopsCheck.find(buildGitopsContext(changes), buildGitopsCache(buildOwnedDeployment(metadata), buildOwnedRoute({})));
+  gitopsCheck.findProblems(
+    buildGitopsContext(changes),
+    buildGitopsCache(buildOwnedDeployment(metadata), buildOwnedRoute({})),
+  );
 const checkRouteOwner = (metadata: OwnerMetadata, changes: GitopsContextOverrides = {}) =>
-  gitopsCheck.find(buildGitopsContext(changes), buildGitopsCache(buildOwnedDeployment({}), buildOwnedRoute(metadata)));
+  gitopsCheck.findProblems(
+    buildGitopsContext(changes),
+    buildGitopsCache(buildOwnedDeployment({}), buildOwnedRoute(metadata)),
+  );
 
 describe('a stable Deployment that a GitOps tool manages', () => {
   test.each([
@@ -174,7 +180,7 @@ describe('an OpenShift image trigger on stable', () => {
 describe('a user-owned canary Deployment that a GitOps tool manages', () => {
   const existingCanary = { replicas: 0, images: [], allPodsSelector: '' };
   const checkCanaryOwner = (metadata: OwnerMetadata, target = {}) =>
-    gitopsCheck.find(
+    gitopsCheck.findProblems(
       buildGitopsContext({ target }),
       buildGitopsCache(buildOwnedDeployment(metadata, 'checkout-canary')),
     );
@@ -318,15 +324,15 @@ describe('a route that a GitOps tool manages', () => {
 
 describe('a HorizontalPodAutoscaler that the rollout holds and a GitOps tool manages', () => {
   const ref = createObjectRef(HPA_KIND, 'shop', 'checkout');
-  const fields = [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 }];
+  const pinnedFields = [{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 }];
   const buildHpa = (metadata: OwnerMetadata) => ({
     apiVersion: ref.apiVersion,
     kind: ref.kind,
     metadata: { name: 'checkout', namespace: 'shop', ...metadata },
   });
   const checkAutoscalerOwner = (metadata: OwnerMetadata) =>
-    gitopsCheck.find(
-      buildGitopsContext({ target: { autoscaler: { ref, fields } } }),
+    gitopsCheck.findProblems(
+      buildGitopsContext({ target: { autoscaler: { ref, pinnedFields } } }),
       buildGitopsCache(buildHpa(metadata)),
     );
 

@@ -104,7 +104,7 @@ export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = 
     ...check.listReads(context, cacheWithSamplePod),
     ...(check.listOptionalReads?.(context, cacheWithSamplePod) ?? []),
   ];
-  return check.find(context, cacheWithSamplePod.merge(buildListCache(refs, objects, unread)));
+  return check.findProblems(context, cacheWithSamplePod.merge(buildListCache(refs, objects, unread)));
 };
 
 /** Runs one part of a cluster check against these cached objects, without a plan. */

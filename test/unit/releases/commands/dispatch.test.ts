@@ -43,14 +43,18 @@ const runReleaseInMemory = async (
   };
   const host: Host = {
     log: { entry: ({ text }) => lines.push(text), warning: (text) => lines.push(text) },
-    cancelled: new AbortController().signal,
+    cancelSignal: new AbortController().signal,
     files: { readForController: () => spec, saveRun: (savedRun) => saved.push(savedRun) },
     identity: {
       run: { ...buildThreeStepPlan().run, ...attempt, url: null, repository: null, pullRequest: null },
       holder: { id: 'laptop', runUrl: null },
       rolloutId: 'r1',
     },
-    reporters: { progress: ({ phase }) => phases.push(phase), reportForeignRollout: async () => true, notifier: null },
+    reporters: {
+      reportProgress: ({ phase }) => phases.push(phase),
+      reportForeignRollout: async () => true,
+      notifier: null,
+    },
   };
   const { routers, unsupportedRouters, clusterChecks, watchdog, provider, presets } = buildPreflightInput(cluster);
   const adapters: Adapters = {

@@ -48,7 +48,7 @@ const buildReleaseInput = (store: Partial<StateStore>): ReleaseInput => ({
   openStateStore: () => createMockStateStore({}),
   clock: createFakeClock(),
   files: createEmptyApplication(createFakeCluster({ objects: [] }), createFakeClock()),
-  cancelled: new AbortController().signal,
+  cancelSignal: new AbortController().signal,
   log: () => undefined,
   onLocked: () => undefined,
   onMilestone: () => undefined,
@@ -58,7 +58,7 @@ const haltedRollout: SavedRollout = {
   kind: 'rollout',
   rollout: updateRollout(createInitialRollout(buildSplitRoutePlan(), 0), {
     phase: 'halted',
-    control: { reopensAs: 'rolling-back' },
+    control: { phaseOnReopen: 'rolling-back' },
   }),
 };
 

@@ -15,7 +15,7 @@ test.each([
 ])('splits %j into words as a shell does', (line, words) => {
   expect(splitShellWords(line, ENVIRONMENT)).toEqual({
     ok: true,
-    value: { words, unsetVariables: [], variables: expect.any(Object) },
+    value: { words, unsetVariables: [], expandedVariables: expect.any(Object) },
   });
 });
 
@@ -25,7 +25,7 @@ test('extracts the release, namespace, timeout and chart from a Helm command', (
     {},
   );
   expect(result).toMatchObject({
-    value: { release: 'web', namespace: 'shop', timeoutMs: 90_000, chart: './chart', unsetVariables: ['NONE'] },
+    value: { releaseName: 'web', namespace: 'shop', timeoutMs: 90_000, chart: './chart', unsetVariables: ['NONE'] },
   });
   expect(result.ok && [result.value.args[0], result.value.hasFlag('--wait'), result.value.hasFlag('--atomic')]).toEqual(
     ['upgrade', true, false],
@@ -56,7 +56,11 @@ test.each([
 
 test('parses combined short Helm flags, such as `-in shop` and `-fa.yaml`', () => {
   expect(parseHelmCommand('upgrade -in shop web . -fa.yaml $EMPTY', ENVIRONMENT)).toMatchObject({
-    value: { release: 'web', namespace: 'shop', flags: [{ name: '--install' }, { name: '--values', value: 'a.yaml' }] },
+    value: {
+      releaseName: 'web',
+      namespace: 'shop',
+      flags: [{ name: '--install' }, { name: '--values', value: 'a.yaml' }],
+    },
   });
 });
 

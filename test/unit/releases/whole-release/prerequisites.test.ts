@@ -26,7 +26,10 @@ const planRelease = (live: object, next: { kind: string }) => {
   };
   const item = { ref: { apiVersion: 'v1', kind: next.kind, name: 'keys' }, live, afterRelease: next, request: {} };
   const findings = collectFindings((report) =>
-    checkLatePrerequisites({ items: [item], plan: { changes: [] }, canaries: [{ nextStable: web }] } as never, report),
+    checkLatePrerequisites(
+      { items: [item], plan: { changes: [] }, canaries: [{ stableAfterRelease: web }] } as never,
+      report,
+    ),
   );
   return findings.map(({ severity, rule }) => `${severity} ${rule}`);
 };

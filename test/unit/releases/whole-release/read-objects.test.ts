@@ -69,8 +69,8 @@ describe('readManifestObjects', () => {
       readFile: () => null,
     };
     const tools: Tools = {
-      environment: {},
-      node: 'node',
+      env: {},
+      nodePath: 'node',
       readPath: () => null,
       run,
       withFolder: (use) => use(folder),
@@ -100,7 +100,7 @@ describe('readManifestObjects', () => {
         ok: true,
         value: [SECRET, CONVERTED, SECRET],
       });
-      expect(calls).toMatchObject([{ program, environment: { KUBECONFIG: 'private/kubeconfig' } }]);
+      expect(calls).toMatchObject([{ program, extraEnv: { KUBECONFIG: 'private/kubeconfig' } }]);
       expect([...files, ...calls.flatMap(({ args }) => args)].join()).not.toContain('hunter2');
     },
   );

@@ -19,11 +19,13 @@ export interface TimeRange {
 export interface SubqueryStep {
   readonly stepMs: Ms;
   /** The `offset` modifier that every selector needs, or an empty string. */
-  readonly offset: string;
+  readonly offsetModifier: string;
 }
 
 export interface ScrapeSubquery {
-  /** Builds the expressions to read, whose labels must differ. The largest is last, because `or` copies its left side. */
+  /**
+   * Builds the expressions to read, whose labels must differ. The largest is last, because `or` copies its left side.
+   */
   readonly buildExpressions: (step: SubqueryStep) => readonly string[];
   /** The selector whose series are counted in each scrape. */
   readonly selector: string;
@@ -56,8 +58,8 @@ export const buildLabelValuesKey = (labels: Labels, names: readonly string[]): s
   JSON.stringify(names.map((name) => labels[name] ?? ''));
 
 /** Selects each series' sample in a step, and nothing if it has none. A plain selector would repeat older samples. */
-export const selectSampleInStep = (selector: string, { stepMs, offset }: SubqueryStep): string =>
-  `last_over_time(${selector}[${stepMs}ms]${offset})`;
+export const selectSampleInStep = (selector: string, { stepMs, offsetModifier }: SubqueryStep): string =>
+  `last_over_time(${selector}[${stepMs}ms]${offsetModifier})`;
 
 export const withConstantLabel = (expression: string, label: string, value: string): string =>
   `label_replace(${expression}, "${label}", "${value}", "", "")`;
@@ -77,10 +79,10 @@ export const fetchAtScrapeTimes = async (
   // end with the same scrape.
   const end = Math.ceil(to / stepMs) * stepMs;
   const offsetMs = Math.round(end - to);
-  const step = { stepMs, offset: offsetMs === 0 ? '' : ` offset ${offsetMs}ms` };
+  const step = { stepMs, offsetModifier: offsetMs === 0 ? '' : ` offset ${offsetMs}ms` };
   const byTarget = `by (${targetLabels.join(', ')})`;
   const parts = [
-    withConstantLabel(`max ${byTarget} (timestamp(${timestampSelector}${step.offset}))`, PART_LABEL, 'time'),
+    withConstantLabel(`max ${byTarget} (timestamp(${timestampSelector}${step.offsetModifier}))`, PART_LABEL, 'time'),
     withConstantLabel(`count ${byTarget} (${selectSampleInStep(selector, step)})`, PART_LABEL, 'size'),
     ...buildExpressions(step),
   ];

@@ -39,8 +39,8 @@ export const withDirectScrape = (
   sources: ProvidersSpec,
   options: DirectScrapeOptions,
 ): MetricsProvider => {
-  const { prometheus, scrape, scrapeRouter, scrapeOff } = sources;
-  if (prometheus === null || scrape !== null || scrapeRouter !== null || scrapeOff === true) return provider;
+  const { prometheus, podScrape, routerScrape, isPodScrapeOff } = sources;
+  if (prometheus === null || podScrape !== null || routerScrape !== null || isPodScrapeOff === true) return provider;
   let hasTriedDirectScrape = false;
   let directScrape: { readonly metrics: readonly string[]; readonly source: MetricsProvider } = {
     metrics: [],

@@ -53,7 +53,7 @@ export const chooseDirectScrapeMetrics = async (
   signal: AbortSignal,
 ): Promise<DirectScrapeChoice> => {
   const { cluster, clock } = options;
-  const listResult = queries[0] === undefined ? null : await cluster.list(queries[0].pods, signal);
+  const listResult = queries[0] === undefined ? null : await cluster.list(queries[0].podList, signal);
   const pod =
     listResult?.kind === 'ok'
       ? listResult.value.find((candidate) => isReadyConditionTrue(candidate) && !candidate.metadata.deletionTimestamp)
@@ -187,10 +187,10 @@ const canScrapesSkewRequestCount = async (
   if (isBusy(stored)) return false;
   const counters = createScrapedCounterTracker(createCachingSelectorCompiler());
   let previousCount: number | null = null;
-  for (let at = 0; at < MAX_PROBE_SCRAPES; at += 1) {
+  for (let scrapedAt = 0; scrapedAt < MAX_PROBE_SCRAPES; scrapedAt += 1) {
     const response = await reader.read(endpoint, signal);
     if (response.kind !== 'answer') return true;
-    const sample = counters.buildSample(query, [{ ...response, endpoint, at }]);
+    const sample = counters.buildSample(query, [{ ...response, endpoint, scrapedAt }]);
     const count = isCounterSample(sample)
       ? listRequestCountSeries(sample).reduce((sum, counter) => sum + getLastSeriesPoint(counter)[1], 0)
       : 0;

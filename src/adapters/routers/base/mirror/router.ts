@@ -16,7 +16,7 @@ export interface MirroredRule {
   /** The share of requests that is mirrored to the canary. Null if the rule has no mirror entry for the canary. */
   readonly share: BasisPoints | null;
   /** JSON Patch `test` operations that fail if the canary's mirror entry has moved within the route. */
-  readonly identityTests: readonly PatchOperation[];
+  readonly identityPreconditions: readonly PatchOperation[];
   /** Builds the operations that add the canary's mirror entry or change its share. */
   readonly setShare: (share: BasisPoints) => readonly PatchOperation[];
   /** The operations that remove the canary's mirror entry, if the rule has one. */
@@ -43,7 +43,7 @@ interface MirroredRoute {
 export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapter): TrafficRouter => {
   const listMirroredRoutes = (cache: ObjectCache, target: Target): readonly MirroredRoute[] => {
     const { service, canaryService } = target;
-    if (target.mirrors !== true || service === null || canaryService === null) return [];
+    if (target.mirrorsRequests !== true || service === null || canaryService === null) return [];
     return listExistingRoutes(cache, target).map((route) => ({
       ...route,
       rules: adapter.listRules(route.object, service, canaryService),
@@ -62,7 +62,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
     for (const { ref, rules } of listMirroredRoutes(cache, target)) {
       const operations = rules
         .filter(({ share }) => share !== null && (isDeferred || share !== 0))
-        .flatMap((rule) => [...rule.identityTests, ...rule.setShare(0)]);
+        .flatMap((rule) => [...rule.identityPreconditions, ...rule.setShare(0)]);
       requests = mergeIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.rollbackToken)], operations);
     }
     return requests;
@@ -73,7 +73,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
     check: (cache, target, original) => {
       const findings = [...router.check(cache, target, original)];
       const report = reportTo(findings);
-      if (original !== undefined || target.mirrors !== true) return findings;
+      if (original !== undefined || target.mirrorsRequests !== true) return findings;
       for (const { ref, object } of listExistingRoutes(cache, target)) {
         const reason = adapter.describeObstacle(object, target.service ?? '');
         if (reason === null) continue;
@@ -109,7 +109,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       for (const { ref, rules } of listMirroredRoutes(cache, target)) {
         const operations = rules
           .filter(({ share }) => share !== null)
-          .flatMap((rule) => [...rule.identityTests, ...rule.removeOperations]);
+          .flatMap((rule) => [...rule.identityPreconditions, ...rule.removeOperations]);
         requests = mergeIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
       }
       return requests;

@@ -47,7 +47,6 @@ export interface PreviewRouteAdapter {
    * preview route would match all requests.
    */
   readonly conditionAnnotation?: string;
-  /** Lists the fields of a preview route that reference a Service. */
   readonly listServiceFields: (copy: KubeObject) => readonly ServiceNameField[];
   /** Reads the preview route's status. Returns null if the route is accepted or has no status. */
   readonly readStatus?: (route: { readonly ref: ObjectRef; readonly object: KubeObject }) => Verification | null;
@@ -61,7 +60,7 @@ export interface PreviewRule {
    */
   readonly service: string | null;
   /** JSON Patch `test` operations that fail if the preview rule has moved within the route. */
-  readonly identityTests: readonly PatchOperation[];
+  readonly identityPreconditions: readonly PatchOperation[];
   readonly pointAtService: (service: string) => readonly PatchOperation[];
   readonly removeOperations: readonly PatchOperation[];
 }

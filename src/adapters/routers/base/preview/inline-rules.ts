@@ -25,7 +25,7 @@ const buildOperationsPointingRulesAtService = (
 ): readonly PatchOperation[] =>
   rules
     .filter((rule) => rule.service !== null && (isDeferred || rule.service !== service))
-    .flatMap((rule) => [...rule.identityTests, ...rule.pointAtService(service)]);
+    .flatMap((rule) => [...rule.identityPreconditions, ...rule.pointAtService(service)]);
 
 const doesPreviewRoutePointAtService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
@@ -59,7 +59,9 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
     for (const route of readRoutes(cache, target)) {
       const guards = [buildFencingTokenTest(route.ref, guard.holder)];
       const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
-      const operations = patchedRules.toReversed().flatMap((rule) => [...rule.identityTests, ...rule.removeOperations]);
+      const operations = patchedRules
+        .toReversed()
+        .flatMap((rule) => [...rule.identityPreconditions, ...rule.removeOperations]);
       requests = mergeIntoPatch(requests, route.ref, guards, operations);
     }
     return requests;

@@ -67,13 +67,13 @@ const listRoutesWithPreviewRoutes = (
     const adapter = findPreviewAdapter(adapters, ref);
     if (adapter === null) continue;
     const copyRef = buildPreviewRouteRef(ref, target.service);
-    pairs.push({ adapter, ref, userRoute: cache.get(ref), copyRef, copy: cache.get(copyRef) });
+    pairs.push({ adapter, ref, userRoute: cache.get(ref), copyRef, canaryCopy: cache.get(copyRef) });
   }
   return pairs;
 };
 
-const doesPreviewRoutePointAtService = ({ adapter, copy }: PreviewPair, service: string): boolean => {
-  const names = copy === null ? [] : adapter.listServiceFields(copy);
+const doesPreviewRoutePointAtService = ({ adapter, canaryCopy }: PreviewPair, service: string): boolean => {
+  const names = canaryCopy === null ? [] : adapter.listServiceFields(canaryCopy);
   return names.length > 0 && names.every(([, name]) => name === service);
 };
 
@@ -90,8 +90,9 @@ const buildConditionAnnotationTests = (
   return [JsonPatch.test(buildAnnotationPointer(key), annotations?.[key] ?? 'nothing')];
 };
 
-const hasPreviewCondition = ({ adapter, copy }: PreviewPair): boolean =>
-  adapter.conditionAnnotation === undefined || copy?.metadata.annotations?.[adapter.conditionAnnotation] !== undefined;
+const hasPreviewCondition = ({ adapter, canaryCopy }: PreviewPair): boolean =>
+  adapter.conditionAnnotation === undefined ||
+  canaryCopy?.metadata.annotations?.[adapter.conditionAnnotation] !== undefined;
 
 /** Builds a patch that points the preview route at a Service, regardless of its current backend. */
 const buildPatchPointingPreviewAtService = (
@@ -124,12 +125,12 @@ const planPreviewRoute = (
   }: { readonly service: string; readonly to: string; readonly headerRouting: HeaderRouting },
   guard: FencingGuard,
 ): Result<readonly WriteRequest[], string> => {
-  const { adapter, ref, userRoute, copyRef, copy } = pair;
-  if (copy !== null) {
+  const { adapter, ref, userRoute, copyRef, canaryCopy } = pair;
+  if (canaryCopy !== null) {
     if (!hasPreviewCondition(pair)) return problem(`${formatObjectRef(copyRef)} lost its match condition`);
     if (doesPreviewRoutePointAtService(pair, to)) return ok([]);
-    const conditionTests = buildConditionAnnotationTests(pair, copy.metadata.annotations);
-    return ok([buildPatchPointingPreviewAtService(pair, copy, to, guard.holder, conditionTests)]);
+    const conditionTests = buildConditionAnnotationTests(pair, canaryCopy.metadata.annotations);
+    return ok([buildPatchPointingPreviewAtService(pair, canaryCopy, to, guard.holder, conditionTests)]);
   }
   if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
   const content = adapter.buildPreviewRoute(userRoute, service, headerRouting);
@@ -155,10 +156,10 @@ const planPreviewRoute = (
 };
 
 const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | null => {
-  const { adapter, copyRef, copy } = pair;
-  if (copy === null || !doesPreviewRoutePointAtService(pair, service))
+  const { adapter, copyRef, canaryCopy } = pair;
+  if (canaryCopy === null || !doesPreviewRoutePointAtService(pair, service))
     return { kind: 'pending', waitingFor: `${formatObjectRef(copyRef)} to route to Service ${service}` };
-  return adapter.readStatus?.({ ref: copyRef, object: copy }) ?? null;
+  return adapter.readStatus?.({ ref: copyRef, object: canaryCopy }) ?? null;
 };
 
 const listPreviewPermissions = (
@@ -225,9 +226,9 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     if (service === null) return [];
     const requests: WriteRequest[] = [];
     for (const pair of listPairs(cache, target)) {
-      if (pair.copy === null || !isCreatedByRollout(pair.copy, guard)) continue;
+      if (pair.canaryCopy === null || !isCreatedByRollout(pair.canaryCopy, guard)) continue;
       if (isDeferred || !doesPreviewRoutePointAtService(pair, service))
-        requests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.rollbackToken));
+        requests.push(buildPatchPointingPreviewAtService(pair, pair.canaryCopy, service, guard.rollbackToken));
     }
     return requests;
   };
@@ -284,8 +285,8 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       if (desiredTraffic.headerRouting === null) {
         const disableRequests: WriteRequest[] = [];
         for (const pair of listPairs(cache, target)) {
-          if (pair.copy !== null && !doesPreviewRoutePointAtService(pair, service))
-            disableRequests.push(buildPatchPointingPreviewAtService(pair, pair.copy, service, guard.holder));
+          if (pair.canaryCopy !== null && !doesPreviewRoutePointAtService(pair, service))
+            disableRequests.push(buildPatchPointingPreviewAtService(pair, pair.canaryCopy, service, guard.holder));
         }
         return ok([...disableRequests, ...weightRequests.value]);
       }

@@ -28,7 +28,6 @@ export interface RouteLocation {
 export interface SharedRouteField {
   /** The field's name in messages, such as `spec.ingressClassName`. */
   readonly fieldPath: string;
-  /** The JSON Pointer to the shared field. */
   readonly pointer: string;
   /** The field's value in the user's route, or null if it is absent. */
   readonly value: Json;

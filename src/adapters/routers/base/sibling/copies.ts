@@ -40,8 +40,7 @@ export interface SiblingPair {
   /** The user's route, or null if it does not exist. */
   readonly userRoute: KubeObject | null;
   readonly copyRef: ObjectRef;
-  /** The canary's copy of the route, or null if it does not exist. */
-  readonly copy: KubeObject | null;
+  readonly canaryCopy: KubeObject | null;
 }
 
 /** Returns null if the target has no stable or canary Service, because a router that copies routes needs both. */
@@ -78,7 +77,7 @@ export const listRoutesWithCanaryCopies = (
   if (targetWithServices === null) return [];
   return target.routes.map((ref) => {
     const copyRef = buildCanaryCopyRef(ref, targetWithServices, adapter);
-    return { ref, userRoute: cache.get(ref), copyRef, copy: cache.get(copyRef) };
+    return { ref, userRoute: cache.get(ref), copyRef, canaryCopy: cache.get(copyRef) };
   });
 };
 
@@ -93,10 +92,10 @@ export const listRoutesWithOwnedCanaryCopies = (
   guard: FencingGuard,
 ): readonly PairWithCopy[] =>
   listRoutesWithCanaryCopies(cache, target, adapter).filter(
-    (pair): pair is PairWithCopy => pair.copy !== null && isCreatedByRollout(pair.copy, guard),
+    (pair): pair is PairWithCopy => pair.canaryCopy !== null && isCreatedByRollout(pair.canaryCopy, guard),
   );
 
-type PairWithCopy = SiblingPair & { readonly copy: KubeObject };
+type PairWithCopy = SiblingPair & { readonly canaryCopy: KubeObject };
 
 export const buildSameKindListRef = (ref: ObjectRef): ListRef => createListRef(ref, ref.namespace);
 
@@ -136,15 +135,15 @@ const formatFieldValue = (value: unknown): string =>
  * if nothing suggests that.
  */
 export const describeControllerMismatch = (
-  { ref, userRoute, copyRef, copy }: SiblingPair,
+  { ref, userRoute, copyRef, canaryCopy }: SiblingPair,
   adapter: SiblingRouteAdapter,
 ): string | null => {
-  if (userRoute === null || copy === null) return null;
+  if (userRoute === null || canaryCopy === null) return null;
   const differsInCopy = ({ pointer, value }: SharedRouteField): boolean =>
-    toCanonicalJson(getValueAtPointer(copy, pointer) ?? null) !== toCanonicalJson(value);
+    toCanonicalJson(getValueAtPointer(canaryCopy, pointer) ?? null) !== toCanonicalJson(value);
   const sharedField = adapter.listSharedFields(userRoute).find(differsInCopy);
   if (sharedField === undefined) return null;
-  const copyValue = formatFieldValue(getValueAtPointer(copy, sharedField.pointer));
+  const copyValue = formatFieldValue(getValueAtPointer(canaryCopy, sharedField.pointer));
   const userValue = formatFieldValue(sharedField.value);
   return `${formatObjectRef(copyRef)}: ${sharedField.fieldPath} is ${copyValue}, but ${userValue} in ${formatObjectRef(ref)}. A different controller may serve it`;
 };
@@ -165,7 +164,7 @@ export const describeOutsideRouteEdit = (
   adapter: SiblingRouteAdapter,
   original: Json | undefined,
 ): string | null => {
-  const { ref, userRoute, copyRef, copy } = pair;
+  const { ref, userRoute, copyRef, canaryCopy } = pair;
   const { namespace, service, canaryService } = target;
   if (userRoute === null) return `${formatObjectRef(ref)} does not exist`;
   const locations = adapter.findLocations(userRoute, namespace, service);
@@ -174,8 +173,8 @@ export const describeOutsideRouteEdit = (
   const missingInRoute = findMissingRouteLocation(locations.value, originalLocations);
   if (missingInRoute !== null)
     return `${formatObjectRef(ref)}: ${missingInRoute.displayName} no longer routes to Service ${service}`;
-  if (copy === null) return null;
-  const copyLocations = adapter.findLocations(copy, namespace, canaryService);
+  if (canaryCopy === null) return null;
+  const copyLocations = adapter.findLocations(canaryCopy, namespace, canaryService);
   if (!copyLocations.ok) return `${formatObjectRef(copyRef)}: ${copyLocations.problem}`;
   const missingInCopy = findMissingRouteLocation(copyLocations.value, originalLocations);
   if (missingInCopy !== null)
@@ -200,10 +199,10 @@ export const listAddedRouteLocations = (
 
 /** Reads the canary's weight from its copy of the route. The weight is 0 if the copy does not exist. */
 export const readCanaryCopyWeight = (
-  { copy, copyRef }: SiblingPair,
+  { canaryCopy, copyRef }: SiblingPair,
   adapter: SiblingRouteAdapter,
 ): Result<BasisPoints, string> => {
-  const share = copy === null ? 0 : adapter.readCanaryWeight(copy);
+  const share = canaryCopy === null ? 0 : adapter.readCanaryWeight(canaryCopy);
   return share !== null && share <= ALL_TRAFFIC
     ? ok(share)
     : problem(`${formatObjectRef(copyRef)}: ${adapter.weightField} no longer holds a weight set by this rollout`);
@@ -268,8 +267,8 @@ export const planCanaryCopyWeight = (
   share: BasisPoints,
   guard: FencingGuard,
 ): Result<readonly WriteRequest[], string> => {
-  const { ref, userRoute, copyRef, copy } = pair;
-  if (copy === null) {
+  const { ref, userRoute, copyRef, canaryCopy } = pair;
+  if (canaryCopy === null) {
     if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
     const createRequest = buildCanaryRouteCreateRequest(pair, userRoute, target, adapter, guard);
     if (share === 0) return ok([createRequest]);
@@ -288,13 +287,13 @@ export const planCanaryCopyWeight = (
   }
   const changes = adapter
     .buildWeightFields(share, target)
-    .filter(([pointer, value]) => !isSameJsonValue(getValueAtPointer(copy, pointer), value));
+    .filter(([pointer, value]) => !isSameJsonValue(getValueAtPointer(canaryCopy, pointer), value));
   if (changes.length === 0) return ok([]);
   const operations = [
-    JsonPatch.test('/metadata/uid', copy.metadata.uid ?? ''),
+    JsonPatch.test('/metadata/uid', canaryCopy.metadata.uid ?? ''),
     buildFencingTokenTest(copyRef, guard.holder),
     ...buildSameControllerPatchTests(userRoute, adapter, share),
-    ...changes.map(([pointer]) => buildPatchTestForCurrentValue(copy, pointer)),
+    ...changes.map(([pointer]) => buildPatchTestForCurrentValue(canaryCopy, pointer)),
     ...buildSetFieldOperations(changes),
   ];
   return ok([JsonPatch.request(copyRef, operations)]);

@@ -58,7 +58,7 @@ const listSiblingRouterPermissions = ({ kind, needsOtherRoutes }: SiblingRouteAd
 
 const buildSiblingRouterCapabilities = ({ adapter, settleMs }: SiblingRouterDefinition): RouterCapabilities => ({
   splitUnit: 'requests',
-  granularity: 10_000 / adapter.weightTotal,
+  weightGranularity: 10_000 / adapter.weightTotal,
   // The canary weight can only be confirmed as stored by the API server (level V0). The route's status does not show
   // whether the proxies have applied it.
   verificationLevel: 'V0',
@@ -196,7 +196,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
     },
     planRollback: (cache, target, guard) =>
       listRoutesWithOwnedCanaryCopies(cache, target, adapter, guard)
-        .filter(({ copy }) => !isCanaryCopyRolledBack(copy, target, adapter))
+        .filter(({ canaryCopy }) => !isCanaryCopyRolledBack(canaryCopy, target, adapter))
         .map((pair) => buildCanaryRouteRollbackPatch(pair, target, adapter, guard)),
     planDeferredRollback: (cache, target, guard) =>
       listRoutesWithOwnedCanaryCopies(cache, target, adapter, guard).map((pair) =>

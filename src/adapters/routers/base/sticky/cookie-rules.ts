@@ -39,8 +39,7 @@ export interface CookieRuleFormat {
    */
   readonly rulesField: string;
   readonly matchesField: string;
-  /** The field of a backend that holds its response headers. */
-  readonly headers: string;
+  readonly responseHeadersField: string;
   /**
    * Where the rules that match the sticky session cookie are inserted. If the router uses the first matching rule, they
    * go directly before the rule that they copy. Otherwise they go at the end.
@@ -50,10 +49,10 @@ export interface CookieRuleFormat {
   /** Builds a copy of the rule that also matches the `Cookie` header against the pattern, and has only this backend. */
   readonly copy: (route: StickyRoute, rule: UnknownRecord, pattern: string, backend: UnknownRecord) => UnknownRecord;
   /**
-   * Returns the backend's `headers` field with this `Set-Cookie` value, or without one if it is null. Returns undefined
-   * if the field would be empty.
+   * Returns the backend's response headers with this `Set-Cookie` value, or without one if it is null. Returns
+   * undefined if the field would be empty.
    */
-  readonly withCookie: (headers: unknown, setCookie: string | null) => unknown;
+  readonly withSetCookieHeader: (headers: unknown, setCookie: string | null) => unknown;
   /**
    * Returns true if the rules that match the sticky session cookie must also set it in their responses, as Traefik
    * requires.
@@ -165,11 +164,11 @@ const buildBackendHeaders = (
   { fields }: Backend,
   setCookie: string | null,
 ): unknown => {
-  const headers = fields[format.headers];
+  const headers = fields[format.responseHeadersField];
   const headersWithoutCookie = jsonContainsText(headers, route.cookie.name)
-    ? format.withCookie(headers, null)
+    ? format.withSetCookieHeader(headers, null)
     : headers;
-  return setCookie === null ? headersWithoutCookie : format.withCookie(headersWithoutCookie, setCookie);
+  return setCookie === null ? headersWithoutCookie : format.withSetCookieHeader(headersWithoutCookie, setCookie);
 };
 
 const buildSetCookieOperations = (
@@ -178,9 +177,10 @@ const buildSetCookieOperations = (
   backend: Backend,
   value: string | null,
 ): readonly PatchOperation[] => {
-  const pointer = `${backend.pointer}/${format.headers}`;
+  const pointer = `${backend.pointer}/${format.responseHeadersField}`;
   const desiredHeaders = buildBackendHeaders(format, route, backend, value);
-  if (toCanonicalJson(desiredHeaders ?? null) === toCanonicalJson(backend.fields[format.headers] ?? null)) return [];
+  if (toCanonicalJson(desiredHeaders ?? null) === toCanonicalJson(backend.fields[format.responseHeadersField] ?? null))
+    return [];
   return [desiredHeaders === undefined ? JsonPatch.remove(pointer) : JsonPatch.add(pointer, desiredHeaders as Json)];
 };
 
@@ -195,7 +195,7 @@ const buildCookieRules = (
       shouldPin && format.mustResendCookie?.(route) === true ? formatSetCookieHeader(route, version) : null;
     const backend = {
       ...split[version].fields,
-      [format.headers]: buildBackendHeaders(format, route, split[version], cookie),
+      [format.responseHeadersField]: buildBackendHeaders(format, route, split[version], cookie),
     };
     return cloneWith(format.copy(route, split.rawRule, buildVersionCookiePattern(route, version, shouldPin), backend));
   });
@@ -265,7 +265,7 @@ const buildUnpinCanaryOperations = (format: CookieRuleFormat, route: StickyRoute
         .split(buildVersionCookiePattern(route, 'canary', true))
         .join(buildVersionCookiePattern(route, 'canary', false));
       return [
-        ...backends.flatMap(({ identityTests }) => identityTests),
+        ...backends.flatMap(({ identityPreconditions }) => identityPreconditions),
         JsonPatch.add(pointer, JSON.parse(disabledMatches)),
       ];
     });
@@ -287,7 +287,7 @@ const checkRuleSupportsStickiness = (
   report: ReportFinding,
 ): void => {
   const rejectRule = (reason: string, advice: string): void =>
-    reportStickyUnsupported(route, `${rule.text} ${reason}`, advice, report);
+    reportStickyUnsupported(route, `${rule.fieldPath} ${reason}`, advice, report);
   const mentionsHeader = (value: unknown, header: string): boolean =>
     toCanonicalJson(value ?? null)
       .toLowerCase()
@@ -324,7 +324,9 @@ export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapte
   remove: (route) => buildRemoveStickinessOperations(format, route),
   listWrittenFields: (route) => [
     ...listUserRulesWithStableBackend(format, route).flatMap(({ rule }) =>
-      listBackendsByRole(rule, 'stable').map((backend) => `${format.backendField(rule, backend)}.${format.headers}`),
+      listBackendsByRole(rule, 'stable').map(
+        (backend) => `${format.backendField(rule, backend)}.${format.responseHeadersField}`,
+      ),
     ),
     format.formatFieldPath(route),
   ],

@@ -27,7 +27,7 @@ const listStickyRoutes = (cache: ObjectCache, target: Target, original?: Json): 
   }));
 };
 
-const withoutStickiness = ({ sticky: _sticky, stickyCookieResets: _round, ...traffic }: Traffic): Traffic => traffic;
+const withoutStickiness = ({ sticky: _sticky, cookieGeneration: _round, ...traffic }: Traffic): Traffic => traffic;
 
 /**
  * Reads whether clients are pinned to a version. Fails if a cookie overrides the weights for only one version, or on
@@ -130,7 +130,7 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
       return ok(
         mergeStickyPatches(weightRequests.value, routes, guard, (route) =>
           adapter.buildPinningPatch(
-            { ...route, cookieGeneration: desiredTraffic.stickyCookieResets },
+            { ...route, cookieGeneration: desiredTraffic.cookieGeneration },
             desiredTraffic.sticky === true,
           ),
         ),

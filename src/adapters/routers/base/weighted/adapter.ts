@@ -11,7 +11,7 @@ import type { Json, Result } from '../../../../base/util/units.ts';
 /** The namespace and Service names that distinguish stable and canary backends from all others. */
 export type ServiceNames = Pick<
   Target,
-  'namespace' | 'service' | 'canaryService' | 'copiedResources' | 'preview' | 'mirrors' | 'sticky' | 'subsets'
+  'namespace' | 'service' | 'canaryService' | 'copiedResources' | 'preview' | 'mirrorsRequests' | 'sticky' | 'subsets'
 >;
 
 export type BackendRole = 'stable' | 'canary' | 'foreign';
@@ -33,7 +33,7 @@ export interface Backend {
   /** A key that is equal for a stable backend and its canary copy. It is usually the port. */
   readonly pairKey: string;
   /** JSON Patch `test` operations that fail if the backend's entry has moved within its list. */
-  readonly identityTests: readonly PatchOperation[];
+  readonly identityPreconditions: readonly PatchOperation[];
   readonly fields: UnknownRecord;
 }
 
@@ -43,7 +43,7 @@ export interface RouteRule {
   readonly specField?: string;
   readonly index: number;
   /** The rule's location for messages, such as `spec.rules[0]`. */
-  readonly text: string;
+  readonly fieldPath: string;
   /** A key built from the rule's match conditions. Outside edits to the rest of the rule do not change it. */
   readonly matchKey: string;
   readonly backends: readonly Backend[];
@@ -144,10 +144,10 @@ export type RouteCheck = (
  */
 export interface RouteAdapter {
   readonly kind: SupportedRouteKind;
-  readonly limits: WeightLimits;
+  readonly weightLimits: WeightLimits;
   /**
    * Returns the weight limits of the controller that serves this route, as identified by the route's status or class.
-   * They replace `limits`.
+   * They replace `weightLimits`.
    */
   readonly detectLimits?: (object: KubeObject) => WeightLimits;
   /** True if a canary backend stays in the route at weight 0. Otherwise setting weight 0 removes it. */
@@ -178,8 +178,7 @@ export interface RouteAdapter {
     serviceNames: ServiceNames,
     object: KubeObject,
   ) => readonly PatchOperation[];
-  /** Builds the operations that remove a backend from a rule. */
-  readonly remove: (rule: RouteRule, backend: Backend, object: KubeObject) => readonly PatchOperation[];
+  readonly removeBackend: (rule: RouteRule, backend: Backend, object: KubeObject) => readonly PatchOperation[];
   /**
    * Restores the original form of a rule that was not a plain list of backends. Returns null if the rule was edited in
    * other ways, in which case cleanup only removes the canary backend.
@@ -236,5 +235,5 @@ export interface RouteAdapter {
 export type FindRouteAdapter = (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => RouteAdapter | null;
 
 /** Returns the weight limits for this route object, which may depend on its controller. */
-export const getWeightLimits = ({ limits, detectLimits }: RouteAdapter, object: KubeObject): WeightLimits =>
-  detectLimits?.(object) ?? limits;
+export const getWeightLimits = ({ weightLimits, detectLimits }: RouteAdapter, object: KubeObject): WeightLimits =>
+  detectLimits?.(object) ?? weightLimits;

@@ -36,7 +36,7 @@ const checkRuleCanBeSplit = (
   if (stable.every(({ weight }) => weight === 0)) {
     const otherBackendsClause =
       otherNames.length === 0 ? '' : ` or no weight. Its requests go to ${formatNameList(otherNames)}`;
-    const text = `: ${rule.text} sends no traffic to Service ${target.service}, which has weight 0${otherBackendsClause}`;
+    const text = `: ${rule.fieldPath} sends no traffic to Service ${target.service}, which has weight 0${otherBackendsClause}`;
     report('route-already-split', {
       ...aboutRoute(route, text),
       advice:
@@ -45,20 +45,20 @@ const checkRuleCanBeSplit = (
     return;
   }
   if (limits.maxBackends !== null && rule.backends.length + stable.length > limits.maxBackends) {
-    const text = `: ${rule.text} has ${rule.backends.length} backends and the limit is ${limits.maxBackends}, so the canary cannot be added`;
+    const text = `: ${rule.fieldPath} has ${rule.backends.length} backends and the limit is ${limits.maxBackends}, so the canary cannot be added`;
     report('route-too-many-backends', aboutRoute(route, text));
     return;
   }
   if (otherBackends.length > 0 && isRouteAnnotatedByOtherRollout(route, target)) {
     report('route-used-by-other-rollout', {
-      ...aboutRoute(route, `: ${rule.text} has other backends, and another rollout is updating this route`),
+      ...aboutRoute(route, `: ${rule.fieldPath} has other backends, and another rollout is updating this route`),
       advice: 'Retry when the other rollout has finished. Both would rescale the weights of this rule.',
     });
     return;
   }
   const record = recordOriginalRuleWeights(rule, limits);
   if (!fitsWeightLimits(record, limits) && limits.sum !== undefined) {
-    const text = `: ${rule.text} shares traffic with ${otherNames.join(', ')}. Its weights must add up to ${limits.sum.total}, so the canary weight cannot be set exactly`;
+    const text = `: ${rule.fieldPath} shares traffic with ${otherNames.join(', ')}. Its weights must add up to ${limits.sum.total}, so the canary weight cannot be set exactly`;
     report('route-weights-inexact', {
       ...aboutRoute(route, text),
       advice: 'Make stable the only backend of the rule, or give the canary its own rule.',
@@ -66,7 +66,7 @@ const checkRuleCanBeSplit = (
     return;
   }
   if (!fitsWeightLimits(record, limits)) {
-    const text = `: ${rule.text} cannot be split exactly. Multiplied by ${record.factor}, its weights exceed the maximum of ${limits.relative?.maxWeight}`;
+    const text = `: ${rule.fieldPath} cannot be split exactly. Multiplied by ${record.factor}, its weights exceed the maximum of ${limits.relative?.maxWeight}`;
     report('route-weights-inexact', {
       ...aboutRoute(route, text),
       advice: 'Use smaller weights in the same proportion.',
@@ -74,10 +74,10 @@ const checkRuleCanBeSplit = (
     return;
   }
   if (record.factor === null || record.factor === 1) return;
-  const scalingNote = `${rule.text} also routes to ${otherNames.join(', ') || 'a second port'}. Its weights are multiplied by ${record.factor} during the rollout and restored afterwards`;
+  const scalingNote = `${rule.fieldPath} also routes to ${otherNames.join(', ') || 'a second port'}. Its weights are multiplied by ${record.factor} during the rollout and restored afterwards`;
   report('route-weights-scaled', aboutRoute(route, `: ${scalingNote}`));
   if (limits.relative?.fallbackTotal !== undefined && supportsOnlyWholePercents(record)) {
-    const text = `: ${rule.text} supports only whole percentages because the maximum weight is ${limits.relative.maxWeight}`;
+    const text = `: ${rule.fieldPath} supports only whole percentages because the maximum weight is ${limits.relative.maxWeight}`;
     report('route-whole-percents', { ...aboutRoute(route, text), advice: 'Use whole numbers in `weights`.' });
   }
 };
@@ -98,19 +98,19 @@ const reportCanaryBackendExists = (
   const weight = sumWeights(listBackendsByRole(rule, 'canary'));
   const clause = `already routes to Service ${canaryService}`;
   if (weight === 0) {
-    const text = `: ${rule.text} still lists Service ${canaryService} at weight 0. The rollout would take over that backend and remove it at the end`;
+    const text = `: ${rule.fieldPath} still lists Service ${canaryService} at weight 0. The rollout would take over that backend and remove it at the end`;
     report('route-canary-backend-exists', {
       ...aboutRoute(route, text),
       advice: `Remove the backend ${canaryService} from the route and from its chart or manifest. It gets no traffic, and the rollout adds its own.`,
     });
   } else if (listBackendsByRole(rule, 'stable').length === 0) {
     report('route-canary-backend-exists', {
-      ...aboutRoute(route, `: ${rule.text} ${clause} instead of Service ${service}`),
+      ...aboutRoute(route, `: ${rule.fieldPath} ${clause} instead of Service ${service}`),
       advice: `Remove the backend ${canaryService}, or the rule, once its traffic can go to ${service}. Use \`preview\` to route testers to the canary.`,
     });
   } else {
     report('route-canary-backend-exists', {
-      ...aboutRoute(route, `: ${rule.text} ${clause}, with weight ${weight} of ${sumWeights(rule.backends)}`),
+      ...aboutRoute(route, `: ${rule.fieldPath} ${clause}, with weight ${weight} of ${sumWeights(rule.backends)}`),
       advice: `Remove the backend ${canaryService} once its traffic can go to ${service}. The rollout adds its own.`,
     });
   }
@@ -139,13 +139,13 @@ const checkRouteDuringRollout = (
   if (original !== undefined) {
     const { addedRules } = matchSavedWeightsToRouteRules(route, parseSavedRouteWeights(original, route));
     for (const rule of addedRules) {
-      const text = `: ${rule.text} was added during the rollout. Its traffic stays on stable`;
+      const text = `: ${rule.fieldPath} was added during the rollout. Its traffic stays on stable`;
       report('route-changed', aboutRoute(route, text));
     }
   } else if (route.rules.some(hasCanaryBackend)) {
     for (const rule of route.rules) {
       if (!hasStableBackend(rule) || hasCanaryBackend(rule)) continue;
-      const text = `: ${rule.text} has no backend for Service ${target.canaryService}, because the rule was added or edited. Its traffic stays on stable`;
+      const text = `: ${rule.fieldPath} has no backend for Service ${target.canaryService}, because the rule was added or edited. Its traffic stays on stable`;
       report('route-changed', aboutRoute(route, text));
     }
   }
@@ -164,7 +164,7 @@ export const checkWeightedRoute = (
   report: ReportFinding,
 ): void => {
   const route = readWeightedRoute(cache, ref, adapter, target);
-  if (!route.ok) report(route.problem.findingRule, { where: formatObjectRef(ref), message: route.problem.text });
+  if (!route.ok) report(route.problem.findingRule, { where: formatObjectRef(ref), message: route.problem.message });
   if (!route.ok || adapter === null) return;
   if (target.service === null || target.canaryService === null) {
     report('route-needs-service', aboutRoute(route.value, ' needs a Service that selects the stable pods'));

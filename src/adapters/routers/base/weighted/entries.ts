@@ -29,14 +29,13 @@ export interface BackendDescription {
 }
 
 export interface BackendListFormat {
-  /** The name of the backend's field that holds its weight. */
   readonly weightField: string;
   /** Returns the effective weight of a backend that has no weight field, given the explicit weights in its list. */
   readonly getDefaultWeight: (written: readonly (number | null)[]) => number;
   /**
    * The number of decimal places in a weight, which must match the adapter's `limits`. If unset, weights are integers.
    */
-  readonly decimals?: 1 | 2;
+  readonly weightDecimals?: 1 | 2;
 }
 
 /**
@@ -76,12 +75,12 @@ export const parseBackendList = (
   list: unknown,
   listPointer: string,
   describeBackend: (entry: UnknownRecord) => BackendDescription | null,
-  { weightField, getDefaultWeight, decimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
+  { weightField, getDefaultWeight, weightDecimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
 ): readonly Backend[] | null => {
   if (!Array.isArray(list) || !list.every(isRecord)) return null;
   const weights = list.map((entry) => entry[weightField] ?? null);
-  if (!weights.every((value) => value === null || parseBackendWeight(value, decimals) !== null)) return null;
-  const writtenWeights = weights.map((value) => parseBackendWeight(value, decimals));
+  if (!weights.every((value) => value === null || parseBackendWeight(value, weightDecimals) !== null)) return null;
+  const writtenWeights = weights.map((value) => parseBackendWeight(value, weightDecimals));
   const occurrencesByKey = new Map<string, number>();
   const backends: Backend[] = [];
   for (const [index, fields] of list.entries()) {
@@ -100,7 +99,7 @@ export const parseBackendList = (
       weight: writtenWeights[index] ?? getDefaultWeight(writtenWeights),
       explicitWeight: writtenWeights[index] ?? null,
       key: `${key}#${occurrence}`,
-      identityTests: buildBackendIdentityTests(fields, entryPointer, identityPointers),
+      identityPreconditions: buildBackendIdentityTests(fields, entryPointer, identityPointers),
       fields,
     });
   }

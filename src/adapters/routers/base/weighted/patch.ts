@@ -58,7 +58,7 @@ const toJsonPatchOperations = (changes: readonly RuleChange[]): readonly PatchOp
   const nonEmptyChanges = changes.filter(({ operations }) => operations.length > 0);
   return [
     ...nonEmptyChanges.flatMap(({ preconditionBackends }) =>
-      preconditionBackends.flatMap(({ identityTests }) => identityTests),
+      preconditionBackends.flatMap(({ identityPreconditions }) => identityPreconditions),
     ),
     ...nonEmptyChanges.flatMap(({ operations }) => operations),
   ];
@@ -142,7 +142,9 @@ const scaleOtherBackendWeights = (rule: RouteRule, record: RuleRecord): Result<r
   for (const backend of listOtherBackendsToScale(rule, record)) {
     const state = classifyOtherBackendWeight(record, backend);
     if (state === 'changed')
-      return problem(`${rule.text}: the weight of ${backend.name} was changed to ${backend.weight} during the rollout`);
+      return problem(
+        `${rule.fieldPath}: the weight of ${backend.name} was changed to ${backend.weight} during the rollout`,
+      );
     if (state === 'original') operations.push(...setWeightIfChanged(backend, backend.weight * (record.factor ?? 1)));
   }
   return ok(operations);
@@ -169,10 +171,10 @@ export const planRuleWeightChange = (
   const { pairs, unpairedCanaries } = pairStableAndCanaryBackends(rule);
   if (pairs.length !== record.stable.length)
     return problem(
-      `${rule.text} had ${record.stable.length} backends for Service ${serviceNames.service} and now has ${pairs.length}`,
+      `${rule.fieldPath} had ${record.stable.length} backends for Service ${serviceNames.service} and now has ${pairs.length}`,
     );
   if (unpairedCanaries.length > 0)
-    return problem(`${rule.text} has a canary backend without a matching stable backend`);
+    return problem(`${rule.fieldPath} has a canary backend without a matching stable backend`);
   const scaleOperations = scaleOtherBackendWeights(rule, record);
   if (!scaleOperations.ok) return scaleOperations;
   const keepsCanaryBackend = canary > 0 || adapter.allowsZeroWeight;
@@ -180,7 +182,9 @@ export const planRuleWeightChange = (
   // This route kind's weights must add up to a fixed total, and only stable had weight at the start. Weight on another
   // backend is therefore an outside edit, and the planned weights would break the total.
   if (limits.sum !== undefined && sumBackendWeights(listBackendsByRole(rule, 'foreign')) > 0)
-    return problem(`${rule.text} now has other weighted backends, and all weights must add up to ${limits.sum.total}`);
+    return problem(
+      `${rule.fieldPath} now has other weighted backends, and all weights must add up to ${limits.sum.total}`,
+    );
   // The rule has no canary backend and does not need one.
   if (!keepsCanaryBackend && !hasCanaryBackend(rule))
     return ok({ preconditionBackends: [], operations: [], hasCanary: false });
@@ -193,7 +197,7 @@ export const planRuleWeightChange = (
     const desiredWeights = computeStableAndCanaryWeights(record, originals[index], canary, limits);
     const totalWeight = roundWeight(desiredWeights.stable + desiredWeights.canary);
     if (roundWeight(desiredWeights.canary * 10_000) !== roundWeight(canary * totalWeight))
-      return problem(`${rule.text} supports only whole percentages`);
+      return problem(`${rule.fieldPath} supports only whole percentages`);
     testedBackends.push(stable);
     if (canaryBackend !== null) {
       testedBackends.push(canaryBackend);
@@ -228,7 +232,7 @@ export const buildRemoveCanaryBackendOperations = (
 ): readonly PatchOperation[] =>
   listBackendsByRole(rule, 'canary')
     .toReversed()
-    .flatMap((backend) => adapter.remove(rule, backend, object));
+    .flatMap((backend) => adapter.removeBackend(rule, backend, object));
 
 /**
  * Builds a JSON Patch test of the whole backend list after the patch, for route kinds whose weights must add up to a
@@ -278,7 +282,7 @@ export const planRuleRollback = (
   if (first === undefined) {
     const [replacementBackend] = sumBackendWeights(rule.backends) === 0 ? unpairedCanaries : [];
     const weightOperations =
-      replacementBackend === undefined ? [] : set(replacementBackend, adapter.limits.sum?.total ?? 1);
+      replacementBackend === undefined ? [] : set(replacementBackend, adapter.weightLimits.sum?.total ?? 1);
     return {
       preconditionBackends: unpairedCanaries,
       operations: [
@@ -292,7 +296,7 @@ export const planRuleRollback = (
   const isEmpty = sumBackendWeights(canaries) + sumBackendWeights(listBackendsByRole(rule, 'stable')) === 0;
   // If stable and the canary both have weight 0, stable gets weight 1. Where weights must add up to a fixed total, it
   // gets the remainder instead, which is 0 if other backends hold the whole total.
-  const requiredTotal = adapter.limits.sum?.total;
+  const requiredTotal = adapter.weightLimits.sum?.total;
   const missingWeight = requiredTotal === undefined ? 1 : Math.max(0, requiredTotal - sumBackendWeights(rule.backends));
   // The first stable backend also gets the weight of any canary backends that have no matching stable backend.
   const unpairedWeight = sumBackendWeights(unpairedCanaries) + (isEmpty ? missingWeight : 0);

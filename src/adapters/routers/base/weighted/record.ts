@@ -46,7 +46,7 @@ const toOriginalWeight = ({ explicitWeight, weight }: Backend): OriginalWeight =
 export const recordOriginalRuleWeights = (rule: RouteRule, limits: WeightLimits): RuleRecord => {
   const record = {
     index: rule.index,
-    text: rule.text,
+    text: rule.fieldPath,
     signature: rule.matchKey,
     factor: computeWeightScaleFactor(rule, getWeightResolution(limits), getDecimalWeightMultiplier(limits)),
     stable: listBackendsByRole(rule, 'stable').map((backend) => ({
@@ -216,16 +216,18 @@ const computeCanaryShareFromWeights = (
   const stables = pairs.map(({ stable }) => stable);
   const originals = record === null ? [] : matchOriginalStableWeights(record, stables);
   for (const [index, { stable, canary }] of pairs.entries()) {
-    if (canary === null) return problem(`${rule.text} lost a canary backend`);
+    if (canary === null) return problem(`${rule.fieldPath} lost a canary backend`);
     const total = roundWeight(stable.weight + canary.weight);
     const expectedTotal = record?.factor == null ? null : (originals[index]?.counts ?? 1) * record.factor;
     if (expectedTotal !== null && expectedTotal !== total)
-      return problem(`${rule.text}: the stable and canary weights add up to ${total} instead of ${expectedTotal}`);
+      return problem(`${rule.fieldPath}: the stable and canary weights add up to ${total} instead of ${expectedTotal}`);
     if (total > 0) shares.add(Math.round((canary.weight * 10_000) / total));
   }
   const [share, otherShare] = [...shares];
-  if (share === undefined) return problem(`${rule.text}: the stable and canary weights are all 0`);
-  return otherShare === undefined ? ok(share) : problem(`${rule.text}: its canary backends have inconsistent weights`);
+  if (share === undefined) return problem(`${rule.fieldPath}: the stable and canary weights are all 0`);
+  return otherShare === undefined
+    ? ok(share)
+    : problem(`${rule.fieldPath}: its canary backends have inconsistent weights`);
 };
 
 /**
@@ -240,7 +242,7 @@ const describeOtherBackendWeightEdit = (rule: RouteRule, record: RuleRecord | nu
   });
   return editedBackend === undefined
     ? null
-    : `${rule.text}: the weight of ${editedBackend.name} was changed to ${editedBackend.weight} outside this rollout`;
+    : `${rule.fieldPath}: the weight of ${editedBackend.name} was changed to ${editedBackend.weight} outside this rollout`;
 };
 
 const readRuleCanaryShare = (
@@ -249,9 +251,9 @@ const readRuleCanaryShare = (
   serviceNames: ServiceNames,
 ): Result<CanaryShare, string> => {
   const { pairs, unpairedCanaries } = pairStableAndCanaryBackends(rule);
-  if (pairs.length === 0) return problem(`${rule.text} lost its backend for Service ${serviceNames.service}`);
+  if (pairs.length === 0) return problem(`${rule.fieldPath} lost its backend for Service ${serviceNames.service}`);
   if (unpairedCanaries.length > 0)
-    return problem(`${rule.text} has a canary backend without a matching stable backend`);
+    return problem(`${rule.fieldPath} has a canary backend without a matching stable backend`);
   const share = computeCanaryShareFromWeights(rule, record, pairs);
   if (!share.ok || share.value === 'absent') return share;
   const foreignEdit = describeOtherBackendWeightEdit(rule, record);
@@ -289,7 +291,7 @@ export const readCurrentCanaryShare = (
       if (rule === null) return problem(`${where}: the rule originally at ${record?.text} was removed`);
       const share = readRuleCanaryShare(rule, record, serviceNames);
       if (!share.ok) return problem(`${where}: ${share.problem}`);
-      if (!firstRuleByShare.has(share.value)) firstRuleByShare.set(share.value, `${where} ${rule.text}`);
+      if (!firstRuleByShare.has(share.value)) firstRuleByShare.set(share.value, `${where} ${rule.fieldPath}`);
     }
   }
   const [first, second] = [...firstRuleByShare].map(([share, rule]) => ({ share, rule }));

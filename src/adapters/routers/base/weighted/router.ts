@@ -113,7 +113,7 @@ const buildWeightedRouterCapabilities = ({
   settleMs,
 }: WeightedRouterDefinition): RouterCapabilities => ({
   splitUnit: 'requests',
-  granularity: Math.max(...adapters.map(({ limits }) => 10_000 / getWeightResolution(limits))),
+  weightGranularity: Math.max(...adapters.map(({ weightLimits }) => 10_000 / getWeightResolution(weightLimits))),
   verificationLevel,
   settleMs,
   allowsZeroWeight: adapters.every(({ allowsZeroWeight }) => allowsZeroWeight),
@@ -137,7 +137,7 @@ const parseAllRoutes = (
   for (const ref of target.routes) {
     const adapter = findAdapter(ref);
     const route = readWeightedRoute(cache, ref, adapter, target);
-    if (!route.ok) return problem(route.problem.text);
+    if (!route.ok) return problem(route.problem.message);
     if (adapter !== null) parsedRoutes.push({ adapter, route: route.value });
   }
   return ok(parsedRoutes);
@@ -164,7 +164,7 @@ const describeUnsupportedTrafficSetting = (
 ): string | null => {
   if (headerRouting !== null || mirror > 0)
     return 'header routing, cookie routing and mirroring cannot be set as weights';
-  return adapters.every(({ limits }) => isWeightRepresentable(canary, limits))
+  return adapters.every(({ weightLimits }) => isWeightRepresentable(canary, weightLimits))
     ? null
     : `a weight of ${canary / 100}% is not supported`;
 };
@@ -180,7 +180,7 @@ const planRouteWeightChanges = (
   const [copiedRule] = copiedRules;
   if (records.length === 0) return problem('its original weights are unknown');
   if (copiedRule !== undefined)
-    return problem(`${copiedRule.text} was added with a backend for Service ${target.canaryService}`);
+    return problem(`${copiedRule.fieldPath} was added with a backend for Service ${target.canaryService}`);
   const changes: RuleChange[] = [];
   for (const { record, rule } of recordedRules) {
     if (rule === null) return problem(`the rule originally at ${record.text} was removed`);

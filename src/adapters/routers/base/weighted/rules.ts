@@ -14,7 +14,7 @@ import type {
 
 export interface RouteReadError {
   readonly findingRule: 'route-missing' | 'route-unreadable';
-  readonly text: string;
+  readonly message: string;
 }
 
 /** Reads a route from the cache and parses its rules with the adapter. Every error message names the object. */
@@ -26,11 +26,11 @@ export const readWeightedRoute = (
 ): Result<WeightedRoute, RouteReadError> => {
   const object = cache.get(ref);
   if (object === null || adapter === null)
-    return problem({ findingRule: 'route-missing', text: `${formatObjectRef(ref)} does not exist` });
+    return problem({ findingRule: 'route-missing', message: `${formatObjectRef(ref)} does not exist` });
   const rules = adapter.parseRules(object, serviceNames);
   return rules.ok
     ? ok({ ref, object, rules: rules.value })
-    : problem({ findingRule: 'route-unreadable', text: `${formatObjectRef(ref)}: ${rules.problem}` });
+    : problem({ findingRule: 'route-unreadable', message: `${formatObjectRef(ref)}: ${rules.problem}` });
 };
 
 const isUserAnnotation = ([key]: readonly [string, string]): boolean =>

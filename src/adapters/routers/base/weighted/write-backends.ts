@@ -14,7 +14,7 @@ export const insertAfterBackend = ({ pointer }: Pick<Backend, 'pointer'>, value:
 };
 
 /** Removes a backend from a plain list, which needs only one JSON Patch operation. */
-export const buildBackendRemoval: RouteAdapter['remove'] = (_rule, { pointer }) => [JsonPatch.remove(pointer)];
+export const buildBackendRemoval: RouteAdapter['removeBackend'] = (_rule, { pointer }) => [JsonPatch.remove(pointer)];
 
 /**
  * Creates a route adapter's write functions for a plain list of backends that name their Service in one field.
@@ -23,14 +23,14 @@ export const buildBackendRemoval: RouteAdapter['remove'] = (_rule, { pointer }) 
 export const createListWriters = (
   serviceField: string,
   formatListPath: (rule: RouteRule) => string,
-): Pick<RouteAdapter, 'insertCanaryBackend' | 'remove' | 'pointBackendAtStable' | 'listWrittenFields'> => {
+): Pick<RouteAdapter, 'insertCanaryBackend' | 'removeBackend' | 'pointBackendAtStable' | 'listWrittenFields'> => {
   const formatEntrySelector = (name: string | null): string =>
     serviceField === 'name' ? `[${name}]` : `[${serviceField}=${name}]`;
   return {
     insertCanaryBackend: (_rule, stable, { canary }, { canaryService }) => [
       insertAfterBackend(stable, cloneWith(stable.fields, { [serviceField]: canaryService, weight: canary })),
     ],
-    remove: buildBackendRemoval,
+    removeBackend: buildBackendRemoval,
     pointBackendAtStable: ({ pointer }, { service }) =>
       service === null ? [] : [JsonPatch.add(`${pointer}/${serviceField}`, service)],
     listWrittenFields: (rule, { service, canaryService }, isScaled) => {

@@ -42,7 +42,7 @@ const getStepSection = (rollout: Rollout): number => {
 /** Returns the section that a member is in, or in which it has halted or paused. */
 export const getSection = (rollout: Rollout): number => {
   const { section } = getStageProperties(rollout.stage);
-  const phase = rollout.control.reopensAs ?? rollout.phase;
+  const phase = rollout.control.phaseOnReopen ?? rollout.phase;
   if (phase === 'progressing') return getStepSection(rollout);
   if (phase === 'preparing' || phase === 'promoting') return SECTIONS[section];
   return Math.max(SECTIONS[section], SECTIONS.canaryRemoval);

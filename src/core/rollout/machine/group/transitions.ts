@@ -90,7 +90,7 @@ const endLikeStoppedMember = (member: Rollout, stopped: Rollout, now: Ms): Rollo
 
 const endTogether = (proposals: readonly Proposal[], now: Ms): readonly Rollout[] => {
   const members = proposals.map(({ current, next }) => (next.phase === 'left' ? next : current));
-  const stoppedMembers = members.filter(({ control }) => control.reopensAs !== null);
+  const stoppedMembers = members.filter(({ control }) => control.phaseOnReopen !== null);
   const stopped = stoppedMembers.find(({ phase }) => phase === 'halted') ?? stoppedMembers[0];
   return stopped === undefined ? members : members.map((member) => endLikeStoppedMember(member, stopped, now));
 };

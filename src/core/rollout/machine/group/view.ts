@@ -13,7 +13,7 @@ import { isAwaitingApproval } from '../waiting.ts';
 const PHASE_PRECEDENCE: readonly ((member: Rollout) => boolean)[] = [
   ({ phase }) => !isTerminalPhase(phase),
   ({ phase }) => phase === 'halted',
-  ({ control }) => control.reopensAs !== null,
+  ({ control }) => control.phaseOnReopen !== null,
 ];
 
 const hasOwnReason = ({ reason }: Rollout): boolean => reason !== null && reason.deployment === undefined;
@@ -30,7 +30,7 @@ const selectDecidingMember = (members: readonly Rollout[]): Rollout => {
 /** Returns the deciding member's rollout, with all members attached. This is the inverse of `listMembers`. */
 export const combineMembers = (members: readonly Rollout[]): Rollout => {
   const member = selectDecidingMember(members);
-  return member.plan.target.group === undefined ? member : { ...member, members };
+  return member.plan.target.groupDeployments === undefined ? member : { ...member, members };
 };
 
 /** Gives a group the warnings and findings of all its members, for a report. */

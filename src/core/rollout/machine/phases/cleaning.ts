@@ -37,25 +37,25 @@ const buildCanaryRestoreStage = ({ phase, promotion }: Rollout): WorkloadStage =
  */
 export const cleanupStages: readonly StageDefinition[] = [
   defineStage('restore-route', 'promote-failed', {
-    applies: (rollout) => isSplitByRouter(rollout) && !isHandedOverToHelm(rollout),
+    shouldRun: (rollout) => isSplitByRouter(rollout) && !isHandedOverToHelm(rollout),
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: describeRouteRestoreWait,
     onFailure: 'halt',
   }),
   defineStage('remove-preview', 'promote-failed', {
-    applies: ({ plan }) => plan.target.preview?.pod != null,
+    shouldRun: ({ plan }) => plan.target.preview?.pod != null,
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-preview' } }),
     onFailure: 'go-on',
   }),
   defineStage('remove-canary', 'promote-failed', {
-    applies: (rollout) => getWorkloadKind(rollout.plan.target).canarySource === 'created',
+    shouldRun: (rollout) => getWorkloadKind(rollout.plan.target).canarySource === 'created',
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-canary' } }),
     waitingFor: describeCanaryDeletionWait,
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
     onFailure: 'go-on',
   }),
   defineStage('give-back', 'promote-failed', {
-    applies: ({ plan }) => getWorkloadKind(plan.target).canarySource === 'borrowed',
+    shouldRun: ({ plan }) => getWorkloadKind(plan.target).canarySource === 'borrowed',
     intent: (rollout) => ({ kind: 'workload', stage: buildCanaryRestoreStage(rollout) }),
     getPolledOperation: buildCanaryRestoreStage,
     waitingFor: (rollout) =>
@@ -64,17 +64,17 @@ export const cleanupStages: readonly StageDefinition[] = [
     onFailure: 'go-on',
   }),
   defineStage('remove-service', 'promote-failed', {
-    applies: ({ plan }) => plan.target.canaryService !== null,
+    shouldRun: ({ plan }) => plan.target.canaryService !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-service' } }),
     onFailure: 'go-on',
   }),
   defineStage('remove-companions', 'promote-failed', {
-    applies: ({ plan }) => plan.target.copiedResources.length > 0,
+    shouldRun: ({ plan }) => plan.target.copiedResources.length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'remove-copies' } }),
     onFailure: 'go-on',
   }),
   defineStage('release-autoscaler', 'promote-failed', {
-    applies: (rollout) => rollout.plan.target.autoscaler !== null && !isHandedOverToHelm(rollout),
+    shouldRun: (rollout) => rollout.plan.target.autoscaler !== null && !isHandedOverToHelm(rollout),
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'go-on',
   }),

@@ -39,9 +39,9 @@ export const isStableDownWithTraffic = (rollout: Rollout): boolean =>
 
 /** Returns the highest weight that the canary's ready pods can serve, rounded down to the router's granularity. */
 const computeMaxWeightCanaryCanServe = (rollout: Rollout): BasisPoints => {
-  const { granularity } = rollout.plan.capabilities;
+  const { weightGranularity } = rollout.plan.capabilities;
   const share = (countReadyCanaryPods(rollout) / getFullCanarySize(rollout)) * ALL_TRAFFIC;
-  return Math.min(ALL_TRAFFIC, Math.floor(share / granularity) * granularity);
+  return Math.min(ALL_TRAFFIC, Math.floor(share / weightGranularity) * weightGranularity);
 };
 
 /**

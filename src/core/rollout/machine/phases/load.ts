@@ -24,7 +24,7 @@ const MAX_SUSPICION_WAIT_MS: Ms = 60_000;
 const MIN_LOAD_SHARE = 0.05;
 
 const isStepWithoutUsers = (step: PlannedStep | undefined): boolean =>
-  step?.weight === 0 && step.match !== true && step.mirror === undefined;
+  step?.weight === 0 && step.isForMatchedUsers !== true && step.mirror === undefined;
 
 /**
  * True if the plan needs a separate stage that sends the `load` requests before the canary gets users. A first step
@@ -141,7 +141,7 @@ const getFirstLoadTestDurationMs = ({ load, analysis }: Plan): Ms =>
 
 /** The stage that analyses the canary under generated requests, before any user can reach it. */
 export const loadStage: StageDefinition = defineStage('load', 'metric-no-data', {
-  applies: ({ plan }) => hasLoadStage(plan),
+  shouldRun: ({ plan }) => hasLoadStage(plan),
   waitingFor: (rollout, now) =>
     describeLoadTestWait(rollout, rollout.stage.since + getFirstLoadTestDurationMs(rollout.plan), now),
   // The stage needs no deadline, because `checkLoadTestFailure` times it out.

@@ -33,7 +33,7 @@ const describeWaitForMatchStepMetrics = ({ plan, analysis }: Rollout): string | 
  * has no traffic.
  */
 export const endMatchStage: StageDefinition = defineStage('end-cohort', 'weight-not-confirmed', {
-  applies: (rollout) => isCountingMatchStep(rollout) && rollout.step === rollout.record.steps.length,
+  shouldRun: (rollout) => isCountingMatchStep(rollout) && rollout.step === rollout.record.steps.length,
   desiredTraffic: () => toTrafficSplit(0),
   intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
   waitingFor: (rollout, now) => {

@@ -43,39 +43,39 @@ export const preparingStages: readonly StageDefinition[] = [
   // The autoscaler's minimum is raised before the rollout relies on stable's pods. From this stage on, stable is not
   // scaled below its initial size.
   defineStage('hold-autoscaler', 'autoscaler', {
-    applies: ({ plan }) => plan.target.autoscaler !== null,
+    shouldRun: ({ plan }) => plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'hold-autoscaler' } }),
     waitingFor: (rollout) => describeWriteWait(rollout) ?? describeStableScaleUpWait(rollout),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('canary-service', 'refused-by-cluster', {
-    applies: ({ plan }) => plan.target.canaryService !== null,
+    shouldRun: ({ plan }) => plan.target.canaryService !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'canary-service' } }),
   }),
   // The objects that are copied for the canary, such as NetworkPolicies, must exist before the canary's pods start.
   defineStage('companions', 'refused-by-cluster', {
-    applies: ({ plan }) => listCopiedResources(plan.target, false).length > 0,
+    shouldRun: ({ plan }) => listCopiedResources(plan.target, false).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'copies', services: false } }),
   }),
   // This stage gives the canary a copy of each Service through which stable's pods are scraped. That may fail on a
   // ResourceQuota that pre-flight could not read. Continuing is safe, because missing metric data never passes the
   // analysis.
   defineStage('scraped-services', 'refused-by-cluster', {
-    applies: ({ plan }) => listCopiedResources(plan.target, true).length > 0,
+    shouldRun: ({ plan }) => listCopiedResources(plan.target, true).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'copies', services: true } }),
     onFailure: 'go-on',
   }),
   // On Knative, traffic is pinned to the stable revision before the canary is deployed. Otherwise the canary, as the
   // latest revision, may get all traffic as soon as it is ready.
   defineStage('pin', 'refused-by-cluster', {
-    applies: willCanaryBecomeStable,
+    shouldRun: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'pin' } }),
     getPolledOperation: () => ({ kind: 'pin' }),
     waitingFor: describeWriteOrWorkloadWait,
   }),
   // The pod for the `preview` input is created in this stage, so that it starts in parallel with the canary's pods.
   defineStage('preview', 'refused-by-cluster', {
-    applies: hasPreviewPod,
+    shouldRun: hasPreviewPod,
     intent: () => ({ kind: 'workload', stage: { kind: 'preview' } }),
   }),
   defineStage('canary', 'canary-not-ready', {
@@ -86,15 +86,15 @@ export const preparingStages: readonly StageDefinition[] = [
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   // With `route: replicas`, the canary has no pod to test before the first step.
-  { ...smokeStage, applies: (rollout) => isSplitByRouter(rollout) && smokeStage.applies(rollout) },
+  { ...smokeStage, shouldRun: (rollout) => isSplitByRouter(rollout) && smokeStage.shouldRun(rollout) },
   defineStage('preview-ready', 'canary-not-ready', {
-    applies: hasPreviewPod,
+    shouldRun: hasPreviewPod,
     getPolledOperation: () => ({ kind: 'preview' }),
     waitingFor: (rollout) => describeWorkloadWait(rollout, 'the status of the preview pod'),
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('route-entry', 'weight-not-confirmed', {
-    applies: (rollout) => isSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
+    shouldRun: (rollout) => isSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
     desiredTraffic: () => toTrafficSplit(0),
     intent: () => ({ kind: 'traffic', desired: toTrafficSplit(0) }),
     // This stage does not wait for the router's proxies to apply the route change, because the next stage waits at
@@ -105,11 +105,11 @@ export const preparingStages: readonly StageDefinition[] = [
   // This stage waits to see whether a controller reverts the route change, so that the rollout finds out before any
   // traffic has moved.
   defineStage('settle', 'route-changed', {
-    applies: (rollout) => isSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
+    shouldRun: (rollout) => isSplitByRouter(rollout) && rollout.plan.capabilities.allowsZeroWeight,
     waitingFor: (rollout, now) => {
       const settledAt = rollout.stage.since + rollout.plan.timings.gitOpsRevertWaitMs;
       const observation = findFreshObservation(rollout);
-      return now >= settledAt && observation !== null && observation.at >= settledAt
+      return now >= settledAt && observation !== null && observation.polledAt >= settledAt
         ? null
         : 'the route change to settle';
     },
@@ -118,7 +118,7 @@ export const preparingStages: readonly StageDefinition[] = [
   // The route rule for `preview` is added after the `settle` stage. The preview pod has been ready throughout that
   // wait, so the router's proxies know its endpoint.
   defineStage('open-preview', 'weight-not-confirmed', {
-    applies: ({ plan }) => plan.target.preview !== undefined && !hasMatchStep(plan.target),
+    shouldRun: ({ plan }) => plan.target.preview !== undefined && !hasMatchStep(plan.target),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     // The route rule for `preview` is announced as working only once the router has confirmed it as far as it can.
@@ -133,7 +133,7 @@ export const preparingStages: readonly StageDefinition[] = [
   // The canary gets its first traffic only after the watchdog Job has read the rollout's Lease. From then on, the
   // watchdog returns traffic to stable if the runner dies.
   defineStage('watchdog', 'watchdog-not-ready', {
-    applies: ({ plan }) => plan.watchdog !== null,
+    shouldRun: ({ plan }) => plan.watchdog !== null,
     intent: () => ({ kind: 'watchdog' }),
     waitingFor: describeWriteOrWorkloadWait,
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,

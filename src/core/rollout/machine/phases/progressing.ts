@@ -59,13 +59,13 @@ const needsMorePodsThanPreviousStep = ({ plan }: Rollout, step: number): boolean
  * metric, and not end the job because of `until`.
  */
 const isWeightAboutToRise = (rollout: Rollout): boolean => {
-  const { intervalMs, approval, configuredWeight } = getCurrentPlannedStep(rollout);
+  const { intervalMs, needsApproval, configuredWeight } = getCurrentPlannedStep(rollout);
   const { until } = rollout.plan.policy;
   const pausesHere = until?.kind === 'weight' && !rollout.control.isUntilReached && configuredWeight >= until.weight;
   const isNearEnd = rollout.stage.heldMs >= intervalMs - PRESCALE_LEAD_MS;
   const isHealthy =
     !isStepClockStopped(rollout) && !hasSuspectMetric(rollout) && describePendingWorkflowCheck(rollout) === null;
-  return isNearEnd && !approval && !pausesHere && !rollout.control.isSampleOnly && isHealthy;
+  return isNearEnd && !needsApproval && !pausesHere && !rollout.control.isSampleOnly && isHealthy;
 };
 
 /**
@@ -114,7 +114,7 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
 /** The stages of one step: scale the canary, shift the weight, then hold and analyse it. */
 export const progressingStages: readonly StageDefinition[] = [
   defineStage('scale', 'canary-not-ready', {
-    applies: (rollout) =>
+    shouldRun: (rollout) =>
       isSplitByRouter(rollout) &&
       (hasCanaryAutoscaler(rollout) ||
         // With `match`, the watchdog may have pointed the canary's Service at stable. This stage therefore always runs,

@@ -112,7 +112,7 @@ const isRouteRestoredForHelm = ({ plan, promotion, observation }: Rollout): bool
  */
 export const promotingStages: readonly StageDefinition[] = [
   defineStage('capacity', 'canary-not-ready', {
-    applies: (rollout) =>
+    shouldRun: (rollout) =>
       shouldCanaryTakeAllTraffic(rollout) &&
       (hasCanaryAutoscaler(rollout) ||
         (rollout.plan.steps.at(-1)?.canaryReplicas ?? 0) < getFullCanarySize(rollout) ||
@@ -123,21 +123,21 @@ export const promotingStages: readonly StageDefinition[] = [
     deadlineMs: ({ timings }) => timings.readyTimeoutMs,
   }),
   defineStage('all-traffic', 'weight-not-confirmed', {
-    applies: shouldCanaryTakeAllTraffic,
+    shouldRun: shouldCanaryTakeAllTraffic,
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, ALL_TRAFFIC),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
     waitingFor: describeWeightWait,
     deadlineMs: ({ timings }) => timings.verifyTimeoutMs,
   }),
   defineStage('full-load', 'metric-no-data', {
-    applies: ({ plan }) => isCanaryAnalysedAtFullLoad(plan),
+    shouldRun: ({ plan }) => isCanaryAnalysedAtFullLoad(plan),
     waitingFor: describeWaitForMetricsAtWeight,
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),
   recheckStage,
   defineStage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
   defineStage('update-stable', 'promote-failed', {
-    applies: needsStableUpdate,
+    shouldRun: needsStableUpdate,
     intent: () => ({ kind: 'workload', stage: { kind: 'update-stable' } }),
     deadlineMs: (plan) => getWholeReleaseStageTimeoutMs(plan),
     onFailure: 'halt',
@@ -158,7 +158,7 @@ export const promotingStages: readonly StageDefinition[] = [
   }),
   ...failoverStages,
   defineStage('stable-ready', 'promote-failed', {
-    applies: needsStableUpdate,
+    shouldRun: needsStableUpdate,
     getPolledOperation: () => ({ kind: 'update-stable' }),
     waitingFor: (rollout, now) => describeStableRolloutWait(rollout) ?? describeStableAutoscalerWait(rollout, now),
     deadlineMs: getRollingUpdateTimeoutMs,
@@ -176,10 +176,10 @@ export const promotingStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   defineStage('return-some', 'promote-failed', {
-    applies: (rollout) =>
+    shouldRun: (rollout) =>
       needsStableUpdate(rollout) &&
       shouldReturnTrafficInSteps(rollout) &&
-      rollout.plan.capabilities.granularity < ALL_TRAFFIC &&
+      rollout.plan.capabilities.weightGranularity < ALL_TRAFFIC &&
       !isCanaryDownAndStableUp(rollout) &&
       !wasRouteResetByDeploy(rollout) &&
       buildFirstTrafficSplitForUpdatedStable(rollout).canary > 0,
@@ -193,7 +193,7 @@ export const promotingStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   defineStage('return-all', 'promote-failed', {
-    applies: (rollout) =>
+    shouldRun: (rollout) =>
       needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !isRouteRestoredForHelm(rollout),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
@@ -205,7 +205,7 @@ export const promotingStages: readonly StageDefinition[] = [
   }),
   ...helmHandoverStages,
   defineStage('drain', 'promote-failed', {
-    applies: (rollout) =>
+    shouldRun: (rollout) =>
       needsStableUpdate(rollout) && !(isHandedOverToHelm(rollout) && shouldReturnTrafficInSteps(rollout)),
     waitingFor: (rollout, now) => describeDrainWait(rollout, now),
     deadlineMs: () => Number.POSITIVE_INFINITY,

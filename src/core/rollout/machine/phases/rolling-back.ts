@@ -28,7 +28,7 @@ export const needsRollbackByServiceSelector = (rollout: Rollout): boolean =>
   rollout.plan.target.selectors === undefined;
 
 const hasSupersededWriteInFlight = ({ effects }: Rollout): boolean =>
-  effects.pending.some((effect) => effect.kind === 'write' && effect.superseded);
+  effects.pending.some((effect) => effect.kind === 'write' && effect.isSuperseded);
 
 /**
  * True if the router has processed the weights but reports a problem. Such a problem, for example a deleted Service,
@@ -51,7 +51,7 @@ export const describeLingeringPodsWarning = (rollout: Rollout): string | null =>
   const { stage, observation } = rollout;
   const pods = countLingeringCanaryPods(rollout);
   const timeoutMs = getPodTerminationTimeoutMs(rollout);
-  if (pods === 0 || stage.write.kind !== 'done' || (observation?.at ?? 0) - stage.since < timeoutMs) return null;
+  if (pods === 0 || stage.write.kind !== 'done' || (observation?.polledAt ?? 0) - stage.since < timeoutMs) return null;
   const subject = pods === 1 ? '1 canary pod is' : `${pods} canary pods are`;
   return `${subject} still terminating after ${formatDuration(timeoutMs)}. Clients with open connections may reach the new version until then`;
 };
@@ -90,7 +90,7 @@ export const rollbackStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   defineStage('drain', 'weight-not-confirmed', {
-    applies: ({ traffic }) => traffic.firstTrafficAt !== null,
+    shouldRun: ({ traffic }) => traffic.firstTrafficAt !== null,
     waitingFor: (rollout, now) => describeDrainWait(rollout, now),
     deadlineMs: () => Number.POSITIVE_INFINITY,
     onFailure: 'go-on',
@@ -98,7 +98,7 @@ export const rollbackStages: readonly StageDefinition[] = [
   // On Knative, the old version is redeployed before the route is restored. The original route may send traffic to the
   // latest revision, which until then is the failed canary.
   defineStage('withdraw', 'canary-not-ready', {
-    applies: willCanaryBecomeStable,
+    shouldRun: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'withdraw' } }),
     getPolledOperation: () => ({ kind: 'withdraw' }),
     waitingFor: describeWriteOrWorkloadWait,
@@ -109,7 +109,7 @@ export const rollbackStages: readonly StageDefinition[] = [
   // The route has been restored at this point. Stable's autoscaler is released here, so that it does not stay pinned
   // while the canary is being debugged.
   defineStage('hold-canary', 'promote-failed', {
-    applies: shouldKeepFailedCanary,
+    shouldRun: shouldKeepFailedCanary,
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'go-on',
   }),

@@ -3,7 +3,7 @@ import type { Plan } from '../../../../base/model/plan.ts';
 import type { ReasonCode } from '../../../../base/model/reason.ts';
 import type { Rollout, WorkloadStage, WriteIntent } from '../../../../base/model/rollout.ts';
 import type { StageName } from '../../../../base/model/stages.ts';
-import { getStickyRound } from '../../../../base/model/sticky-round.ts';
+import { getCookieGeneration } from '../../../../base/model/sticky-round.ts';
 import { type Traffic, toTrafficSplit } from '../../../../base/model/traffic.ts';
 import { getWorkloadKind } from '../../../../base/model/workload-kind.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../../base/util/units.ts';
@@ -12,8 +12,7 @@ import { describeWriteWait } from './waits.ts';
 /** Defines one stage of a rollout: its write, its end condition and the effect of its failure. */
 export interface StageDefinition {
   readonly name: StageName;
-  /** Returns false if the stage must be skipped. */
-  readonly applies: (rollout: Rollout) => boolean;
+  readonly shouldRun: (rollout: Rollout) => boolean;
   /** Returns the desired traffic split from this stage on, or null to keep the current one. */
   readonly desiredTraffic: (rollout: Rollout) => Traffic | null;
   /** Returns the stage's write, or null for a stage that only waits. */
@@ -38,7 +37,7 @@ export const defineStage = (
 ): StageDefinition => ({
   name,
   failureCode,
-  applies: () => true,
+  shouldRun: () => true,
   desiredTraffic: () => null,
   intent: () => null,
   getPolledOperation: () => null,
@@ -59,9 +58,9 @@ const needsStickyCookie = ({ plan, promotion }: Rollout, canaryWeight: BasisPoin
   canaryWeight < ALL_TRAFFIC &&
   (promotion.committedAt === null || promotion.isUndoing || plan.promoteAt === 'last-step');
 
-const buildStickiness = (rollout: Rollout): Pick<Traffic, 'sticky' | 'stickyCookieResets'> => {
-  const stickyCookieResets = getStickyRound(rollout);
-  return stickyCookieResets === 0 ? { sticky: true } : { sticky: true, stickyCookieResets };
+const buildStickiness = (rollout: Rollout): Pick<Traffic, 'sticky' | 'cookieGeneration'> => {
+  const cookieGeneration = getCookieGeneration(rollout);
+  return cookieGeneration === 0 ? { sticky: true } : { sticky: true, cookieGeneration };
 };
 
 /**
@@ -75,7 +74,7 @@ export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints,
     ...toTrafficSplit(canaryWeight),
     mirror,
     headerRouting:
-      promotion.isUndoing || (hasMatchStep(plan.target) && plan.steps[step]?.match !== true)
+      promotion.isUndoing || (hasMatchStep(plan.target) && plan.steps[step]?.isForMatchedUsers !== true)
         ? null
         : (plan.target.preview?.headerRouting ?? null),
     ...(needsStickyCookie(rollout, canaryWeight) && buildStickiness(rollout)),

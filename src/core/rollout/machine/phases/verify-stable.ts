@@ -6,9 +6,11 @@ import { describeStableWorkload } from '../../../../base/model/workload-kind.ts'
 import { defineStage, type StageDefinition, willCanaryBecomeStable } from './stage-definition.ts';
 import { findFreshObservation } from './waits.ts';
 
-/** Stable was checked when it was updated, but the release's later tasks or another client may have changed it since. */
+/**
+ * Stable was checked when it was updated, but the release's later tasks or another client may have changed it since.
+ */
 export const verifyStableStage: StageDefinition = defineStage('verify-stable', 'promote-failed', {
-  applies: ({ promotion }) => !promotion.isUndoing,
+  shouldRun: ({ promotion }) => !promotion.isUndoing,
   waitingFor: (rollout) => (findFreshObservation(rollout) === null ? 'the status of stable' : null),
   onFailure: 'halt',
 });

@@ -45,7 +45,7 @@ const defineWholeReleaseStage = (
   overrides: Partial<StageDefinition>,
 ): StageDefinition =>
   defineStage(name, step === 'prepare' ? 'migration-failed' : 'release-incomplete', {
-    applies: isWholeRelease,
+    shouldRun: isWholeRelease,
     intent: () => ({ kind: 'whole-release', step }),
     waitingFor: ({ stage }) => (stage.write.kind === 'done' ? null : (stage.problem ?? 'the objects of the release')),
     deadlineMs: (plan) => getWholeReleaseStageTimeoutMs(plan),
@@ -59,7 +59,7 @@ export const prepareWholeReleaseStage = defineWholeReleaseStage('prepare-applica
  * because the release may change both.
  */
 export const finishWholeReleaseStage = defineWholeReleaseStage('finish-application', 'finish', {
-  applies: (rollout) => isWholeRelease(rollout) && rollout.phase === 'promoting' && !rollout.promotion.isUndoing,
+  shouldRun: (rollout) => isWholeRelease(rollout) && rollout.phase === 'promoting' && !rollout.promotion.isUndoing,
   onFailure: 'halt',
 });
 
@@ -75,7 +75,7 @@ export const isHandedOverToHelm = ({ plan, phase, promotion }: Rollout): boolean
 /** The stages that run Helm once the updated stable has all traffic. The canary stays until Helm has ended. */
 export const helmHandoverStages: readonly StageDefinition[] = [
   defineStage('hand-over-route', 'promote-failed', {
-    applies: (rollout) => isHandedOverToHelm(rollout) && isSplitByRouter(rollout),
+    shouldRun: (rollout) => isHandedOverToHelm(rollout) && isSplitByRouter(rollout),
     intent: () => ({ kind: 'restore-route' }),
     waitingFor: (rollout) =>
       describeWriteWait(rollout) ??
@@ -83,11 +83,11 @@ export const helmHandoverStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   defineStage('hand-over-autoscaler', 'promote-failed', {
-    applies: (rollout) => isHandedOverToHelm(rollout) && rollout.plan.target.autoscaler !== null,
+    shouldRun: (rollout) => isHandedOverToHelm(rollout) && rollout.plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'release-autoscaler' } }),
     onFailure: 'halt',
   }),
-  defineWholeReleaseStage('helm-upgrade', 'upgrade', { applies: isHandedOverToHelm, onFailure: 'halt' }),
+  defineWholeReleaseStage('helm-upgrade', 'upgrade', { shouldRun: isHandedOverToHelm, onFailure: 'halt' }),
 ];
 
 /**

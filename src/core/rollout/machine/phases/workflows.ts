@@ -51,7 +51,7 @@ export const describePendingWorkflowCheck = (rollout: Rollout): string | null =>
  * load test, which find a bad canary sooner.
  */
 export const workflowsStage: StageDefinition = defineStage('workflows', 'check-failed', {
-  applies: (rollout) => listRequiredChecks(rollout).length > 0,
+  shouldRun: (rollout) => listRequiredChecks(rollout).length > 0,
   waitingFor: describePendingWorkflowCheck,
   // The stage needs no deadline, because each check has its own, which a GitHub rate limit extends.
   deadlineMs: () => Number.POSITIVE_INFINITY,

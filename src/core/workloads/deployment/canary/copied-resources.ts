@@ -36,12 +36,12 @@ export const listCopiedAutoscalerReads = (target: Target): readonly ReadRef[] =>
  * metadata, and a Service is always made cluster-internal.
  */
 const buildCreateCopiedResourceRequest = (
-  { ref, body }: CopiedResource,
+  { ref, manifest }: CopiedResource,
   target: Target,
   guard: FencingGuard,
 ): WriteRequest => {
-  const metadata = asRecord(asRecord(body)['metadata']);
-  const content = Object.entries(omitKeys(asRecord(body), new Set(['status'])));
+  const metadata = asRecord(asRecord(manifest)['metadata']);
+  const content = Object.entries(omitKeys(asRecord(manifest), new Set(['status'])));
   const copy = {
     labels: withoutTrackingMetadata(asStringMap(metadata['labels'])),
     annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])),

@@ -69,7 +69,7 @@ const collectLabelsAndServicesByVersion = ({ target, stable, canary, service }: 
  */
 export const buildCopiedResource = (ref: ObjectRef, original: KubeObject, content: UnknownRecord): CopiedResource => ({
   ref,
-  body: toJson({
+  manifest: toJson({
     apiVersion: ref.apiVersion,
     kind: ref.kind,
     metadata: { labels: buildLabelsForCanaryObject(original), annotations: buildAnnotationsForCanaryObject(original) },
@@ -213,7 +213,7 @@ const buildPreviewPolicyCopies = (
       buildCanaryPolicyCopiesOfKind(kind, previewSources, collectLabelsAndServicesByVersion(previewSources)),
     )
     .filter(({ ref }) => canaryCopies.some((canaryCopy) => toCacheKey(canaryCopy.ref) === toCacheKey(ref)))
-    .map(({ ref, body }) => ({ ref: toPreviewPodPolicyRef(ref), body }));
+    .map(({ ref, manifest }) => ({ ref: toPreviewPodPolicyRef(ref), manifest }));
 };
 
 const computeJsonByteSize = (copies: readonly CopiedResource[]): number => Buffer.byteLength(JSON.stringify(copies));
@@ -233,15 +233,15 @@ const reportCopiesTooLarge = (copies: readonly CopiedResource[], namespace: stri
  * drains.
  */
 const checkPdbsAllowEviction = (copies: readonly CopiedResource[], report: ReportFinding): void => {
-  for (const { ref, body } of copies) {
-    if (ref.kind !== 'PodDisruptionBudget' || !hasZeroMaxUnavailable(body)) continue;
+  for (const { ref, manifest } of copies) {
+    if (ref.kind !== 'PodDisruptionBudget' || !hasZeroMaxUnavailable(manifest)) continue;
     const where = formatObjectRef(ref);
     const message = `${where}, like the original, allows no evictions. Draining a node with a canary pod blocks until the rollout ends.`;
     report('pdb-blocks-eviction', { where, message });
   }
 };
 
-const hasZeroMaxUnavailable = (body: CopiedResource['body']): boolean =>
+const hasZeroMaxUnavailable = (body: CopiedResource['manifest']): boolean =>
   ['0', '0%'].includes(String(asRecord(asRecord(body)['spec'])['maxUnavailable']));
 
 /**

@@ -73,7 +73,10 @@ const buildCanaryPodTemplate = (stable: Deployment, target: Target): UnknownReco
         ? {}
         : { annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])) }),
     },
-    spec: withConfigCopies(withContainerImages(asRecord(template['spec']), target.images), target.wholeRelease?.copies),
+    spec: withConfigCopies(
+      withContainerImages(asRecord(template['spec']), target.images),
+      target.wholeRelease?.configCopies,
+    ),
   };
 };
 

@@ -24,12 +24,12 @@ const withCanaryAsPeer = (copy: CopiedResource, { target, cache }: CanaryInGroup
   const released = withReleasedTemplate(stable, target);
   const pods = { stable: stable.labels, canary: buildCanaryPodLabels(released.labels, target.labelOverrides) };
   const selector = toLabelSelectorJson(buildCanarySelector(released, target.labelOverrides));
-  const policy = asRecord(copy.body) as KubeObject;
+  const policy = asRecord(copy.manifest) as KubeObject;
   const spec = {
     ...buildCanaryPolicySpec(policy, pods, selector, target.namespace),
     podSelector: asRecord(policy['spec'])['podSelector'],
   };
-  return { ...copy, body: toJson({ ...policy, spec }) };
+  return { ...copy, manifest: toJson({ ...policy, spec }) };
 };
 
 /** A policy that covers several services is copied for each canary, and the copies would have the same name. */

@@ -150,7 +150,7 @@ export const isObjectNameTaken = (cache: ObjectCache, ref: ObjectRef): boolean =
 
 const buildMetricsServiceCopy = (service: KubeObject, namespace: string, selector: Labels): CopiedResource => ({
   ref: buildMetricsServiceCopyRef(service, namespace),
-  body: toJson({
+  manifest: toJson({
     apiVersion: SERVICE.apiVersion,
     kind: SERVICE.kind,
     metadata: {
@@ -185,10 +185,10 @@ const buildMonitorCopy = ({ kind, object }: Monitor, service: KubeObject, namesp
 
 const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor[] => {
   const monitors: Monitor[] = [];
-  for (const { ref, body } of copies) {
+  for (const { ref, manifest } of copies) {
     const kind = findCopyableKind(ref);
     if (kind === null) continue;
-    monitors.push({ kind, object: { ...ref, metadata: { name: ref.name }, spec: asRecord(body)['spec'] } });
+    monitors.push({ kind, object: { ...ref, metadata: { name: ref.name }, spec: asRecord(manifest)['spec'] } });
   }
   return monitors;
 };

@@ -213,10 +213,7 @@ export const buildCanaryPolicySpec = (
       const peers = listStableOnlyPeers(rule, direction, pods, namespace);
       if (peers.length === 0) return rule;
       const field = PEER_FIELDS[direction];
-      return {
-        ...rule,
-        [field]: [...listRulePeers(rule, direction), ...retargetPeers(peers, selector)],
-      };
+      return { ...rule, [field]: [...listRulePeers(rule, direction), ...retargetPeers(peers, selector)] };
     }),
   ]);
   return { ...spec, ...Object.fromEntries(widenedRules), podSelector: selector };

@@ -35,7 +35,7 @@ export interface LabelConstraints {
   /** Selectors that must not match the canary's pods. */
   readonly avoid: readonly { readonly owner: SelectorOwner; readonly selector: LabelSelector }[];
   /** Selectors that must still match the canary's pods. */
-  readonly mustMatch: readonly LabelSelector[];
+  readonly requiredSelectors: readonly LabelSelector[];
   /** Label keys that are tried first when a value has to change. */
   readonly preferredKeys: readonly string[];
 }
@@ -52,7 +52,7 @@ export type RelabelResult =
 const MAX_EXACT_SEARCH_DEPTH = 4;
 
 const listChangeableLabelKeys = (constraints: LabelConstraints): readonly string[] => {
-  const requiredKeys = new Set(constraints.mustMatch.flatMap(listSelectorKeys));
+  const requiredKeys = new Set(constraints.requiredSelectors.flatMap(listSelectorKeys));
   // `app.kubernetes.io/instance` is changed last, because people and dashboards use it to find a pod's release.
   const rankKey = (key: string): number => {
     if (key === INSTANCE_LABEL) return 2;
@@ -121,8 +121,8 @@ const searchLabelChangesGreedily = (
 
 /**
  * Finds a small set of labels whose values must change so that the canary's pods match no selector in `avoid` and every
- * selector in `mustMatch`. The result is deterministic, and is minimal if four changes are enough. A changed value is
- * `<value>-canary`, shortened to 63 characters.
+ * selector in `requiredSelectors`. The result is deterministic, and is minimal if four changes are enough. A changed
+ * value is `<value>-canary`, shortened to 63 characters.
  */
 export const findMinimalLabelChanges = (constraints: LabelConstraints): RelabelResult => {
   const keys = listChangeableLabelKeys(constraints);

@@ -149,9 +149,9 @@ const checkManifestHasReplicas = (manifest: Manifest, report: ReportFinding): vo
  * does not exist. Also reports manifest fields that conflict with the cluster or are not released.
  */
 export const planManifestWrite = (cache: ObjectCache, request: WorkloadRequest): ManifestWrite => {
-  const { version } = request;
-  if (version.kind !== 'manifest') return { write: null, findings: [] };
-  const { manifest } = version;
+  const { newVersion } = request;
+  if (newVersion.kind !== 'manifest') return { write: null, findings: [] };
+  const { manifest } = newVersion;
   const { stable } = readNamespaceObjectsFromCache(cache, request);
   if (stable === null) {
     const findings = collectFindings((report) => {

@@ -63,14 +63,14 @@ const indexNonEmptyEnvVars = (env: unknown): UnknownRecord =>
  * Only paths are reported, because values may be secrets.
  */
 const checkManifestDropsFields = (
-  { request: { version } }: Discovery,
+  { request: { newVersion } }: Discovery,
   currentPodSpec: UnknownRecord,
   newPodSpec: UnknownRecord,
   report: ReportFinding,
 ): void => {
   // The comparison needs the template from the API server's dry run. Without it, every defaulted field would look
   // missing.
-  if (version.kind !== 'manifest' || version.template === null) return;
+  if (newVersion.kind !== 'manifest' || newVersion.template === null) return;
   const containers = indexByName(newPodSpec['containers']);
   const containerPaths = Object.entries(indexByName(currentPodSpec['containers'])).flatMap(([name, container]) => {
     if (!Object.hasOwn(containers, name)) return [`containers[${name}]`];
@@ -87,5 +87,5 @@ const checkManifestDropsFields = (
   const message = `The manifest omits settings that the running pods have: ${toSanitizedLine(formatNameList(paths))}.`;
   const advice =
     'If another tool or `kubectl set` added them and the new version needs them, add them to the manifest.';
-  report('manifest-drops-fields', { where: version.manifest.file, message, advice });
+  report('manifest-drops-fields', { where: newVersion.manifest.file, message, advice });
 };

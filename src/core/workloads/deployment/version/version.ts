@@ -67,14 +67,14 @@ export const findPreviousReplicaSet = (stable: KubeObject, replicaSets: readonly
 
 /** Returns the phrase by which messages refer to the new pod template. */
 const describePodTemplateSource = ({ request }: Discovery): string =>
-  request.version.kind === 'manifest' ? 'the manifest' : 'the previous version';
+  request.newVersion.kind === 'manifest' ? 'the manifest' : 'the previous version';
 
 const reportLabelsChanged = (discovery: Discovery, message: string, report: ReportFinding): void =>
   report('template-labels-changed', {
     where: formatStableDeploymentName(discovery),
     message,
     advice:
-      discovery.request.version.kind === 'manifest'
+      discovery.request.newVersion.kind === 'manifest'
         ? 'Keep this pod template label at its current value in the cluster.'
         : 'Release the previous image with `command: run`, which keeps the current labels.',
   });
@@ -184,10 +184,10 @@ export const resolveReleasedVersion = (
   stable: Deployment,
   report: ReportFinding,
 ): ReleasedVersion | null => {
-  const { version } = discovery.request;
-  if (version.kind === 'previous') return resolvePreviousVersion(discovery, stable, report);
-  if (version.kind === 'manifest') return resolveManifestVersion(discovery, stable, version, report);
-  const images = assignImagesToContainers(stable, version.images, report);
+  const { newVersion } = discovery.request;
+  if (newVersion.kind === 'previous') return resolvePreviousVersion(discovery, stable, report);
+  if (newVersion.kind === 'manifest') return resolveManifestVersion(discovery, stable, newVersion, report);
+  const images = assignImagesToContainers(stable, newVersion.images, report);
   checkReleasedImages(discovery, stable, images, report);
   return { releasedStable: stable, images, template: null };
 };

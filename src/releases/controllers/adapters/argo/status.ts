@@ -57,7 +57,7 @@ export const isWaitingForApproval = (rollout: KubeObject): boolean =>
   listPauseReasons(rollout).some((reason) => {
     if (reason === 'CanaryPauseStep')
       return isIndefinitePauseStep(listArgoSpecSteps(rollout)[getCurrentStepIndex(rollout)] ?? {});
-    return reason !== 'BlueGreenPause' || buildArgoSteps(rollout)[0]?.approval === true;
+    return reason !== 'BlueGreenPause' || buildArgoSteps(rollout)[0]?.needsApproval === true;
   });
 
 const countReadyReplicas = (replicaSet: KubeObject | null): number =>
@@ -144,9 +144,12 @@ const buildInProgressStatus = (
   const isPastSteps =
     !usesBlueGreenStrategy(rollout) && getCurrentStepIndex(rollout) >= listArgoSpecSteps(rollout).length;
   if (isPastSteps || isTrueAtPointer(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
-  const step = usesBlueGreenStrategy(rollout) ? findBlueGreenStepIndex(base, canary) : findActiveArgoStepIndex(rollout);
+  const stepIndex = usesBlueGreenStrategy(rollout)
+    ? findBlueGreenStepIndex(base, canary)
+    : findActiveArgoStepIndex(rollout);
   const wait = isWaitingForApproval(rollout) ? 'approval' : null;
-  return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, activity: describeRolloutActivity(rollout) };
+  const activity = describeRolloutActivity(rollout);
+  return { ...base, phase: stepIndex < 0 ? 'starting' : 'stepping', stepIndex, wait, activity };
 };
 
 const buildAbortedStatus = (snapshot: ControllerSnapshot, base: ControllerStatus, title: string): ControllerStatus => {

@@ -43,9 +43,9 @@ const buildBlueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => 
   {
     weight: 0,
     intervalMs: getCountAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionSeconds`) * 1_000,
-    approval: getValueAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionEnabled`) === false,
+    needsApproval: getValueAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionEnabled`) === false,
   },
-  { weight: ALL_TRAFFIC, intervalMs: 0, approval: false },
+  { weight: ALL_TRAFFIC, intervalMs: 0, needsApproval: false },
 ];
 
 /** Groups each `setWeight` with the pauses and analyses that follow it into one step. */
@@ -57,7 +57,7 @@ export const buildArgoSteps = (rollout: KubeObject): readonly ControllerStep[] =
     return {
       weight: toWeightBasisPoints(rollout, asCount(groupedSteps[0]?.['setWeight']) ?? 0),
       intervalMs: groupedSteps.reduce((sum, step) => sum + getPauseDurationMs(step), 0),
-      approval: groupedSteps.some(isIndefinitePauseStep),
+      needsApproval: groupedSteps.some(isIndefinitePauseStep),
     };
   });
 };

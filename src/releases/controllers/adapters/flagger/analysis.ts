@@ -95,7 +95,7 @@ export const buildFlaggerSteps = (canary: KubeObject): readonly ControllerStep[]
   return weights.map((weight, index) => ({
     weight: Math.min(100, weight) * 100,
     intervalMs: getAnalysisIntervalMs(canary) * Math.max(1, iterations),
-    approval:
+    needsApproval:
       listWebhookNames(canary, 'confirm-traffic-increase', index === weights.length - 1 ? 'confirm-promotion' : '')
         .length > 0,
   }));

@@ -202,7 +202,7 @@ const findActiveStepIndex = (snapshot: ControllerSnapshot): number => {
 
 const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => {
   const { object } = snapshot;
-  const step = findActiveStepIndex(snapshot);
+  const stepIndex = findActiveStepIndex(snapshot);
   const failures = getCountAtPointer(object, '/status/failedChecks');
   const completedIterations = getCountAtPointer(object, '/status/iterations');
   const warning = findLatestWarningSince(snapshot, Date.parse(readFlaggerRevisionMarkers(snapshot).tick) - 1_000);
@@ -217,16 +217,16 @@ const buildAnalysisStatus = (snapshot: ControllerSnapshot): ControllerStatus => 
   if (gate === null && warning !== null) activities.push(warning);
 
   const stepWeight =
-    getCountAtPointer(object, '/status/canaryWeight') * 100 || (buildFlaggerSteps(object)[step]?.weight ?? 0);
+    getCountAtPointer(object, '/status/canaryWeight') * 100 || (buildFlaggerSteps(object)[stepIndex]?.weight ?? 0);
   const isPastIterations = iterations > 0 && completedIterations > iterations;
   return {
-    phase: step < 0 ? 'starting' : 'stepping',
-    step,
+    phase: stepIndex < 0 ? 'starting' : 'stepping',
+    stepIndex,
     weight: isPastIterations ? getWeightAfterBlueGreenIterations(object) : stepWeight,
     wait: gate === null ? null : 'approval',
     activity: activities.join('; ') || null,
     reason: null,
-    checks: listFlaggerChecks(object, step > 0 || completedIterations > 1 ? 'pass' : 'pending', warning),
+    checks: listFlaggerChecks(object, stepIndex > 0 || completedIterations > 1 ? 'pass' : 'pending', warning),
   };
 };
 
@@ -245,12 +245,7 @@ export const readFlaggerReleaseStatus = (
     return isPromoted ? buildPromotionStatus(snapshot, true) : buildSupersededStatus(target, primary, revision);
   if (isPromoted) return buildPromotionStatus(snapshot, false);
   if (phase === 'Waiting')
-    return {
-      ...UNNOTICED_STATUS,
-      phase: 'starting',
-      wait: 'approval',
-      activity: describeApprovalWait(snapshot),
-    };
+    return { ...UNNOTICED_STATUS, phase: 'starting', wait: 'approval', activity: describeApprovalWait(snapshot) };
   if (ANALYSIS_PHASES.includes(phase)) {
     const isRevisionDetected =
       revision.wasAlreadyApplied || readFlaggerRevisionMarkers(snapshot).hash !== revision.initialStatus['hash'];

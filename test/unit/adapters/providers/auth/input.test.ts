@@ -12,9 +12,9 @@ test.each([
 ])('parses the AWS role from %j', (text) => {
   expect(parseLoginOrThrow(text, AMAZON_PROMETHEUS_URL)).toMatchObject({
     cloud: 'aws',
-    role: AWS_ROLE_ARN,
+    roleArn: AWS_ROLE_ARN,
     region: 'eu-west-1',
-    service: 'aps',
+    signingService: 'aps',
   });
 });
 
@@ -32,10 +32,10 @@ test('accepts the input names of google-github-actions/auth', () => {
 });
 
 test.each([
-  ['aws', 'monitoring.us-gov-west-1.amazonaws.com', { service: 'monitoring', region: 'us-gov-west-1' }],
-  ['aws', 'aps-workspaces.eusc-de-east-1.amazonaws.eu', { service: 'aps', region: 'eusc-de-east-1' }],
-  ['aws', 'monitoring.cn-north-1.amazonaws.com.cn', { service: 'monitoring', region: 'cn-north-1' }],
-  ['google', 'monitoring.googleapis.com', { origin: 'https://monitoring.googleapis.com' }],
+  ['aws', 'monitoring.us-gov-west-1.amazonaws.com', { signingService: 'monitoring', region: 'us-gov-west-1' }],
+  ['aws', 'aps-workspaces.eusc-de-east-1.amazonaws.eu', { signingService: 'aps', region: 'eusc-de-east-1' }],
+  ['aws', 'monitoring.cn-north-1.amazonaws.com.cn', { signingService: 'monitoring', region: 'cn-north-1' }],
+  ['google', 'monitoring.googleapis.com', { providerOrigin: 'https://monitoring.googleapis.com' }],
   ['azure', 'a-1.usgovvirginia.prometheus.monitor.azure.us', { resource: 'https://prometheus.monitor.azure.us' }],
 ])("lets the config file point the %s login at the cloud's own host %s", (cloud, host, expected) => {
   expect(parseLoginOrMessages({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toMatchObject(expected);
@@ -52,7 +52,7 @@ test.each([
   expect(parseLoginOrMessages({ 'prometheus-login': cloud }, `prometheus: https://${host}`)).toContain(
     'set `prometheus` in the workflow',
   );
-  expect(parseLoginOrThrow(cloud, `https://${host}`).origin).toBe(`https://${host}`);
+  expect(parseLoginOrThrow(cloud, `https://${host}`).providerOrigin).toBe(`https://${host}`);
 });
 
 test('rejects `prometheus-login` in the config file', () => {

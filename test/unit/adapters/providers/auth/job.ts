@@ -37,7 +37,7 @@ export const parseLoginOrMessages = (inputs: StringMap, file?: string): AuthSpec
       unknownInputs: [],
       file: file === undefined ? null : { path: 'canary.yml', text: file },
     },
-    { routeKinds: [], unsupportedRoutes: [], presets: [] },
+    { routeKinds: [], unsupportedRoutes: [], presetNames: [] },
   );
   if (result.kind === 'invalid') return result.issues.map(({ message }) => message).join('\n');
   return (
@@ -56,7 +56,7 @@ export const parseLoginOrThrow = (text: string, prometheus = LOGIN_PROMETHEUS_UR
  * Simulates a GitHub Actions job with a cloud login. All requests are answered in memory, so nothing connects to these
  * addresses.
  */
-export const createJobWithLogin = (text: string, environment: StringMap = RUNNER_OIDC_ENV, files: StringMap = {}) => {
+export const createJobWithLogin = (text: string, env: StringMap = RUNNER_OIDC_ENV, files: StringMap = {}) => {
   const clock = createFakeClock();
   const clouds = createMockCloudAuth(clock.now);
   const requests: CloudRequest[] = [];
@@ -79,9 +79,9 @@ export const createJobWithLogin = (text: string, environment: StringMap = RUNNER
   const logins = createAuthenticators({
     http: unauthenticatedHttp,
     clock,
-    environment,
+    env,
     readFile: (path) => files[path] ?? null,
-    mask: (secrets) => masked.push(...secrets),
+    maskSecrets: (secrets) => masked.push(...secrets),
   });
   const http = logins.logIn(parseLoginOrThrow(text));
   const query = async (url = `${LOGIN_PROMETHEUS_URL}/q`, options = LOGIN_HTTP_OPTIONS): Promise<string> => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { signAwsRequest } from '../../../../../src/adapters/providers/auth/sigv4.ts';
 
-const KEYS = { id: 'ID', secret: 'secret', sessionToken: 'a/b+c==' };
+const KEYS = { accessKeyId: 'ID', secretAccessKey: 'secret', sessionToken: 'a/b+c==' };
 const NOW = Date.parse('2026-03-01T10:00:00Z');
 
 // The expected signatures are the output of test/bench/logins/sign.py for the same requests.
@@ -13,7 +13,7 @@ test.each([
   const signed = signAwsRequest(
     { method, url, body, headers: [['X-Amz-Target', 'A.B']] },
     KEYS,
-    { region: 'eu-west-1', service: 'aps' },
+    { region: 'eu-west-1', signingService: 'aps' },
     NOW,
   );
 

@@ -9,7 +9,7 @@ const span = { from: 0, to: 10_000, signal };
 const commonQueryFields = {
   version: 'canary',
   replicaLabels: [],
-  pods: createListRef(POD, 'shop', 'app=checkout'),
+  podList: createListRef(POD, 'shop', 'app=checkout'),
 } as const;
 const buildMeasuredQuery = (query: string) =>
   ({ ...commonQueryFields, metric: 'p99', kind: 'measured', readsRawCounters: true, query }) as const;

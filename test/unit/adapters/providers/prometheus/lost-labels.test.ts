@@ -15,10 +15,10 @@ const SELECTORS = { requests: 'r', failures: 'r{code=~"5.."}' };
 const sampleCanary = async (stable: string, canary: string, selectors = SELECTORS) => {
   const fixture = createPodScrapeFixture([buildScrapedPod('s-1'), buildScrapedPod('c-1', { app: 'canary' })]);
   fixture.pages.set('s-1', stable).set('c-1', canary);
-  const source = createMetricsProvider({ prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: null }, fixture);
+  const source = createMetricsProvider({ prometheus: null, podScrape: APP_SCRAPE_SPEC, routerScrape: null }, fixture);
   const queries = [
     buildPodCounterQuery(selectors),
-    buildPodCounterQuery({ ...selectors, version: 'canary', pods: buildAppPodListRef('canary') }),
+    buildPodCounterQuery({ ...selectors, version: 'canary', podList: buildAppPodListRef('canary') }),
   ];
   return (await source?.sample(queries, SCRAPE_START_TIME, SCRAPE_START_TIME, scrapeSignal))?.at(-1);
 };

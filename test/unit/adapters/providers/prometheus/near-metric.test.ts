@@ -7,7 +7,7 @@ import { createListRef } from '../../../../../src/base/kube/refs.ts';
 const QUERY = {
   version: 'stable',
   replicaLabels: [],
-  pods: createListRef(POD, 'shop', 'app=checkout'),
+  podList: createListRef(POD, 'shop', 'app=checkout'),
   metric: 'errors',
   kind: 'measured',
   query: '',

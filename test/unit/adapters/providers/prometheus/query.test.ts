@@ -29,7 +29,7 @@ const startServerAndQueryRunner = async (
   const address = { kind: 'url', url: `${server.origin}${urlSuffix}` } as const;
   const runQuery = createPrometheusQueryRunner({
     spec: { address, headers: [], ca: null, ...spec },
-    http: createHttpClient({ environment: {} }),
+    http: createHttpClient({ env: {} }),
     cluster: noProxy,
   });
   return { ask: runQuery, asked: () => server.requests.map(({ line }) => line.replace('GET ', '')) };

@@ -12,7 +12,7 @@ const { signal } = new AbortController();
 const commonQueryFields = {
   version: 'stable',
   replicaLabels: ['replica', 'prometheus_replica'],
-  pods: createListRef(POD, 'shop'),
+  podList: createListRef(POD, 'shop'),
 } as const;
 const countedQuery: BoundQuery = {
   ...commonQueryFields,

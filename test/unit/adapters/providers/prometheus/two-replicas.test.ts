@@ -31,7 +31,7 @@ const query: BoundQuery = {
   requests: 'requests_total',
   failures: 'failures_total',
   replicaLabels: ['prometheus_replica'],
-  pods: createListRef(POD, 'shop'),
+  podList: createListRef(POD, 'shop'),
 };
 
 /** Simulates the rising counters of two pods in steps of 100 ms. */
@@ -101,7 +101,7 @@ const pollAndSumIncrements = async (source: ReturnType<typeof createTwoReplicaPr
     if (sample?.kind !== 'counters') throw new Error(`the store gave ${JSON.stringify(sample)}`);
     for (const side of ['requests', 'failures'] as const) {
       const series: readonly Series[] = sample[side];
-      const scope = { keyPrefix: side, podKeyPrefix: 'stable', since: from };
+      const scope = { keyPrefix: side, podKeyPrefix: 'stable', countFrom: from };
       totals[side].falls += findCounterDrops(totals[side].cursors, series, scope).length;
       const extracted = extractCounterIncrements(totals[side].cursors, series, {
         ...scope,

@@ -12,7 +12,7 @@ const context = {} as { sandbox: Sandbox };
 const { signal } = new AbortController();
 const unreachableHttp: Pick<Http, 'get'> = { get: async () => ({ kind: 'unreachable', message: 'no route to host' }) };
 const QUERY = buildPodCounterQuery({
-  pods: createListRef(POD, 'shop', 'app=checkout'),
+  podList: createListRef(POD, 'shop', 'app=checkout'),
   requests: 'http_requests_total{namespace="shop", pod=~"checkout-.*"}',
   failures: 'http_requests_total{namespace="shop", pod=~"checkout-.*", code=~"5.."}',
 });

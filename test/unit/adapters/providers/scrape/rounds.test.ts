@@ -121,7 +121,7 @@ describe('scrape rounds', () => {
     for (const { metadata } of stable) fixture.pages.set(metadata.name, exposition);
     fixture.pages.set('s-canary', formatRequestsTotal(1));
     const source = createAppPodScraper({ ...fixture, spec: SPEC });
-    const canary = buildPodCounterQuery({ version: 'canary', pods: buildAppPodListRef('canary') });
+    const canary = buildPodCounterQuery({ version: 'canary', podList: buildAppPodListRef('canary') });
     const kinds: string[] = [];
 
     for (let second = 0; second < 5; second += 1) {

@@ -87,7 +87,7 @@ describe('scraped counters', () => {
     const samples = await source.sample(
       [
         buildPodCounterQuery({ requests }),
-        buildPodCounterQuery({ requests, version: 'canary', pods: buildAppPodListRef('canary') }),
+        buildPodCounterQuery({ requests, version: 'canary', podList: buildAppPodListRef('canary') }),
       ],
       SCRAPE_START_TIME,
       SCRAPE_START_TIME,
@@ -314,7 +314,7 @@ describe('missing scrape data', () => {
 
     expect(
       await source.sample(
-        [buildPodCounterQuery({ pods: buildAppPodListRef('nobody') })],
+        [buildPodCounterQuery({ podList: buildAppPodListRef('nobody') })],
         SCRAPE_START_TIME,
         SCRAPE_START_TIME,
         scrapeSignal,

@@ -81,12 +81,12 @@ const createTwoPodFixture = (): PodScrapeFixture => {
 };
 
 const podQuery = buildPodCounterQuery({ metric: 'app', requests: 'http_requests_total' });
-const podCanaryQuery = buildPodCounterQuery({ ...podQuery, version: 'canary', pods: buildAppPodListRef('canary') });
+const podCanaryQuery = buildPodCounterQuery({ ...podQuery, version: 'canary', podList: buildAppPodListRef('canary') });
 const prometheusQuery = buildPodCounterQuery({ metric: 'mesh', requests: 'istio_requests_total' });
 const prometheusCanaryQuery = buildPodCounterQuery({
   ...prometheusQuery,
   version: 'canary',
-  pods: buildAppPodListRef('canary'),
+  podList: buildAppPodListRef('canary'),
 });
 const listSampleOrigins = (samples: readonly Sample[]) =>
   samples.map((sample) =>
@@ -316,7 +316,7 @@ describe('combineMetricsProviders', () => {
       failures: 'istio_failures_total',
     });
     const source = createMetricsProvider(
-      { prometheus: null, scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC },
+      { prometheus: null, podScrape: APP_SCRAPE_SPEC, routerScrape: ROUTER_SCRAPE_SPEC },
       world,
     );
     const check = await source?.check([podQuery, routerQuery], scrapeSignal);
@@ -337,8 +337,8 @@ describe('combineMetricsProviders', () => {
 describe('metrics providers configured by inputs', () => {
   const buildSourcesSpec = (overrides: Partial<ProvidersSpec>): ProvidersSpec => ({
     prometheus: null,
-    scrape: null,
-    scrapeRouter: null,
+    podScrape: null,
+    routerScrape: null,
     ...overrides,
   });
 
@@ -350,7 +350,7 @@ describe('metrics providers configured by inputs', () => {
 
   test("lists each configured provider's RBAC permissions in its namespace", () => {
     const permissions = listProviderPermissions(
-      buildSourcesSpec({ prometheus: PROMETHEUS_SPEC, scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC }),
+      buildSourcesSpec({ prometheus: PROMETHEUS_SPEC, podScrape: APP_SCRAPE_SPEC, routerScrape: ROUTER_SCRAPE_SPEC }),
     );
 
     expect(
@@ -368,7 +368,7 @@ describe('metrics providers configured by inputs', () => {
 
   test('warns in the plan about the reach of the `pods/proxy` permission', () => {
     const notices = listMetricsProviderNotices(
-      buildSourcesSpec({ scrape: APP_SCRAPE_SPEC, scrapeRouter: ROUTER_SCRAPE_SPEC }),
+      buildSourcesSpec({ podScrape: APP_SCRAPE_SPEC, routerScrape: ROUTER_SCRAPE_SPEC }),
       'shop',
     );
 

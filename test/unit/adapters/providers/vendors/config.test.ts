@@ -65,8 +65,11 @@ describe('inputs of a metrics vendor', () => {
   });
 
   test.each([
-    ['cloudwatch', { cloud: 'aws', service: 'monitoring', origin: 'https://monitoring.eu-west-1.amazonaws.com' }],
-    ['google', { cloud: 'google', origin: 'https://monitoring.googleapis.com' }],
+    [
+      'cloudwatch',
+      { cloud: 'aws', signingService: 'monitoring', providerOrigin: 'https://monitoring.eu-west-1.amazonaws.com' },
+    ],
+    ['google', { cloud: 'google', providerOrigin: 'https://monitoring.googleapis.com' }],
     ['azure', { cloud: 'azure', resource: expect.stringContaining('https://api.loganalytics.') }],
   ])('derives the address and cloud login of %s without `store-url`', (name, login) => {
     expect(
@@ -79,7 +82,7 @@ describe('inputs of a metrics vendor', () => {
       buildVendorInputs('opensearch', { 'store-headers': '', 'store-login': 'aws region=eu-west-1' }),
     );
 
-    expect(providers.provider?.login).toMatchObject({ service: 'es', region: 'eu-west-1' });
+    expect(providers.provider?.login).toMatchObject({ signingService: 'es', region: 'eu-west-1' });
   });
 
   test.each(['store', 'store-url', 'store-settings', 'store-ca'])('rejects %s in the config file', (key) => {

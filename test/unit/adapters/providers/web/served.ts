@@ -20,15 +20,15 @@ export const startEndpointServer = async (respond: (response: ServerResponse) =>
   });
   const cluster = createClusterClient({
     kubeconfig,
-    context: null,
-    environment: {},
+    contextName: null,
+    env: {},
     userAgent: 'test',
     findProxy: () => null,
   });
   if (!cluster.ok) throw new Error(cluster.problem.message);
   const options: EndpointOptions = {
     web: { url: `${server.origin}/ours`, headers: [['X-Key', WEB_ENDPOINT_SECRET]], ca: null },
-    http: createHttpClient({ environment: {} }),
+    http: createHttpClient({ env: {} }),
     cluster: cluster.value,
     clock: { now: () => POLL_TO },
     timeoutMs,

@@ -16,14 +16,14 @@ const COMMON_QUERY_FIELDS = {
   metric: 'a',
   version: 'stable',
   replicaLabels: [],
-  pods: createListRef(POD, 'shop'),
+  podList: createListRef(POD, 'shop'),
 } as const;
 const buildWebCounterQuery = (url = '/stats'): BoundQuery => ({
   ...COMMON_QUERY_FIELDS,
   kind: 'counted',
   requests: '$.all',
   failures: '$.failed',
-  directSource: { kind: 'web', url },
+  metricEndpoint: { kind: 'web', url },
 });
 
 /** Starts an endpoint that sends these responses in rotation. A number is sent as the HTTP status. */
@@ -177,7 +177,7 @@ describe('Kubernetes external metrics', () => {
     ...COMMON_QUERY_FIELDS,
     kind: 'measured',
     query: 'a|b',
-    directSource: { kind: 'external', labels: 'app=c' },
+    metricEndpoint: { kind: 'external', labels: 'app=c' },
   };
   const startWithMetricAge = (ms: number) =>
     startRotatingEndpoint({ items: [{ value: '9m', timestamp: new Date(POLL_TO - ms) }] });

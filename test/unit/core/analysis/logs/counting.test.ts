@@ -8,7 +8,7 @@ import {
 import { countNewLogErrors, MAX_LINES_PER_READ } from '../../../../../src/core/analysis/logs/count-errors.ts';
 
 const START = Date.UTC(2026, 0, 2);
-const PERIOD = { durationMs: 10_000, cursor: null };
+const PERIOD = { durationMs: 10_000, lastLineAt: null };
 const stampLines = (text: string, ms = 0): string =>
   text.replace(/^/gm, `${new Date(START + ms).toISOString().replace('Z', '000000Z')} `).concat('\n');
 
@@ -38,10 +38,10 @@ describe('counting of error events', () => {
 
   test('counts nothing twice if two reads overlap in the middle of a stack trace', () => {
     const firstPart = stampLines(`ERROR:root:failed\n${TRACEBACK.trimEnd()}`);
-    const cursor = countNewLogErrors(firstPart, PERIOD)?.cursor ?? null;
+    const lastLineAt = countNewLogErrors(firstPart, PERIOD)?.cursor ?? null;
     const log = firstPart + stampLines('OSError: b', 1) + stampLines('ERROR next', 2);
 
-    expect(countNewLogErrors(log, { ...PERIOD, cursor })?.errors).toBe(1);
+    expect(countNewLogErrors(log, { ...PERIOD, lastLineAt })?.errors).toBe(1);
   });
 
   test('extrapolates from the newest lines of a log that exceeds the limit', () => {
@@ -58,13 +58,17 @@ describe('counting of error events', () => {
 describe('the verdict on log errors', () => {
   /** Analyses one canary pod and four stable pods, which log no errors. */
   const analyse = (canaryErrors: readonly number[], trafficShare: number | null = null, canaryLines = 10): string => {
-    const context = { step: 0, stepCount: 1, trafficShare, rollbackOdds: 30, isHeldLongEnough: false };
+    const context = { step: 0, stepCount: 1, trafficShare, rollbackOdds: 30, hasReachedMaxHold: false };
     const stable = { readyPods: 4, pods: Array(4).fill({ errors: 0, otherLines: 10, coverage: 1 }) };
     let state = INITIAL_LOGS_STATE;
     for (const errors of canaryErrors) {
       const canary = { readyPods: 1, pods: [{ errors, otherLines: canaryLines, coverage: 1 }] };
       const period = { from: state.readAt, to: state.readAt + 10_000 };
-      state = addLogsReading(state, { kind: 'counted', ...period, versions: { canary, stable }, cursors: {} }, context);
+      state = addLogsReading(
+        state,
+        { kind: 'counted', ...period, countsByVersion: { canary, stable }, cursors: {} },
+        context,
+      );
     }
     return computeLogsVerdict(state, context).kind;
   };

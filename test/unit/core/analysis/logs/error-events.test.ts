@@ -57,8 +57,8 @@ describe('grouping of log errors', () => {
   test('quotes log errors only if `pod-logs` allows it, in a code fence that they cannot close', () => {
     const diagnostics: PodDiagnostics = {
       lastStepWeight: 0,
-      usage: { stable: null, canary: null },
-      errors: groupCanaryLogErrors(['ERROR ``` hunter2'], ['']),
+      resourceUsage: { stable: null, canary: null },
+      logErrors: groupCanaryLogErrors(['ERROR ``` hunter2'], ['']),
     };
 
     expect(buildLogErrorsSection({ phase: 'rolled-back' }, diagnostics, false)?.body).toMatch(

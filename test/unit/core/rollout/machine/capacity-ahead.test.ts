@@ -75,7 +75,7 @@ describe('scaling the canary ahead of the next step', () => {
     ['if pod counts set the weight', { capabilities: POD_SPLIT_CAPABILITIES }, {}],
     [
       'if the step needs approval',
-      { steps: buildStepsWithInterval(30_000).map((step) => ({ ...step, approval: true })) },
+      { steps: buildStepsWithInterval(30_000).map((step) => ({ ...step, needsApproval: true })) },
       {},
     ],
     [

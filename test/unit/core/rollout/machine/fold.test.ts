@@ -61,7 +61,9 @@ describe('comparison of both versions over the same time range', () => {
     const both = recordCounterTotals(canaryOnly, 15, { canary: [3, 90], stable: [6, 1_410] });
 
     expect(getFirstMetricEvidence(canaryOnly)).toBe(getFirstMetricEvidence(first));
-    expect(getFirstMetricState(canaryOnly).recentScrapes?.uncovered).toMatchObject([{ requests: 30, failures: [1] }]);
+    expect(getFirstMetricState(canaryOnly).recentScrapes?.uncoveredReadings).toMatchObject([
+      { requests: 30, failures: [1] },
+    ]);
     expect(getFirstMetricEvidence(both).subject).toEqual({ requests: 90, failures: 3 });
     expect(getFirstMetricEvidence(both).reference).toEqual({ requests: 1_410, failures: 6 });
     expect(getFirstMetricState(both).streams[0]?.pending).toEqual({ stable: null, canary: null });
@@ -109,7 +111,9 @@ describe('evidence across the stages of a rollout', () => {
   test('attributes evidence to the current weight’s step while the canary scales up for the next', () => {
     const scaling = { ...withCurrentStep(buildRolloutAtFirstWeight(), 0), step: 1 };
 
-    expect(getFirstMetricEvidence(recordPolls(scaling, FAILING_POLLS)).starts.map(({ step }) => step)).toEqual([0]);
+    expect(
+      getFirstMetricEvidence(recordPolls(scaling, FAILING_POLLS)).starts.map(({ startStep }) => startStep),
+    ).toEqual([0]);
   });
 
   test('keeps the evidence across steps and across polls without data', () => {
@@ -124,12 +128,12 @@ describe('evidence across the stages of a rollout', () => {
 
     expect(getFirstMetricState(silent).noDataReason).toBe('no data from the canary');
     expect(getFirstMetricEvidence(silent)).toBe(getFirstMetricEvidence(before));
-    expect(getFirstMetricEvidence(after).starts.map(({ step, testedCounts }) => [step, testedCounts.requests])).toEqual(
-      [
-        [0, 130],
-        [1, 100],
-      ],
-    );
+    expect(
+      getFirstMetricEvidence(after).starts.map(({ startStep, testedCounts }) => [startStep, testedCounts.requests]),
+    ).toEqual([
+      [0, 130],
+      [1, 100],
+    ]);
   });
 });
 
@@ -171,7 +175,7 @@ describe('analysis while one version has weight 0', () => {
     const fine = recordCounterTotals(allOnStable, 20, { canary: [44, 4_400], stable: [46, 4_600] });
     const bad = recordCounterTotals(fine, 25, { canary: [44, 4_400], stable: [146, 5_600] });
 
-    expect(getFirstMetricEvidence(fine).starts.map(({ step }) => step)).toEqual([0, 1]);
+    expect(getFirstMetricEvidence(fine).starts.map(({ startStep }) => startStep)).toEqual([0, 1]);
     expect([getFirstMetricState(fine).verdict.kind, getFirstMetricState(bad).verdict.kind]).toEqual(['pass', 'failed']);
     expect(getFirstMetricState(bad).verdict.explanation).toMatch(
       /stable 7% \(105\/1,500\) since stable took all traffic/,
@@ -243,7 +247,7 @@ test('continues a step that was held for `no-data-timeout`, unless the metric fa
     ],
   ];
   const heldToLimit = updateRollout(buildRolloutAtFirstWeight(), {
-    analysis: { suspectedMs: buildThreeStepPlan().timings.noDataTimeoutMs },
+    analysis: { stepExtensionMs: buildThreeStepPlan().timings.noDataTimeoutMs },
   });
 
   expect(getFirstMetricState(recordPolls(buildRolloutAtFirstWeight(), suspicious)).verdict.kind).toBe('held');
@@ -340,7 +344,7 @@ test.each([
     for (const [tick, value] of counterValues) {
       const at = ROLLOUT_START + tick * 5_000;
       rollout = recordMetricSamples(rollout, ['errors'], buildSamples(at, value), at + 10);
-      rollout = { ...rollout, observation: { ...EMPTY_OBSERVATION, ...statuses, at: at + 100 } };
+      rollout = { ...rollout, observation: { ...EMPTY_OBSERVATION, ...statuses, polledAt: at + 100 } };
     }
 
     expect(rollout.record.warnings).toEqual([expect.stringContaining(expectedText)]);

@@ -14,7 +14,7 @@ const listStatesWithOpenWrite = (): readonly (readonly [Rollout, WriteEffect])[]
   runSimulatedRollout(buildThreeStepPlan(), NO_SIMULATED_FAULTS, {
     each: ({ after }) => {
       const write = after.effects.pending.find(
-        (effect): effect is WriteEffect => effect.kind === 'write' && !effect.superseded,
+        (effect): effect is WriteEffect => effect.kind === 'write' && !effect.isSuperseded,
       );
       if (write !== undefined && after.observation !== null) states.push([after, write]);
     },
@@ -27,7 +27,7 @@ describe('findFreshObservation', () => {
     const states = listStatesWithOpenWrite();
 
     const after = states.map(([rollout, { id }]) => {
-      const now = rollout.observation?.at ?? 0;
+      const now = rollout.observation?.polledAt ?? 0;
       return applyRolloutEvent(rollout, { kind: 'written', now, effect: id, outcome: { kind: 'done', notes: [] } });
     });
 

@@ -12,7 +12,7 @@ import { buildThreeStepPlan, COUNTED_ERROR_METRIC, POD_SPLIT_CAPABILITIES } from
 
 const buildSpecWithWeights = (weights: readonly number[], change: Partial<Spec> = {}): Spec =>
   buildTestSpec({
-    steps: weights.map((weight) => ({ weight, intervalMs: 60_000, approval: false })),
+    steps: weights.map((weight) => ({ weight, intervalMs: 60_000, needsApproval: false })),
     metrics: [COUNTED_ERROR_METRIC],
     timeoutMs: 1,
     readyTimeoutMs: 2,
@@ -41,7 +41,7 @@ const buildPlanInputs = (change: Partial<PlanInputs> = {}): PlanInputs => {
     metrics: [],
     calibrations: {},
     readsPerPoll: 3,
-    smoke: [],
+    smokeTests: [],
     ...change,
   };
 };
@@ -63,7 +63,7 @@ describe('a plan that splits traffic by requests', () => {
   });
 
   test('rounds weights to the router’s granularity, never to 0 or 100, and sizes the canary for the result', () => {
-    const coarseCapabilities = { ...buildThreeStepPlan().capabilities, granularity: 100 };
+    const coarseCapabilities = { ...buildThreeStepPlan().capabilities, weightGranularity: 100 };
 
     const { steps } = buildPlanOrThrow(
       buildSpecWithWeights([10, 250, 1_000, 9_990, 10_000]),

@@ -90,9 +90,9 @@ describe('the observed share when a counter decreases without a pod restart', ()
     requests: [{ id: version, pod: version, points: buildPoints(until, scrapes, valueAtSecond) }],
     failures: [],
   });
-  const withPodPoll = (rollout: Rollout, at: number): Rollout => ({
+  const withPodPoll = (rollout: Rollout, polledAt: number): Rollout => ({
     ...rollout,
-    observation: { ...EMPTY_OBSERVATION, stable: buildStatusWithInstances({ stable: 'uid/0/' }), at },
+    observation: { ...EMPTY_OBSERVATION, stable: buildStatusWithInstances({ stable: 'uid/0/' }), polledAt },
   });
   /**
    * Records one poll a second, with ten canary requests a second and the given values of stable's counter. `scrapes` is

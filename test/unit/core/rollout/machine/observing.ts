@@ -27,6 +27,11 @@ export const hasOpenPoll = ({ effects }: Rollout): boolean => effects.pending.so
 export const applyObservedEvent = (rollout: Rollout, change: Partial<Observation>): Rollout => {
   const effect = rollout.effects.pending.find((candidate) => candidate.kind === 'observe');
   if (effect === undefined || rollout.observation === null) throw new Error('no poll is open');
-  const observation = { ...rollout.observation, at: effect.since, desiredTraffic: effect.desired, ...change };
+  const observation = {
+    ...rollout.observation,
+    polledAt: effect.since,
+    desiredTraffic: effect.desiredTraffic,
+    ...change,
+  };
   return applyRolloutEvent(rollout, { kind: 'observed', effect: effect.id, now: effect.since + 10, observation });
 };

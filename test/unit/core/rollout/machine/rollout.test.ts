@@ -225,7 +225,7 @@ describe('missing metrics data', () => {
 describe('the event rate of the state machine', () => {
   test('handles about 60 events a minute while a weight is held, and never wakes twice at the same time', () => {
     const longStepPlan = buildThreeStepPlan({
-      steps: [{ configuredWeight: 500, weight: 500, intervalMs: 600_000, canaryReplicas: 1, approval: false }],
+      steps: [{ configuredWeight: 500, weight: 500, intervalMs: 600_000, canaryReplicas: 1, needsApproval: false }],
     });
     const times: number[] = [];
     let events = 0;
@@ -365,7 +365,7 @@ describe('a late response to a write of an earlier stage', () => {
     if (writing === null) throw new Error('nothing was written');
     const now = SIMULATION_START + 100_000;
     const keeping = applyRolloutEvent(writing, { kind: 'cancel-requested', now, rollbackSent: false });
-    const supersededWrite = keeping.effects.pending.find((effect) => effect.kind === 'write' && effect.superseded);
+    const supersededWrite = keeping.effects.pending.find((effect) => effect.kind === 'write' && effect.isSuperseded);
 
     const after = applyRolloutEvent(keeping, {
       kind: 'written',
@@ -396,7 +396,7 @@ test('sends the rollback patch again if a late write undid it', () => {
   const pollEffectId = rollingBack.effects.pending.find(({ kind }) => kind === 'observe')?.id ?? 0;
   const observation = {
     ...lastObservation,
-    at: now,
+    polledAt: now,
     desiredTraffic: rollingBack.traffic.desired,
     hasDesiredTraffic: false,
   };

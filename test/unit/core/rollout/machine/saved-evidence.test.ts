@@ -129,7 +129,7 @@ describe('evidence in the saved state', () => {
       weight: (index + 1) * 100,
       intervalMs: 1_000,
       canaryReplicas: 1,
-      approval: false,
+      needsApproval: false,
     }));
     const metrics = ['a', 'b', 'c'].map((name) => ({ ...METRIC_WITH_LIMITS, name }));
     let rollout = buildRolloutAtFirstWeight({ steps, metrics });

@@ -126,10 +126,9 @@ describe('the time of the first query at a new weight', () => {
   });
 
   test('stops waiting for scrapes after the first measurement', () => {
-    expect(getQueryDueSeconds(plain, INSTANT_METRIC, { ...getFirstMetricState(plain), measurements: 1 })).toEqual([
-      0,
-      NEVER,
-    ]);
+    expect(getQueryDueSeconds(plain, INSTANT_METRIC, { ...getFirstMetricState(plain), measurementsInStep: 1 })).toEqual(
+      [0, NEVER],
+    );
   });
 });
 

@@ -90,7 +90,7 @@ describe('a router that cannot resolve a backend Service', () => {
   const baking = findFirstSimulatedState((rollout) => rollout.stage.name === 'bake' && hasOpenPoll(rollout));
   const canary = baking.observation?.canary ?? null;
   const listOpenPollDepths = ({ effects }: Rollout) =>
-    effects.pending.flatMap((effect) => (effect.kind === 'observe' ? [effect.depth] : []));
+    effects.pending.flatMap((effect) => (effect.kind === 'observe' ? [effect.pollDepth] : []));
 
   /** Applies a light poll that shows the unresolved backend, and then a full poll with these endpoint counts. */
   const observeEndpoints = (
@@ -273,7 +273,7 @@ test.each([
   const returning = findFirstSimulatedState(({ stage: { name } }) => name === 'return-some');
   const kept: Rollout = updateRollout(returning, {
     phase: 'halted',
-    control: { reopensAs: 'promoting' },
+    control: { phaseOnReopen: 'promoting' },
     stage: { ...returning.stage, name: 'keep-canary' },
     reason: { code, text: 'why', metric },
   });
@@ -285,7 +285,7 @@ describe('a promotion that halted before stable was ready', () => {
   const pending = findFirstSimulatedState(({ stage }) => stage.name === 'stable-ready');
   const halted: Rollout = updateRollout(pending, {
     phase: 'halted',
-    control: { reopensAs: 'promoting' },
+    control: { phaseOnReopen: 'promoting' },
     reason: { code: 'promote-failed', text: 'it could not be pulled', metric: null },
   });
   const now = pending.record.startedAt + 600_000;
@@ -330,7 +330,7 @@ test('a rollback after `until: promotion` skips to the drain if the route is alr
   const left: Rollout = updateRollout(saved, {
     plan,
     phase: 'left',
-    control: { reopensAs: 'promoting', isUntilReached: true },
+    control: { phaseOnReopen: 'promoting', isUntilReached: true },
   });
   const cancelReason = { code: 'cancelled', text: 'the run ended', metric: null } as const;
   const reopened = reopenSavedRollout(
@@ -345,8 +345,8 @@ test('a rollback after `until: promotion` skips to the drain if the route is alr
   if (effect === undefined || saved.observation === null) throw new Error('nobody looks');
   const observation: Observation = {
     ...saved.observation,
-    at: effect.since,
-    desiredTraffic: effect.desired,
+    polledAt: effect.since,
+    desiredTraffic: effect.desiredTraffic,
     progress: { kind: 'pending', waitingFor: 'the new image' },
     isRouteRestored: true,
   };

@@ -21,22 +21,22 @@ const applyStartedEvent = (rollout: Rollout, now: number): Rollout =>
 
 test('counts the time that a metric holds the weight from the end of the step’s interval', () => {
   const waiting = updateRollout(buildRolloutWithSuspectMetric(), {
-    analysis: { suspectedUntil: ROLLOUT_START + 30_000 },
+    analysis: { stepExtensionCountedUntil: ROLLOUT_START + 30_000 },
   });
 
-  expect(applyStartedEvent(waiting, ROLLOUT_START + 42_000).analysis.suspectedMs).toBe(12_000);
+  expect(applyStartedEvent(waiting, ROLLOUT_START + 42_000).analysis.stepExtensionMs).toBe(12_000);
 });
 
 test('does not count time without an active run towards the limit on holding the weight', () => {
   const interrupted = updateRollout(buildRolloutWithSuspectMetric(), {
-    analysis: { suspectedUntil: ROLLOUT_START + 30_000 },
+    analysis: { stepExtensionCountedUntil: ROLLOUT_START + 30_000 },
   });
   const resumed = updateRollout(interrupted, {
     control: { pausedBetweenJobsMs: HOUR },
     stage: { ...interrupted.stage, since: ROLLOUT_START + HOUR },
   });
 
-  expect(applyStartedEvent(resumed, ROLLOUT_START + HOUR + 2_000).analysis.suspectedMs).toBe(2_000);
+  expect(applyStartedEvent(resumed, ROLLOUT_START + HOUR + 2_000).analysis.stepExtensionMs).toBe(2_000);
 });
 
 test.each([
@@ -48,6 +48,6 @@ test.each([
   const stage = { ...rollout.stage, name, since: ROLLOUT_START + 30_000 };
   const held = applyStartedEvent({ ...rollout, phase, stage }, ROLLOUT_START + 35_000);
 
-  expect([held.stage.name, held.analysis.suspectedMs]).toEqual([name, 5_000]);
+  expect([held.stage.name, held.analysis.stepExtensionMs]).toEqual([name, 5_000]);
   expect(held.control.waits).toEqual([expect.objectContaining({ kind: 'evidence', metric: 'errors' })]);
 });

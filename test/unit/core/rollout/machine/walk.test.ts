@@ -27,7 +27,7 @@ const buildRandomShortPlan = (random: () => number): Plan => {
   });
   const steps = plan.steps
     .slice(0, 1 + Math.floor(random() * 3))
-    .map((step) => ({ ...step, intervalMs: 6_000, approval: random() < 0.1 }));
+    .map((step) => ({ ...step, intervalMs: 6_000, needsApproval: random() < 0.1 }));
   const autoscaled = {
     ...AUTOSCALED_TARGET,
     ...(plan.capabilities.splitUnit === 'pods' ? { copiedResources: [] } : {}),
@@ -44,7 +44,7 @@ const buildRandomShortPlan = (random: () => number): Plan => {
   const workflow = { file: 'smoke.yml', timeoutMs: 30_000, trigger: 'weights', ref: 'main' } as const;
   return {
     ...plan,
-    ...(random() < 0.2 ? { smoke: [check] } : {}),
+    ...(random() < 0.2 ? { smokeTests: [check] } : {}),
     ...(random() < 0.2 ? { workflows: [workflow] } : {}),
     target: random() < 0.3 ? { ...plan.target, ...autoscaled } : plan.target,
     policy: {

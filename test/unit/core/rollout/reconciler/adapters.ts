@@ -117,7 +117,7 @@ export const mockWorkload: Workload = {
     contentType: 'application/json',
     body: {},
   }),
-  computePeakResources: () => ({ pods: 0, cpu: null, memory: null }),
+  computePeakResources: () => ({ podCount: 0, cpu: null, memory: null }),
   readProgress: () => ({ kind: 'done' }),
   observe: () => ({ stable: null, canary: null }),
   podsExpression: () => ({ stable: 'checkout-1-.*', canary: null }),
@@ -157,7 +157,7 @@ export const createMockReconcileContext = (
   clock: createFakeClock(),
   guard: reconcilerFencingGuard,
   log: () => undefined,
-  cancelled: new AbortController().signal,
+  cancelSignal: new AbortController().signal,
   ...change,
 });
 

@@ -147,9 +147,9 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      desired: toTrafficSplit(500),
+      desiredTraffic: toTrafficSplit(500),
       stage: null,
-      depth: 'light',
+      pollDepth: 'light',
     } as const;
     const cache = new ObjectCache({ objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), route]]), lists: new Map() });
     return buildClusterPollResult(
@@ -175,9 +175,9 @@ describe('an observation of the route', () => {
       kind: 'observe',
       id: 1,
       since: 0,
-      desired: toTrafficSplit(0),
+      desiredTraffic: toTrafficSplit(0),
       stage: null,
-      depth: 'light',
+      pollDepth: 'light',
     } as const;
     const cache = new ObjectCache({
       objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), buildSplitRoute(0)]]),

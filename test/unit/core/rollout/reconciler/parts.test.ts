@@ -5,7 +5,7 @@ import { ObjectCache } from '../../../../../src/base/kube/objects.ts';
 import type { LatencySpec } from '../../../../../src/base/model/metric-spec.ts';
 import { createMailbox } from '../../../../../src/base/util/mailbox.ts';
 import {
-  buildLastResortPatch,
+  buildFallbackSelectorPatch,
   buildReleaseOwnershipPatch,
   buildTakeOwnershipPatch,
   isRollbackDisabled,
@@ -153,7 +153,7 @@ describe('claiming objects with fencing tokens', () => {
 
   test('builds no last-resort patch without both Services', async () => {
     expect(
-      buildLastResortPatch(
+      buildFallbackSelectorPatch(
         await readRouteWithAnnotations(OWN_FENCING_ANNOTATIONS),
         buildSplitRoutePlan().target,
         reconcilerFencingGuard,

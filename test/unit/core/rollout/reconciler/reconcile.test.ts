@@ -158,7 +158,7 @@ describe('runReconcileLoop', () => {
   test('rolls back to weight 0 when the run is cancelled', async () => {
     const stop = new AbortController();
 
-    const result = await runLoopToEnd({ cancelled: stop.signal }, ({ stage, step }) => {
+    const result = await runLoopToEnd({ cancelSignal: stop.signal }, ({ stage, step }) => {
       if (stage.name === 'bake' && step === 1) stop.abort();
     });
 
@@ -210,7 +210,7 @@ describe('runReconcileLoop', () => {
   });
 
   test('writes no weight if the run was cancelled before it began', async () => {
-    const result = await runLoopToEnd({ cancelled: AbortSignal.abort() });
+    const result = await runLoopToEnd({ cancelSignal: AbortSignal.abort() });
 
     expect(result.rollout.phase).toBe('rolled-back');
     expect(listWrittenWeights(result)).toEqual([]);

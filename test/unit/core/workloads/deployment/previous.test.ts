@@ -20,7 +20,7 @@ import {
   workloadGuard,
 } from './world.ts';
 
-const PREVIOUS_VERSION = { version: { kind: 'previous' }, isRollback: true } as const;
+const PREVIOUS_VERSION = { newVersion: { kind: 'previous' }, isRollback: true } as const;
 const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const FENCED_METADATA = {
   labels: {

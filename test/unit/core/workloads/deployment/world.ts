@@ -36,7 +36,7 @@ export const buildCheckoutWorkloadRequest = ({
   namespace: WORKLOAD_NAMESPACE,
   deployment: 'checkout',
   service: null,
-  version: { kind: 'images', images },
+  newVersion: { kind: 'images', images },
   canaryDeployment: null,
   copiedKinds: [],
   uncopiedObjects: [],

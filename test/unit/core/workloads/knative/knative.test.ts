@@ -34,7 +34,7 @@ const request: WorkloadRequest = {
   copiedKinds: [],
   uncopiedObjects: [],
   service: null,
-  version: { kind: 'images', images: [{ container: null, image: 'app:2' }] },
+  newVersion: { kind: 'images', images: [{ container: null, image: 'app:2' }] },
   splitUnit: 'requests',
   annotations: {},
 };
@@ -48,8 +48,10 @@ const buildKnativeCache = (service: KubeObject | null, ...revisions: readonly Ku
     lists: new Map(),
   });
 
-const resolveKnativeService = (service: KubeObject | null, version: WorkloadRequest['version'] = request.version) =>
-  knativeWorkload.resolve(buildKnativeCache(service), { ...request, version });
+const resolveKnativeService = (
+  service: KubeObject | null,
+  newVersion: WorkloadRequest['newVersion'] = request.newVersion,
+) => knativeWorkload.resolve(buildKnativeCache(service), { ...request, newVersion });
 
 describe('resolving a Knative Service', () => {
   test("releases the Knative Service's template with the new image as the next revision", () => {
@@ -60,7 +62,7 @@ describe('resolving a Knative Service', () => {
       canaryDeployment: CANARY_REVISION,
       images: [{ container: 'user-container', image: 'app:2' }],
       revisions: {
-        workload: 'knative',
+        workloadAdapter: 'knative',
         stable: STABLE_REVISION,
         previousVersion: OLD_KNATIVE_TEMPLATE,
         newVersion: NEW_KNATIVE_TEMPLATE,

@@ -5,11 +5,11 @@ import type { CliContext } from '../../../../../src/front-ends/cli/subcommand.ts
 
 const EKS = {
   server: 'https://a1.gr7.eu-west-1.eks.amazonaws.com',
-  context: 'arn:aws:eks:eu-west-1:123456789012:cluster/live',
+  contextName: 'arn:aws:eks:eu-west-1:123456789012:cluster/live',
 };
-const GKE = { server: 'https://203.0.113.7', context: 'gke_acme-live_europe-west1_live' };
-const AKS = { server: 'https://live-a1.hcp.westeurope.azmk8s.io', context: 'live' };
-const OTHER = { server: 'https://cluster.example', context: 'live' };
+const GKE = { server: 'https://203.0.113.7', contextName: 'gke_acme-live_europe-west1_live' };
+const AKS = { server: 'https://live-a1.hcp.westeurope.azmk8s.io', contextName: 'live' };
+const OTHER = { server: 'https://cluster.example', contextName: 'live' };
 
 const chooseLogin = async (address: ClusterAddress, options: CliContext['options']) => {
   const warnings: string[] = [];
@@ -20,7 +20,7 @@ const chooseLogin = async (address: ClusterAddress, options: CliContext['options
 test('--auth oidc fills in what the kubeconfig shows, and uses repository variables for the rest', async () => {
   const logins = await Promise.all([
     chooseLogin(EKS, { auth: 'oidc' }),
-    chooseLogin({ ...EKS, context: 'renamed' }, { auth: 'oidc' }),
+    chooseLogin({ ...EKS, contextName: 'renamed' }, { auth: 'oidc' }),
     chooseLogin(GKE, { auth: 'oidc' }),
     chooseLogin(AKS, { auth: 'oidc', ciUser: 'object-id' }),
   ]);

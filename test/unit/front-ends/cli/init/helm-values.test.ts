@@ -69,12 +69,12 @@ describe('the values that set the image', () => {
   test.each(['web.imageTag', 'sub.image.tag'])('%s is found although no value has the tag', async (key) => {
     const { keys } = await findKeys({ web: { imageTag: '' } }, key, (tag) => `registry.example/web:${tag}`);
 
-    expect(keys).toEqual([{ key, prefix: '' }]);
+    expect(keys).toEqual([{ key, tagPrefix: '' }]);
   });
 
   test('a value with the whole reference keeps its repository', async () => {
     expect((await findKeys({ image: IMAGE }, 'image', String)).keys).toEqual([
-      { key: 'image', prefix: 'registry.example/web:' },
+      { key: 'image', tagPrefix: 'registry.example/web:' },
     ]);
   });
 

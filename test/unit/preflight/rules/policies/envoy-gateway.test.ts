@@ -52,7 +52,7 @@ const runCheck = (
     objects: new Map([[toCacheKey(ref), route]]),
     lists: new Map([[toCacheKey(POLICY_LIST_REF), policies]]),
   });
-  return gatewayPoliciesCheck.find(
+  return gatewayPoliciesCheck.findProblems(
     { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] },
     cache,
   );

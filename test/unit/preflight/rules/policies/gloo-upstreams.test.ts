@@ -49,7 +49,7 @@ const checkUpstream = (spec: object, service = plainService) => {
     listUpstreamReads(buildUpstreamDestination('checkout')).map((ref) => [toCacheKey(ref), [object]]),
   );
   const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
-  return gatewayPoliciesCheck.find(context, buildCache(buildUpstreamDestination('checkout'), service, lists));
+  return gatewayPoliciesCheck.findProblems(context, buildCache(buildUpstreamDestination('checkout'), service, lists));
 };
 
 const kubeSpec = { kube: { serviceName: 'checkout', serviceNamespace: 'shop', servicePort: 80 } };

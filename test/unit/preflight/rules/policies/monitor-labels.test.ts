@@ -40,7 +40,7 @@ const listSeverities = (
   ]);
   const spec = { ...buildTestSpec(), metrics: [{ ...METRIC, query, ...metricOverrides }] };
   return monitorsCheck
-    .find(
+    .findProblems(
       { spec, target, plan: null, writtenFields: {}, routeKinds: [] },
       new ObjectCache({ objects: workloadCache.objects, lists }),
     )

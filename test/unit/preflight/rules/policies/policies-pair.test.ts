@@ -34,7 +34,7 @@ const listAllowValues = (pdb: KubeObject): readonly string[] => {
   const [list] = disruptionBudgetsCheck.listReads(context, workloadCache);
   const lists = new Map([...workloadCache.lists, [list === undefined ? '' : toCacheKey(list), [pdb]]]);
   const cache: ObjectCache = new ObjectCache({ objects: workloadCache.objects, lists });
-  return disruptionBudgetsCheck.find(context, cache).map(({ allow }) => allow ?? '');
+  return disruptionBudgetsCheck.findProblems(context, cache).map(({ allow }) => allow ?? '');
 };
 
 describe('PodDisruptionBudgets for a user-owned pair of stable and canary Deployments', () => {
@@ -52,7 +52,7 @@ describe('PodDisruptionBudgets for a user-owned pair of stable and canary Deploy
       buildPdb({ track: 'stable' }),
     ).copiedResources;
 
-    expect(copy?.body).toMatchObject({
+    expect(copy?.manifest).toMatchObject({
       spec: { selector: buildMatchLabelsSelector({ app: 'shop', track: 'canary' }) },
     });
   });

@@ -61,7 +61,7 @@ const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCach
 };
 const runPolicyChecks = (policies: readonly KubeObject[], target = TARGET): readonly Finding[] => {
   const context = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
-  return POLICY_CHECKS.flatMap((check) => check.find(context, buildCache(target, policies)));
+  return POLICY_CHECKS.flatMap((check) => check.findProblems(context, buildCache(target, policies)));
 };
 const listFindingLines = (...policies: readonly KubeObject[]) => runPolicyChecks(policies).map(formatRouteFindingLine);
 const buildResourceKind = (apiVersion: string, name: string): ResourceKind => ({
@@ -448,5 +448,5 @@ test('reports no policy findings if the stable Deployment does not exist', () =>
   const stablePolicy = buildTrackedPolicy('NetworkPolicy', 'guard', { podSelector: CHECKOUT_POD_SELECTOR });
   const cache = new ObjectCache({ objects: new Map(), lists: buildCache(TARGET, [stablePolicy]).lists });
 
-  expect(POLICY_CHECKS.flatMap((check) => check.find(context, cache))).toEqual([]);
+  expect(POLICY_CHECKS.flatMap((check) => check.findProblems(context, cache))).toEqual([]);
 });

@@ -17,7 +17,7 @@ import {
 const APP = { app: 'checkout' };
 const LABELS = { ...APP, component: 'metrics' };
 const CLUSTER_OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkout', APP)];
-const METRICS_SERVICE_COPY = { ref: createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary'), body: {} };
+const METRICS_SERVICE_COPY = { ref: createObjectRef(SERVICE, 'shop', 'checkout-metrics-canary'), manifest: {} };
 const METRIC = { ...P99_THRESHOLD_METRIC, name: 'queue', max: 1, unit: null };
 
 const runMonitorsCheck = (
@@ -30,7 +30,7 @@ const runMonitorsCheck = (
   const context = { spec, target, plan: null, writtenFields: {}, routeKinds: [] };
   const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), CLUSTER_OBJECTS);
   const refs = [...deploymentWorkload.listReads(target, true), ...monitorsCheck.listReads(context, workloadCache)];
-  return monitorsCheck.find(context, buildCacheFromObjects(refs, [...CLUSTER_OBJECTS, ...objects]));
+  return monitorsCheck.findProblems(context, buildCacheFromObjects(refs, [...CLUSTER_OBJECTS, ...objects]));
 };
 
 const buildMonitoredService = (monitorSpec: object = {}): readonly KubeObject[] => [

@@ -31,7 +31,7 @@ const buildCache = (route: KubeObject | null, profiles: readonly KubeObject[] | 
   });
 };
 const checkWithProfiles = (route: KubeObject | null, ...names: readonly string[]) =>
-  meshPoliciesCheck.find(context, buildCache(route, names.map(buildServiceProfile)));
+  meshPoliciesCheck.findProblems(context, buildCache(route, names.map(buildServiceProfile)));
 const listReadKinds = (route: KubeObject | null) =>
   meshPoliciesCheck.listReads(context, buildCache(route, null)).map(({ kind }) => kind);
 
@@ -75,7 +75,7 @@ test('reads ServiceProfiles only for a Linkerd route whose parent is a Service',
 test('reports nothing without the optional RBAC permission to list ServiceProfiles', () => {
   const route = buildRouteServedBy('linkerd.io/policy-controller');
 
-  expect(meshPoliciesCheck.find(context, buildCache(route, null))).toEqual([]);
+  expect(meshPoliciesCheck.findProblems(context, buildCache(route, null))).toEqual([]);
   expect(meshPoliciesCheck.permissions).toContainEqual(
     expect.objectContaining({ resource: 'serviceprofiles', verbs: [], optional: ['list'] }),
   );

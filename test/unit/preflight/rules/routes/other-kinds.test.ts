@@ -187,7 +187,7 @@ describe.each(nonIngressKinds.map((path) => [formatGroupKind(path.type), path] a
       const [named, second] = [buildShopObject(path.type, 'checkout'), buildSecondRoute(buildSpec('checkout', null))];
       const [finding] = runClusterCheck(bypassPathsCheck, {
         others: [named, second],
-        router: path.router,
+        router: path.routerName,
         routes: [{ ...path.type, namespace: 'shop', name: 'checkout' }],
         changes: { service: 'checkout' },
       });

@@ -6,9 +6,9 @@ import { formatRouteFindingLine } from '../../../../conformance/router-fixture.t
 import { POD_SPLIT_CAPABILITIES } from '../../../core/rollout/plan.ts';
 import { buildGitopsContext } from '../gitops-objects.ts';
 
-const buildStep = (weight: number) => ({ weight, intervalMs: 1_000, approval: false });
+const buildStep = (weight: number) => ({ weight, intervalMs: 1_000, needsApproval: false });
 const checkFirstWeight = (weight: number, plan = {}) =>
-  roundingCheck.find(
+  roundingCheck.findProblems(
     buildGitopsContext({
       spec: { steps: [buildStep(weight), buildStep(5_000)] },
       plan: { capabilities: POD_SPLIT_CAPABILITIES, ...plan },

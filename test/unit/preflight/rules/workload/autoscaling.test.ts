@@ -30,7 +30,7 @@ const checkAutoscaler = (scaler: KubeObject, changes: WorkloadRequestOverrides =
     changes,
   );
   const context: RuleContext = { spec: buildTestSpec(), target, plan: null, writtenFields: {}, routeKinds: [] };
-  return autoscalingCheck.find(context, buildCacheFromObjects([], []));
+  return autoscalingCheck.findProblems(context, buildCacheFromObjects([], []));
 };
 
 describe('an autoscaler on stable', () => {

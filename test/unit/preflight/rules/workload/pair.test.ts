@@ -49,7 +49,7 @@ const runExistingCanaryCheck = (
         .map((ref) => [toCacheKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
     ]),
   });
-  return existingCanaryCheck.find(
+  return existingCanaryCheck.findProblems(
     {
       spec: buildTestSpec(),
       target,
@@ -62,7 +62,7 @@ const runExistingCanaryCheck = (
 };
 
 const buildPlanSteps = (canaryReplicas: number): Partial<Plan> => ({
-  steps: [{ configuredWeight: 2_500, weight: 2_500, intervalMs: 1_000, canaryReplicas, approval: false }],
+  steps: [{ configuredWeight: 2_500, weight: 2_500, intervalMs: 1_000, canaryReplicas, needsApproval: false }],
 });
 
 describe('running pods of a user-owned canary Deployment behind the shared Service', () => {
@@ -124,5 +124,5 @@ test('skips the existing-canary check if the rollout creates the canary Deployme
   };
 
   expect(existingCanaryCheck.listReads(context, buildCacheForTarget(target, []))).toEqual([]);
-  expect(existingCanaryCheck.find(context, buildCacheForTarget(target, [STABLE]))).toEqual([]);
+  expect(existingCanaryCheck.findProblems(context, buildCacheForTarget(target, [STABLE]))).toEqual([]);
 });

@@ -36,11 +36,11 @@ test('workload findings are worded as in the golden file', async () => {
     ...runClusterCheck(strategyCheck, { stable }),
     ...runClusterCheck(strategyCheck, { stable, plan: { promoteAt: 'last-step' } }),
     ...runClusterCheck(capacityCheck, { others: [quota] }),
-    ...gitopsCheck.find(
+    ...gitopsCheck.findProblems(
       buildGitopsContext({ plan }),
       buildGitopsCache(configSync, buildOwnedRoute(ARGO_ROUTE_METADATA)),
     ),
-    ...gitopsCheck.find(buildGitopsContext({}), buildGitopsCache(buildOwnedRoute(KUSTOMIZATION_METADATA))),
+    ...gitopsCheck.findProblems(buildGitopsContext({}), buildGitopsCache(buildOwnedRoute(KUSTOMIZATION_METADATA))),
     ...resolveWorkloadFromObjects([
       buildHealthyDeployment({ replicas: 0 }),
       buildClusterIpService('checkout', { app: 'checkout' }),

@@ -51,13 +51,17 @@ describe('Argo Rollouts', () => {
     [
       'a timed pause is not an approval, and the weight comes from the pod counts',
       buildArgoSnapshot({ currentStepIndex: 1, pauseConditions }),
-      { step: 0, wait: null, weight: 2_500 },
+      { stepIndex: 0, wait: null, weight: 2_500 },
     ],
-    ['a weight does not count while its pods are starting', buildArgoSnapshot({ currentStepIndex: 3 }), { step: 0 }],
+    [
+      'a weight does not count while its pods are starting',
+      buildArgoSnapshot({ currentStepIndex: 3 }),
+      { stepIndex: 0 },
+    ],
     [
       'an indefinite pause is an approval',
       buildArgoSnapshot({ currentStepIndex: 4, pauseConditions }),
-      { step: 1, wait: 'approval' },
+      { stepIndex: 1, wait: 'approval' },
     ],
     [
       'an abort is not finished while the canary has traffic',

@@ -19,7 +19,7 @@ const STABLE_OBJECTS = [buildHealthyDeployment(), buildClusterIpService('checkou
 const COPY_BODY = { metadata: { labels: { team: 'a' }, annotations: { why: 'audit' } }, spec: { podSelector: {} } };
 const buildCopiedResource = (name: string, namespace = WORKLOAD_NAMESPACE): CopiedResource => ({
   ref: createObjectRef(COPIED_RESOURCE_KINDS.NetworkPolicy, namespace, name),
-  body: COPY_BODY,
+  manifest: COPY_BODY,
 });
 const TARGET: Target = {
   ...resolveTargetOrThrow(STABLE_OBJECTS),
@@ -93,8 +93,8 @@ describe('creating and removing copied resources', () => {
 
   test("ignores a kind, name, owner, finalizer or status injected into a copy's saved body", () => {
     const metadata = { name: 'other', namespace: 'kube-system', ownerReferences: [{ uid: 'x' }], finalizers: ['a/b'] };
-    const body = { ...COPY_BODY, kind: 'Secret', metadata, status: { ready: true } };
-    const hostile = { ...TARGET, copiedResources: [{ ...buildCopiedResource('one-canary'), body }] };
+    const manifest = { ...COPY_BODY, kind: 'Secret', metadata, status: { ready: true } };
+    const hostile = { ...TARGET, copiedResources: [{ ...buildCopiedResource('one-canary'), manifest }] };
     const [stored] = unwrapRequests(planStage(CREATE_STAGE, [], hostile)).map((request) => toCreatedObject(request));
 
     expect(stored).toMatchObject({

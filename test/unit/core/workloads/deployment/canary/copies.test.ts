@@ -28,9 +28,9 @@ const STABLE_OBJECTS = [
 
 const planCopies = (...policies: readonly KubeObject[]) =>
   resolveTargetOrThrow([...STABLE_OBJECTS, ...policies], { copiedKinds: COPIED_KINDS }).copiedResources.map(
-    ({ ref, body }) => ({
+    ({ ref, manifest }) => ({
       name: `${ref.kind}/${ref.name}`,
-      ...(body as { spec: Record<string, unknown>; metadata: Record<string, unknown> }),
+      ...(manifest as { spec: Record<string, unknown>; metadata: Record<string, unknown> }),
     }),
   );
 const planCopySpecs = (...policies: readonly KubeObject[]) =>
@@ -83,7 +83,7 @@ describe('choosing resources to copy for the canary', () => {
       },
     );
 
-    expect(copiedResources.map(({ body }) => body)).toMatchObject([
+    expect(copiedResources.map(({ manifest }) => manifest)).toMatchObject([
       {
         spec: {
           podSelector: {

@@ -17,7 +17,7 @@ const planDestinationRuleCopies = (...rules: readonly Record<string, unknown>[])
     {
       copiedKinds: ['DestinationRule'],
     },
-  ).copiedResources.map(({ ref, body }) => ({ name: ref.name, spec: (body as { spec: unknown }).spec }));
+  ).copiedResources.map(({ ref, manifest }) => ({ name: ref.name, spec: (manifest as { spec: unknown }).spec }));
 
 const trafficPolicy = {
   loadBalancer: { consistentHash: { httpHeaderName: 'x-user' } },

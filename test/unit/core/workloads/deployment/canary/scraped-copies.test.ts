@@ -217,9 +217,9 @@ describe("metrics Services with `route: replicas` or the user's own canary Deplo
     const pairCopies = planScrapedCopies([...PAIR, buildRoutedService({}, PRIMARY), stableMetricsService], USE_PAIR);
 
     expect(replicaSplitCopies).toMatchObject([
-      { body: { spec: { selector: { ...APP_LABELS, track: 'primary-canary' } } } },
+      { manifest: { spec: { selector: { ...APP_LABELS, track: 'primary-canary' } } } },
     ]);
-    expect(pairCopies).toMatchObject([{ body: { spec: { selector: OTHER } } }]);
+    expect(pairCopies).toMatchObject([{ manifest: { spec: { selector: OTHER } } }]);
   });
 });
 
@@ -235,7 +235,7 @@ describe('a ServiceMonitor that selects by a label which copies do not inherit',
       METRICS_SERVICE_COPY,
       'ServiceMonitor/checkout-checkout-metrics-canary',
     ]);
-    expect(planScrapedCopies(OBJECTS, COPY_MONITORS)[1]?.body).toMatchObject({
+    expect(planScrapedCopies(OBJECTS, COPY_MONITORS)[1]?.manifest).toMatchObject({
       spec: { selector, endpoints: [{ port: 'metrics' }] },
     });
   });
@@ -288,7 +288,7 @@ describe('the copy of a metrics Service', () => {
       EXPOSED_SPEC,
     );
 
-    expect(planScrapedCopies([...STABLE_OBJECTS, original]).map(({ body }) => body)).toEqual([
+    expect(planScrapedCopies([...STABLE_OBJECTS, original]).map(({ manifest }) => manifest)).toEqual([
       {
         apiVersion: 'v1',
         kind: 'Service',
@@ -320,16 +320,16 @@ describe('the copy of a metrics Service', () => {
       buildServiceMonitor(),
     ]);
 
-    expect(copy?.body).toHaveProperty('spec', { ...INTERNAL_SPEC, clusterIP: 'None' });
+    expect(copy?.manifest).toHaveProperty('spec', { ...INTERNAL_SPEC, clusterIP: 'None' });
   });
 
   test('never exposes a copied Service externally, even if the saved state says so', () => {
     const ref = createObjectRef(SERVICE, WORKLOAD_NAMESPACE, 'checkout-metrics-canary');
-    const body = {
+    const manifest = {
       metadata: { annotations: ANNOTATIONS },
       spec: { ...EXPOSED_SPEC, selector: INTERNAL_SPEC.selector },
     };
-    const target = { ...resolveTargetOrThrow(STABLE_OBJECTS), copiedResources: [{ ref, body }] };
+    const target = { ...resolveTargetOrThrow(STABLE_OBJECTS), copiedResources: [{ ref, manifest }] };
     const planned = deploymentWorkload.planStage(
       buildCacheForTarget(target, STABLE_OBJECTS),
       target,

@@ -120,7 +120,7 @@ describe("the user's own canary Deployment", () => {
     );
     const { target } = resolveWorkloadFromObjects([STABLE, PAIR, STABLE_SERVICE, replicaSet], {
       canaryDeployment: 'checkout-b',
-      version: { kind: 'previous' },
+      newVersion: { kind: 'previous' },
     });
 
     expect(target).toMatchObject({ images: [{ container: 'app', image: 'app:0' }], template: null });

@@ -109,7 +109,7 @@ describe('findMinimalLabelChanges', () => {
       const result = findMinimalLabelChanges({
         labels: pods,
         preferredKeys: prefer,
-        mustMatch: keep,
+        requiredSelectors: keep,
         avoid: nameSelectors(...selectors),
       });
 
@@ -121,7 +121,7 @@ describe('findMinimalLabelChanges', () => {
     const result = findMinimalLabelChanges({
       labels: { app: 'a', b: '1' },
       preferredKeys: [],
-      mustMatch: [buildSelector({ b: '1' })],
+      requiredSelectors: [buildSelector({ b: '1' })],
       avoid: nameSelectors(buildSelector({ app: 'a' }), buildSelector({ b: '1' })),
     });
 

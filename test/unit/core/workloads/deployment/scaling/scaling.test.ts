@@ -58,14 +58,14 @@ const expectTargetWithoutFindings = (
 };
 
 const getPinnedFields = (others: readonly KubeObject[], changes: WorkloadRequestOverrides = {}) =>
-  expectTargetWithoutFindings(others, changes).autoscaler?.fields;
+  expectTargetWithoutFindings(others, changes).autoscaler?.pinnedFields;
 
 describe('a HorizontalPodAutoscaler on stable', () => {
   test("pins the HPA's minReplicas at stable's replica count, and records the old value", () => {
     const { autoscaler } = expectTargetWithoutFindings([buildHpa()]);
 
     expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('HorizontalPodAutoscaler shop/scaler');
-    expect(autoscaler?.fields).toEqual([{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 }]);
+    expect(autoscaler?.pinnedFields).toEqual([{ path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 }]);
   });
 
   test.each([
@@ -90,7 +90,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
       buildHpa(),
     ]);
 
-    expect(target?.autoscaler?.fields).toMatchObject([{ pinnedValue: 4 }]);
+    expect(target?.autoscaler?.pinnedFields).toMatchObject([{ pinnedValue: 4 }]);
   });
 
   test.each(['apps/v1', 'apps/v1beta2', 'extensions/v1beta1', undefined])(
@@ -136,7 +136,7 @@ describe('an HPA with a replica split', () => {
   test('pins both HPA bounds for a replica split, and gives the canary no HPA', () => {
     const { autoscaler, copiedResources } = expectTargetWithoutFindings([buildHpa()], { splitUnit: 'pods' });
 
-    expect(autoscaler?.fields).toEqual([
+    expect(autoscaler?.pinnedFields).toEqual([
       { path: '/spec/minReplicas', originalValue: 2, pinnedValue: 3 },
       { path: '/spec/maxReplicas', originalValue: 10, pinnedValue: 3 },
     ]);
@@ -166,7 +166,10 @@ test("copies no HPA for the user's own canary Deployment, which the rollout scal
     canaryDeployment: 'checkout-b',
   });
 
-  expect(target).toMatchObject({ autoscaler: { fields: [{ originalValue: 2, pinnedValue: 3 }] }, copiedResources: [] });
+  expect(target).toMatchObject({
+    autoscaler: { pinnedFields: [{ originalValue: 2, pinnedValue: 3 }] },
+    copiedResources: [],
+  });
 });
 
 describe("the canary's copy of the HPA", () => {
@@ -190,7 +193,7 @@ describe("the canary's copy of the HPA", () => {
     expect(copiedResources.map(({ ref }) => formatObjectRef(ref))).toEqual([
       'HorizontalPodAutoscaler shop/checkout-canary',
     ]);
-    expect(copiedResources[0]?.body).toMatchObject({
+    expect(copiedResources[0]?.manifest).toMatchObject({
       spec: {
         scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'checkout-canary' },
         minReplicas: 1,
@@ -202,7 +205,7 @@ describe("the canary's copy of the HPA", () => {
   });
 
   test("drops ownership metadata from the canary's HPA", () => {
-    expect(expectTargetWithoutFindings([buildHpa({}, metadata)]).copiedResources[0]?.body).toEqual({
+    expect(expectTargetWithoutFindings([buildHpa({}, metadata)]).copiedResources[0]?.manifest).toEqual({
       apiVersion: 'autoscaling/v2',
       kind: 'HorizontalPodAutoscaler',
       metadata: {
@@ -254,7 +257,7 @@ describe('a ScaledObject on stable', () => {
     const { autoscaler, copiedResources } = expectTargetWithoutFindings([buildScaledObject()]);
 
     expect(autoscaler && formatObjectRef(autoscaler.ref)).toBe('ScaledObject shop/k');
-    expect(autoscaler?.fields).toEqual([{ path: PATH, originalValue: null, pinnedValue: 'true' }]);
+    expect(autoscaler?.pinnedFields).toEqual([{ path: PATH, originalValue: null, pinnedValue: 'true' }]);
     expect(copiedResources).toEqual([]);
   });
 

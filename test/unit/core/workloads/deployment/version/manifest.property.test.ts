@@ -70,10 +70,10 @@ const buildPodTemplate = (next: LabelMap): Json => ({
 /** Plans the canary Deployment and Service. Skips a generated namespace in which the manifest would be rejected. */
 const createCanaryObjects = ({ stable, next, services, others }: GeneratedNamespace) => {
   const objects = [stable, ...services, ...others];
-  const version = { kind: 'manifest', manifest: buildTestManifest(), template: buildPodTemplate(next) } as const;
-  const { target, findings } = resolveWorkloadFromObjects(objects, { version, service: 's0' });
+  const newVersion = { kind: 'manifest', manifest: buildTestManifest(), template: buildPodTemplate(next) } as const;
+  const { target, findings } = resolveWorkloadFromObjects(objects, { newVersion, service: 's0' });
   fc.pre(target !== null && !findings.some(({ severity }) => severity === 'error'));
-  const fullTarget = resolveTargetOrThrow(objects, { version, service: 's0' });
+  const fullTarget = resolveTargetOrThrow(objects, { newVersion, service: 's0' });
   const cache = buildCacheForTarget(fullTarget, objects);
   return {
     canary: createPlannedCanaryObject(cache, fullTarget, 'canary'),

@@ -22,7 +22,7 @@ const SERVICE = buildClusterIpService('checkout', { app: 'checkout' });
 const RESTART_ANNOTATION = { 'kubectl.kubernetes.io/restartedAt': '2026-03-01T10:00:00Z' };
 
 const planManifestWrite = (objects: readonly KubeObject[], manifest: Manifest) => {
-  const workloadRequest = buildCheckoutWorkloadRequest({ version: { kind: 'manifest', manifest, template: null } });
+  const workloadRequest = buildCheckoutWorkloadRequest({ newVersion: { kind: 'manifest', manifest, template: null } });
   return deploymentWorkload.planManifestWrite(
     buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), objects),
     workloadRequest,
@@ -124,7 +124,7 @@ describe("releasing a manifest's pod template", () => {
 
   test("releases the manifest's template with the API server's defaults, and lists its new images", () => {
     const { target, findings } = resolveWorkloadFromObjects([buildHealthyDeployment(), SERVICE], {
-      version: buildManifestVersion(DEFAULTED_TEMPLATE),
+      newVersion: buildManifestVersion(DEFAULTED_TEMPLATE),
     });
 
     expect(findings).toEqual([]);
@@ -144,7 +144,7 @@ describe("releasing a manifest's pod template", () => {
       },
     };
     const stable = buildHealthyDeployment({ metadata: fencedMetadata });
-    const target = resolveTargetOrThrow([stable, SERVICE], { version: buildManifestVersion(DEFAULTED_TEMPLATE) });
+    const target = resolveTargetOrThrow([stable, SERVICE], { newVersion: buildManifestVersion(DEFAULTED_TEMPLATE) });
     const cache = buildCacheForTarget(target, [stable, SERVICE]);
     const canary = getPodTemplate(createPlannedCanaryObject(cache, target, 'canary'));
     const update = deploymentWorkload.planStage(cache, target, { kind: 'update-stable' }, workloadGuard);
@@ -157,7 +157,7 @@ describe("releasing a manifest's pod template", () => {
 
   test('treats a manifest as unchanged only if stable runs its whole template and is ready', () => {
     const isUnchanged = (objects: readonly KubeObject[]): boolean => {
-      const workloadRequest = buildCheckoutWorkloadRequest({ version: buildManifestVersion(DEFAULTED_TEMPLATE) });
+      const workloadRequest = buildCheckoutWorkloadRequest({ newVersion: buildManifestVersion(DEFAULTED_TEMPLATE) });
       return deploymentWorkload.isUnchanged(
         buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), objects),
         workloadRequest,
@@ -176,7 +176,7 @@ describe("releasing a manifest's pod template", () => {
     const labels = { app: 'checkout', tier: 'web' };
     const stable = buildHealthyDeployment({ labels, selector: { matchLabels: { app: 'checkout' } } });
     const findings = resolveWorkloadFromObjects([stable, buildClusterIpService('checkout', labels)], {
-      version: buildManifestVersion(DEFAULTED_TEMPLATE),
+      newVersion: buildManifestVersion(DEFAULTED_TEMPLATE),
     }).findings;
 
     expect(findings).toContainEqual(
