@@ -211,7 +211,7 @@ const parseWorkflowDocument = (file, text) => {
     const { tree, issues } = (0,text_tree/* parseYaml */.hN)(file, text, '');
     const [issue] = issues;
     if (issue !== undefined)
-        return (0,units/* problem */.CC)({ line: issue.position.line ?? 1, why: issue.message });
+        return (0,units/* problem */.CC)({ line: issue.position.line ?? 1, reason: issue.message });
     if (tree === null)
         return (0,units.ok)({ content: null, findLine: () => 1 });
     return (0,units.ok)({ content: (0,text_tree/* toPlainData */.C6)(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
@@ -222,16 +222,18 @@ const parseWorkflowDocument = (file, text) => {
 const parseManifestDocument = (source) => {
     const document = (0,read/* readSingleManifestDocument */.Hh)({ ...source, line: 1 });
     if (!document.ok)
-        return (0,units/* problem */.CC)({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
+        return (0,units/* problem */.CC)({ line: document.problem.line, reason: `Invalid YAML: ${document.problem.message}` });
     return (0,units.ok)({ content: document.value.value, findLine: (path) => document.value.locate(path, 'key').line });
 };
 const parseMigrationSourcesFromYamlDocument = (file, source) => {
     const { text } = source;
     const lineOffset = source.line - 1;
     const uncommentedText = text.replace(/^[ \t]*#.*$/gm, '');
-    const skip = (line, why) => ({
+    const skip = (line, reason) => ({
         sources: [],
-        skipped: CONVERTIBLE_SOURCE_PATTERN.test(uncommentedText) ? [{ place: `${file}:${lineOffset + line}`, why }] : [],
+        skipped: CONVERTIBLE_SOURCE_PATTERN.test(uncommentedText)
+            ? [{ location: `${file}:${lineOffset + line}`, reason }]
+            : [],
     });
     if (!mayContainMigrationSource(uncommentedText) || CRD_PATTERN.test(uncommentedText))
         return { sources: [], skipped: [] };
@@ -241,7 +243,7 @@ const parseMigrationSourcesFromYamlDocument = (file, source) => {
         ? parseWorkflowDocument(file, text)
         : parseManifestDocument(source);
     if (!parseResult.ok) {
-        const { line, why } = parseResult.problem;
+        const { line, reason: why } = parseResult.problem;
         return skip(line, /\{[{%]/.test(text.split('\n')[line - 1] ?? '') ? RENDER_TEMPLATE_ADVICE : why);
     }
     const { content, findLine } = parseResult.value;
@@ -487,7 +489,7 @@ const renderMigrationReportBlocks = (result, isForLog) => {
     for (const migration of migrations)
         blocks.push(renderConvertedRelease(migration, isForLog));
     if (skipped.length > 0) {
-        const lines = skipped.map(({ place, why }) => `- ${(0,report_escape/* toMarkdownInlineCode */.li)(place)}: ${toMarkdownProse(why)}`);
+        const lines = skipped.map(({ location, reason }) => `- ${(0,report_escape/* toMarkdownInlineCode */.li)(location)}: ${toMarkdownProse(reason)}`);
         blocks.push(`### Not converted\n\n${lines.join('\n')}`);
     }
     if (migrations.some(needsControllerCutover)) {
@@ -531,7 +533,7 @@ var refs = __webpack_require__(36025);
 ;// CONCATENATED MODULE: ./lib/config/migrate/row.js
 
 
-const createRowBuilder = (status) => (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
+const createRowBuilder = (status) => (field, text, addedConfig = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), addedConfig });
 /** Builds rows. The first four functions stand for the four values of `ConversionStatus`. */
 const Row = {
     manual: createRowBuilder('by-hand'),
@@ -602,7 +604,7 @@ const convertAlertProvider = (field, type) => {
     const secret = input.toUpperCase().replace('-', '_');
     return {
         ...Row.manual(field, `Create the secret \`${secret}\` with ${secretDescription}. A release has one such destination, which is also notified of successful rollouts.`),
-        inputs: { [input]: toActionsExpression(`secrets.${secret}`) },
+        addedInputs: { [input]: toActionsExpression(`secrets.${secret}`) },
     };
 };
 
@@ -635,7 +637,7 @@ const buildImageInputRow = (field, template, name) => {
     const row = isKnown
         ? Row.converted(field, '`image`, tagged with the commit SHA.')
         : Row.manual(field, 'The sources do not name the image. Correct `image` in the workflow.');
-    return { ...Row.remark(row), inputs: { image } };
+    return { ...Row.remark(row), addedInputs: { image } };
 };
 /**
  * Converts a reference to a Deployment, such as `targetRef` or `workloadRef`, to the `deployment` and `image` inputs.
@@ -656,7 +658,7 @@ const convertSourceNamespace = (source) => {
     // as an expression.
     if (namespace === null || namespace.includes('{'))
         return Row.manual(field, 'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.');
-    return { ...Row.converted(field, '`namespace`'), inputs: { namespace } };
+    return { ...Row.converted(field, '`namespace`'), addedInputs: { namespace } };
 };
 /** Converts `progressDeadlineSeconds` to `ready-timeout`. Flagger and Argo Rollouts both default to 10 minutes. */
 const convertProgressDeadline = (spec) => {
@@ -698,11 +700,11 @@ const convertAddress = (field, address = field.text()) => {
         ? 'The URL may contain credentials'
         : 'The sources do not show how a runner can reach Prometheus';
     const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
-    return { ...Row.manual(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
+    return { ...Row.manual(field, text), addedInputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
 };
 const buildHeadersRow = (field) => ({
     ...Row.manual(field, 'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.'),
-    inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
+    addedInputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
 });
 /**
  * Builds the migration report row for a setting that disables TLS verification for Prometheus. This action always
@@ -736,10 +738,10 @@ const parseLabelMatcherNode = (node, query) => {
         label: getSyntaxNodeText(node.firstChild, query),
         operator,
         value: literal.slice(1, -1),
-        quote: literal.charAt(0),
+        quoteCharacter: literal.charAt(0),
     };
 };
-const formatSourceLabelMatcher = ({ label, operator, value, quote }) => `${label}${operator}${quote}${value}${quote}`;
+const formatSourceLabelMatcher = ({ label, operator, value, quoteCharacter }) => `${label}${operator}${quoteCharacter}${value}${quoteCharacter}`;
 const POD_LABEL_PATTERN = /(?:^|_)pod(?:_name)?$/;
 const WORKLOAD_LABEL_PATTERN = /(?:workload|deployment)(?:_name)?$/;
 const APP_LABEL_PATTERN = /^(?:(?:k8s_|destination_)?app|application|app_kubernetes_io_(?:name|instance)|job|rollout|destination_canonical_service)$/;
@@ -1042,8 +1044,8 @@ var inputs = __webpack_require__(9680);
 
 
 
-const getConversionRowSettings = (row) => ({ ...row.config, ...row.inputs });
-const toManualStepRow = (row, text) => ({ ...row, ...Row.manual(row.field, text), inputs: {} });
+const getConversionRowSettings = (row) => ({ ...row.addedConfig, ...row.addedInputs });
+const toManualStepRow = (row, text) => ({ ...row, ...Row.manual(row.field, text), addedInputs: {} });
 /**
  * Keeps the first value of each setting, and reports later fields with a different value as manual steps. Flagger and
  * Argo Rollouts allow some values per metric or step, where this action has one per release.
@@ -1067,7 +1069,7 @@ const withoutConflictingSettings = (rows) => {
  * first router is kept.
  */
 const withSingleRouter = (rows, { routeKinds }) => {
-    const findRowRouter = ({ config = {} }) => routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
+    const findRowRouter = ({ addedConfig = {} }) => routeKinds.find(({ aliases }) => aliases.includes(String(addedConfig['route']).split('/')[0] ?? ''))?.routerName;
     const firstRouter = rows.map(findRowRouter).find((router) => router !== undefined);
     const text = `Not converted. A rollout uses one router, here \`${firstRouter}\`. Requests through this route stay on stable. See the plan for what that requires.`;
     return rows.map((row) => ((findRowRouter(row) ?? firstRouter) === firstRouter ? row : toManualStepRow(row, text)));
@@ -1101,8 +1103,8 @@ const withoutMetricLanguage = (config) => {
     return { ...config, metrics: metrics.map(({ language: _, ...metric }) => metric) };
 };
 const mergeConversionRowsIntoConfig = (rows) => {
-    const config = mergeSettings(rows.map((row) => row.config ?? {}));
-    const inputs = mergeSettings(rows.map((row) => row.inputs ?? {}));
+    const config = mergeSettings(rows.map((row) => row.addedConfig ?? {}));
+    const inputs = mergeSettings(rows.map((row) => row.addedInputs ?? {}));
     const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
     const { prometheus, ...rest } = fullConfig;
     // If Prometheus needs credentials, its URL goes into the workflow instead of the config file. Otherwise anyone who
@@ -1160,7 +1162,7 @@ const buildDryRunConfig = ({ isDryRun }) => isDryRun ? { 'dry-run': true } : {};
 const validateConvertedMetric = (rows, { migrationContext, names }) => {
     const { config, inputs } = mergeConversionRowsIntoConfig(rows);
     const baseConfig = { deployment: names.deployment, prometheus: 'https://example.com' };
-    const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, migrationContext.catalogue).issues;
+    const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, migrationContext.catalog).issues;
     return issue === undefined ? (0,units.ok)(rows) : (0,units/* problem */.CC)(issue.message);
 };
 const NARROWED_TO_CANARY_NOTE = "The query measured stable or both versions. The threshold now applies to the canary alone, so check that it suits the canary's share of traffic.";
@@ -1324,7 +1326,7 @@ const aggregateToSingleSeries = (query, { limits, series }) => {
 };
 const restoreOriginalQueryRange = (query, range) => range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 const convertToQueryMetric = (sourceQuery, metric) => {
-    const { name, field, limits, timingConfig, queryWindow, series } = metric;
+    const { name, queryField, limits, timingConfig, queryWindow, series } = metric;
     const query = restoreOriginalQueryRange(sourceQuery, queryWindow);
     const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
     const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
@@ -1335,9 +1337,9 @@ const convertToQueryMetric = (sourceQuery, metric) => {
         ...buildDryRunConfig(metric),
     }));
     if (isSingleSeries || series !== undefined)
-        return Row.converted(field, '`query`', { metrics });
+        return Row.converted(queryField, '`query`', { metrics });
     const severalSeriesNote = 'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
-    return Row.changed(field, severalSeriesNote, { metrics });
+    return Row.changed(queryField, severalSeriesNote, { metrics });
 };
 const stripParentheses = (node) => node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 /**
@@ -1345,7 +1347,7 @@ const stripParentheses = (node) => node?.name === 'ParenExpr' ? stripParentheses
  * query. A ratio of two totals is not converted either, because it changes with the canary weight.
  */
 const convertCanaryToStableRatio = (metric, { names }) => {
-    const { name, field, query, limits, timingConfig, queryWindow } = metric;
+    const { name, queryField, query, limits, timingConfig, queryWindow } = metric;
     const { min, max } = limits;
     const root = stripParentheses(parseRootExpression(query));
     if (names.switchesSelector === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null)
@@ -1374,10 +1376,10 @@ const convertCanaryToStableRatio = (metric, { names }) => {
             ...buildDryRunConfig(metric),
         },
     ];
-    return Row.changed(field, `The ratio of canary to stable is now ${(0,words/* formatBacktickList */.GG)(Object.keys(keys))}, on one query for both versions.`, { metrics });
+    return Row.changed(queryField, `The ratio of canary to stable is now ${(0,words/* formatBacktickList */.GG)(Object.keys(keys))}, on one query for both versions.`, { metrics });
 };
 const convertPrometheusMetric = (metric, conversionContext) => {
-    const { name, field, limits, series, appliesAfterFirstWeight } = metric;
+    const { name, queryField, limits, series, appliesAfterFirstWeight } = metric;
     const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
     if (ratioRow !== null)
         return validateConvertedMetric([ratioRow], conversionContext);
@@ -1399,14 +1401,14 @@ const convertPrometheusMetric = (metric, conversionContext) => {
     else {
         const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
         const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
-        rows.push(Row.changed(field, text, { metrics }));
+        rows.push(Row.changed(queryField, text, { metrics }));
     }
     if (replacedLabels.length > 0) {
         const text = `The query now selects each version by pod or workload instead of ${(0,words/* formatBacktickList */.GG)(replacedLabels)}. The plan checks that your series have that label.`;
-        rows.push(Row.changed(field, text));
+        rows.push(Row.changed(queryField, text));
     }
     if (includedStable)
-        rows.push(Row.changed(field, NARROWED_TO_CANARY_NOTE));
+        rows.push(Row.changed(queryField, NARROWED_TO_CANARY_NOTE));
     return validateConvertedMetric(rows, conversionContext);
 };
 
@@ -1531,17 +1533,17 @@ const convertVendorMetric = (metric, provider, conversionContext) => {
         return (0,units/* problem */.CC)(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
     const { every: _, ...timingConfig } = metric.timingConfig;
     const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
-    const inputs = { store, ...vendor.convertInputs(provider) };
-    const secrets = Object.values(inputs)
+    const addedInputs = { store, ...vendor.convertInputs(provider) };
+    const secrets = Object.values(addedInputs)
         .join()
         .match(/(?<=secrets\.)\w+/g) ?? [];
     const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
     const { sharesLabelsWithStable, canaryService } = conversionContext.names;
     const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) => metric.query.includes(name));
     const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
-    const rows = [{ ...Row.changed(metric.field, text, { metrics }), inputs }];
+    const rows = [{ ...Row.changed(metric.queryField, text, { metrics }), addedInputs }];
     if (includedStable)
-        rows.push(Row.changed(metric.field, NARROWED_TO_CANARY_NOTE));
+        rows.push(Row.changed(metric.queryField, NARROWED_TO_CANARY_NOTE));
     if (secrets.length > 0) {
         const secretsNote = `Create the secrets ${(0,words/* formatBacktickList */.GG)(secrets)}.${vendor.note ?? ''}`;
         rows.push(Row.remark(Row.manual(provider.field, secretsNote)));
@@ -1570,13 +1572,13 @@ const APPROVAL_BEFORE_JOB_NOTE = 'To require approval before the job starts, giv
  */
 const buildReplicaSplitRow = (field) => Row.changed(field, 'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.', { route: 'replicas', allow: ['rounding'] });
 const buildStepsConfig = (steps) => {
-    const stepConfigs = steps.map(({ weight, intervalMs, approval }) => ({
+    const stepConfigs = steps.map(({ weight, intervalMs, needsApproval }) => ({
         weight,
         interval: (0,durations/* formatDurationInput */.Y_)(intervalMs || ONE_MINUTE_MS),
-        ...(approval ? { approval } : {}),
+        ...(needsApproval ? { approval: needsApproval } : {}),
     }));
     const interval = stepConfigs[0]?.interval ?? '';
-    const needsStepList = steps.some(({ approval }) => approval) || stepConfigs.some((step) => step.interval !== interval);
+    const needsStepList = steps.some(({ needsApproval }) => needsApproval) || stepConfigs.some((step) => step.interval !== interval);
     if (needsStepList)
         return { steps: stepConfigs };
     return { weights: stepConfigs.map(({ weight }) => weight).join(', '), interval };
@@ -1598,14 +1600,12 @@ const convertStepsToConfigRows = (field, steps, isGated = false) => {
             Row.remark(Row.changed(field, `The source has no partial traffic step, so a ${FALLBACK_WEIGHT_PERCENT}% step is added.`)),
             ...convertStepsToConfigRows(field, [
                 ...steps,
-                { weight: FALLBACK_WEIGHT_PERCENT, intervalMs: ONE_MINUTE_MS, approval: isGated },
+                { weight: FALLBACK_WEIGHT_PERCENT, intervalMs: ONE_MINUTE_MS, needsApproval: isGated },
             ]),
         ];
     if (steps.length === 0)
         return [
-            Row.remark(Row.changed(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', {
-                interval: '1m',
-            })),
+            Row.remark(Row.changed(field, 'The source has no partial traffic step, so the default `weights` apply, for one minute each.', { interval: '1m' })),
         ];
     const totalMs = steps.reduce((sum, { intervalMs }) => sum + intervalMs, 0);
     return [Row.remark(Row.config(field, buildStepsConfig(steps))), ...buildTimeoutIncreaseRows(field, totalMs)];
@@ -1964,7 +1964,7 @@ const convertRouterBasedSteps = (analysis, webhookTypes, provider) => {
     const { steps, rows } = iterations > 0 ? convertIterations(analysis, iterations, provider) : convertStepWeights(analysis);
     const gatedSteps = steps.map((step, index) => ({
         ...step,
-        approval: webhookTypes.includes('confirm-traffic-increase') ||
+        needsApproval: webhookTypes.includes('confirm-traffic-increase') ||
             (index === steps.length - 1 && webhookTypes.includes('confirm-promotion')),
     }));
     return [...rows, ...convertStepsToConfigRows(analysis, gatedSteps, hasApprovalGate(webhookTypes))];
@@ -2102,7 +2102,7 @@ const convertBuiltInMetrics = (metrics, context) => {
  * Substitutes Flagger's template variables into the query. They are defined by `TemplateFunctions` in
  * pkg/apis/flagger/v1beta1/metric.go.
  */
-const buildThresholdMetric = (metric, field, context) => {
+const buildThresholdMetric = (metric, queryField, context) => {
     const { spec, names } = context;
     const values = {
         name: spec.source.name,
@@ -2113,7 +2113,7 @@ const buildThresholdMetric = (metric, field, context) => {
         route: spec.text('routeRef', 'name') || names.deployment,
         interval: '{{window}}',
     };
-    const query = substituteTemplateVariables(field.text(), (name) => {
+    const query = substituteTemplateVariables(queryField.text(), (name) => {
         const templateVariable = metric.get('templateVariables', name.replace(/^variables\./, ''));
         return getOwnProperty(values, name) ?? (templateVariable.isSet() ? templateVariable.text() : null);
     });
@@ -2121,7 +2121,7 @@ const buildThresholdMetric = (metric, field, context) => {
         return query;
     return (0,units.ok)({
         name: metric.text('name'),
-        field,
+        queryField,
         query: query.value,
         limits: readMetricThresholds(metric),
         timingConfig: buildMetricTimingConfig(context),
@@ -2194,7 +2194,7 @@ const convertFlaggerMetrics = (context) => {
     // A metric without a MetricTemplate queries Flagger's metrics server. If the server's address is unknown, the
     // address from a MetricTemplate is used.
     const usesMetricsServer = metrics.some((metric) => !metric.isSet('templateRef'));
-    const hasTemplateAddress = customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
+    const hasTemplateAddress = customRows.some(({ addedConfig, addedInputs }) => 'prometheus' in { ...addedConfig, ...addedInputs });
     if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {
         rows.push(convertAddress(spec.get('metricsServer'), server));
     }
@@ -2210,7 +2210,7 @@ const convertFlaggerMetrics = (context) => {
  * pkg/metrics/providers/externalmetrics.go.
  */
 const EXTERNAL_QUERY_PATTERN = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
-const convertExternalMetric = ({ name, field, query, limits, timingConfig }, conversionContext) => {
+const convertExternalMetric = ({ name, queryField, query, limits, timingConfig }, conversionContext) => {
     const [, external, search] = EXTERNAL_QUERY_PATTERN.exec(query) ?? [];
     if (external === undefined)
         return (0,units/* problem */.CC)('its query is not in the form `NAMESPACE/NAME?labelSelector=…`');
@@ -2222,7 +2222,7 @@ const convertExternalMetric = ({ name, field, query, limits, timingConfig }, con
     });
     const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...timingConfig }];
     const text = "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
-    return validateConvertedMetric([Row.changed(field, text, { metrics })], conversionContext);
+    return validateConvertedMetric([Row.changed(queryField, text, { metrics })], conversionContext);
 };
 
 // EXTERNAL MODULE: ./lib/base/model/load.js
@@ -2322,7 +2322,7 @@ const convertHeyCommandToLoad = (hook, hey, maxRate) => {
         return Row.changed(hook, text, config);
     return {
         ...Row.manual(hook, [...tasks, text].join(' '), config),
-        ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
+        ...(hasHeaders && { addedInputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
     };
 };
 /** Converts Flagger's load test webhooks to the `load` input. They share its maximum request rate equally. */
@@ -2459,12 +2459,12 @@ const getCanaryAnalysisField = (spec) => {
     const legacyAnalysis = spec.get('canaryAnalysis');
     return !analysis.isSet() && legacyAnalysis.isSet() ? legacyAnalysis : analysis;
 };
-const convertBooleanField = (field, text, inputs = {}) => {
+const convertBooleanField = (field, text, addedInputs = {}) => {
     if (!field.isSet())
         return [];
     if (!field.isTrue())
         return [Row.converted(field, 'Disabled.')];
-    return [{ ...Row.changed(field, text), inputs }];
+    return [{ ...Row.changed(field, text), addedInputs }];
 };
 const convertCanarySpec = (spec, context) => {
     const target = spec.get('targetRef');
@@ -2550,7 +2550,7 @@ const describeFailedListings = (listings) => {
     const skipped = [];
     for (const { resource, problem } of listings) {
         if (problem !== null)
-            skipped.push({ place: resource, why: `Could not be listed: ${problem.message}` });
+            skipped.push({ location: resource, reason: `Could not be listed: ${problem.message}` });
     }
     return skipped;
 };
@@ -2918,18 +2918,18 @@ const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
 const isIndefinitePause = (hold) => hold.key === 'pause' && !hold.isSet('duration');
 const groupStepsByWeight = (parts, maxTrafficWeight, context) => {
     const stages = [];
-    let stage = { field: null, weight: 0, intervalMs: 0, approval: false, pauses: [] };
+    let stage = { setWeightStep: null, weight: 0, intervalMs: 0, needsApproval: false, pauses: [] };
     for (const part of parts) {
         const setWeight = part.key === 'setWeight' ? part.number() : null;
         const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
         if (weight !== stage.weight) {
             stages.push(stage);
-            stage = { field: part, weight, intervalMs: 0, approval: false, pauses: [] };
+            stage = { setWeightStep: part, weight, intervalMs: 0, needsApproval: false, pauses: [] };
         }
         else if (HOLDING_STEP_TYPES.includes(part.key) && part.isSet()) {
             const durationMs = part.key === 'analysis' ? computeAnalysisDuration(part, context) : (part.duration('duration') ?? 0);
-            const approval = stage.approval || isIndefinitePause(part);
-            stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, pauses: [...stage.pauses, part] };
+            const needsApproval = stage.needsApproval || isIndefinitePause(part);
+            stage = { ...stage, intervalMs: stage.intervalMs + durationMs, needsApproval, pauses: [...stage.pauses, part] };
         }
     }
     return [...stages, stage];
@@ -2993,12 +2993,12 @@ const convertArgoCanarySteps = (canary, context) => {
     const router = ['apisix', 'alb'].find((name) => canary.isSet('trafficRouting', name)) ?? '';
     const rows = parts.flatMap((part) => convertStepOtherThanWeightOrPause(part, router));
     const stages = groupStepsByWeight(parts, canary.number('trafficRouting', 'maxTrafficWeight') || 100, context);
-    const isAnyHeld = stages.some(({ field, pauses }) => field !== null && pauses.length > 0);
-    const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
+    const isAnyHeld = stages.some(({ setWeightStep, pauses }) => setWeightStep !== null && pauses.length > 0);
+    const hasPreview = rows.some(({ addedConfig = {} }) => 'preview' in addedConfig);
     const splitsByReplicas = !canary.isSet('trafficRouting');
     const steps = [];
     for (const stage of stages) {
-        const { field, weight, pauses: holds } = stage;
+        const { setWeightStep: field, weight, pauses: holds } = stage;
         const weightProblem = weight === steps.at(-1)?.weight
             ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
             : findStepWeightProblem(weight, steps, splitsByReplicas);
@@ -3007,11 +3007,11 @@ const convertArgoCanarySteps = (canary, context) => {
         if (isKept) {
             steps.push(stage);
         }
-        else if (stage.approval) {
+        else if (stage.needsApproval) {
             // If a dropped weight had an indefinite pause, the previous converted step requires approval instead.
             const previousStep = steps.pop();
             if (previousStep !== undefined)
-                steps.push({ ...previousStep, approval: true });
+                steps.push({ ...previousStep, needsApproval: true });
         }
         if (field !== null && isSkipped && weight < 100)
             rows.push(Row.changed(field, 'Not converted, because no pause or analysis holds this weight.'));
@@ -3104,10 +3104,10 @@ const parseArgoCondition = (condition, isFailureCondition) => {
     if (value === undefined || others.length > 0 || limits.includes(null) || !isRange)
         return (0,units/* problem */.CC)('its condition is not a numeric range that `min` and `max` can express');
     const handlesNoData = terms.length > comparisons.length || condition.includes('default(');
-    const path = value.replace(/^result(?:\[0\])?/, '');
+    const resultPath = value.replace(/^result(?:\[0\])?/, '');
     return (0,units.ok)({
         limits: Object.assign({}, ...limits),
-        path,
+        resultPath,
         handlesNoData,
         ...parseSeriesQuantifier(condition, isFailureCondition),
     });
@@ -3157,7 +3157,7 @@ const convertWebMetricUrl = (sourceUrl, { services, sharesOneService }) => {
 const convertWebMetricThresholds = (argoMetric, condition) => {
     const root = `$${readMetricSetting(argoMetric, 'provider', 'web', 'jsonPath').replace(/^\{?\$?|\}$/g, '')}`;
     if (condition.ok)
-        return (0,units.ok)({ query: `${root}${condition.value.path}`, ...condition.value.limits });
+        return (0,units.ok)({ query: `${root}${condition.value.resultPath}`, ...condition.value.limits });
     const [, path, expectedText] = EQUALITY_CONDITION_PATTERN.exec(readMetricSetting(argoMetric, 'successCondition')) ?? [];
     if (path === undefined)
         return condition;
@@ -3259,7 +3259,7 @@ const mergeMetricConditions = ({ metric, substituteArguments }) => {
         return first;
     if (!second.ok)
         return second;
-    if (first.value.path !== second.value.path)
+    if (first.value.resultPath !== second.value.resultPath)
         return (0,units/* problem */.CC)('its conditions refer to two different values');
     const allLimits = [first.value.limits, second.value.limits];
     const mins = allLimits.flatMap(({ min }) => min ?? []);
@@ -3305,7 +3305,7 @@ const convertArgoPrometheusProvider = (provider, argoMetric) => {
     const sigv4 = authentication.get('sigv4');
     if (hasChildFields(sigv4)) {
         const text = 'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.';
-        rows.push({ ...Row.manual(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
+        rows.push({ ...Row.manual(sigv4, text), addedInputs: { 'prometheus-login': 'aws' } });
     }
     rows.push(...applyFieldMappings(provider, [
         ['timeout', Row.unsupported, 'The request timeout is not configurable.'],
@@ -3341,14 +3341,14 @@ const metrics_convertMetricByProvider = (argoMetric, provider, conversionContext
         return (0,units/* problem */.CC)(unsupportedReason);
     if (!condition.ok)
         return condition;
-    const field = resolveProviderQuery(provider);
-    const query = substituteArguments(field);
+    const queryField = resolveProviderQuery(provider);
+    const query = substituteArguments(queryField);
     if (!query.ok)
         return query;
     const thresholdMetric = {
         ...condition.value,
         name: metric.text('name'),
-        field,
+        queryField,
         query: query.value,
         timingConfig: analysis_timing_buildMetricTimingConfig(argoMetric),
         isDryRun,
@@ -3394,7 +3394,7 @@ const convertArgoAnalyses = (analyses, experiments, conversionContext) => {
         const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
         const metricRows = collected.metrics.flatMap((argoMetric) => convertArgoMetric(argoMetric, conversionContext));
         rows.push(...collected.rows, ...metricRows);
-        const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
+        const hasLimits = metricRows.some(({ addedConfig = {} }) => 'metrics' in addedConfig);
         if (hasLimits)
             rows.push(...buildDelayedAnalysisWarnings(analysis));
     }
@@ -3702,7 +3702,7 @@ const toFieldJsonPointer = ({ path }) => path.map((key) => `/${(0,json_patch/* e
 const listBackendFields = (field) => BACKEND_LIST_KEYS.includes(field.key) && Array.isArray(field.value)
     ? field.items()
     : field.children().flatMap(listBackendFields);
-const buildBackendPatchOperations = (backend, { from, to, canary, canarySubset }, isSoleBackend) => {
+const buildBackendPatchOperations = (backend, { oldService, newService, canaryService, canarySubset }, isSoleBackend) => {
     const field = BACKEND_NAME_PATHS.map((path) => backend.get(...path)).find((candidate) => candidate.text() !== '');
     if (field === undefined || !['', 'Service'].includes(backend.text('kind')))
         return [];
@@ -3711,22 +3711,23 @@ const buildBackendPatchOperations = (backend, { from, to, canary, canarySubset }
     if (service === null || service.namespace !== namespace)
         return [];
     const guard = json_patch/* JsonPatch */.zs.test(toFieldJsonPointer(field), field.text());
-    const isCanary = service.name === canary || (service.name === from && backend.text('destination', 'subset') === canarySubset);
+    const isCanary = service.name === canaryService ||
+        (service.name === oldService && backend.text('destination', 'subset') === canarySubset);
     if (isCanary) {
         if (isSoleBackend || (backend.number('weight') ?? 0) > 0)
             return [];
         return [guard, json_patch/* JsonPatch */.zs.remove(toFieldJsonPointer(backend))];
     }
-    if (service.name !== from || from === to)
+    if (service.name !== oldService || oldService === newService)
         return [];
-    return [guard, json_patch/* JsonPatch */.zs.add(toFieldJsonPointer(field), (0,service_host/* replaceServiceInHost */.Xe)(field.text(), to))];
+    return [guard, json_patch/* JsonPatch */.zs.add(toFieldJsonPointer(field), (0,service_host/* replaceServiceInHost */.Xe)(field.text(), newService))];
 };
 /**
  * True if the backend is the only one in its route rule, so that removing it would leave the rule empty. Always false
  * in an OpenShift Route's `alternateBackends`, because the Route has another backend outside that list.
  */
 const isOnlyBackendOfRule = ({ source, path }) => path.at(-2) !== 'alternateBackends' && getRootField(source).items(...path.slice(0, -1)).length === 1;
-const listRouteObjectsToMigrate = ({ sources, catalogue }) => sources.filter(({ groupKind }) => catalogue.routeKinds.some(({ kind, group }) => groupKind === `${kind}.${group}`));
+const listRouteObjectsToMigrate = ({ sources, catalog }) => sources.filter(({ groupKind }) => catalog.routeKinds.some(({ kind, group }) => groupKind === `${kind}.${group}`));
 /**
  * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.
  * Backends are patched last to first, so that the indexes stay valid. A patch never contains a whole rule, because the
@@ -3836,13 +3837,13 @@ const collectArgoCutoverState = (rollout, context) => {
         listPodsSelectedByService(source, sources).some(belongsToRollout));
     const rule = findReferencedSource(sources, rollout, DESTINATION_RULE, getDestinationRuleSettings(rollout).text('name'));
     const stable = rule === null ? '' : (getSpecField(rule).text('host').split('.')[0] ?? '');
-    const canary = getRolloutStrategy(rollout).text('canaryService');
+    const canaryService = getRolloutStrategy(rollout).text('canaryService');
     // The canary Ingress for ingress-nginx is deleted with the Rollout, so it needs no patch.
     const routes = listRouteObjectsToMigrate(context).filter((route) => !(isSourceOwnedBy(route, rollout) && route.groupKind.startsWith('Ingress.')));
     const routePatches = buildCutoverRoutePatches(routes, {
-        from: stable,
-        to: stable,
-        canary,
+        oldService: stable,
+        newService: stable,
+        canaryService,
         canarySubset: getDestinationRuleSettings(rollout).text('canarySubsetName'),
     });
     // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
@@ -3850,8 +3851,8 @@ const collectArgoCutoverState = (rollout, context) => {
     const isRouteRead = selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteObjectsToMigrate(context).length;
     const hasRouter = getRolloutStrategy(rollout).isSet('trafficRouting');
     const isUnusedCanaryService = (source) => isSourceOfKind(source, objects/* SERVICE */.YV) &&
-        source.name === canary &&
-        explainRemainingServiceReference(routePatches, canary) === null;
+        source.name === canaryService &&
+        explainRemainingServiceReference(routePatches, canaryService) === null;
     return {
         rollout,
         deployment: {
@@ -4207,9 +4208,9 @@ const planFlaggerCutover = (canary, context, provider) => {
     if (blocker !== null)
         return (0,units/* problem */.CC)(blocker);
     const rerouting = {
-        from: `${getApexServiceName(spec)}-primary`,
-        to: getServiceNameAfterCutover(spec, provider),
-        canary: `${getApexServiceName(spec)}-canary`,
+        oldService: `${getApexServiceName(spec)}-primary`,
+        newService: getServiceNameAfterCutover(spec, provider),
+        canaryService: `${getApexServiceName(spec)}-canary`,
     };
     // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
     const canaryRoutes = listRouteObjectsToMigrate(context).filter((route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.groupKind));
@@ -4218,7 +4219,7 @@ const planFlaggerCutover = (canary, context, provider) => {
     // unsafe.
     if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(routePatches).length === 0)
         return (0,units/* problem */.CC)(NO_ROUTE_REASON);
-    const services = [rerouting.canary, rerouting.from].filter((name) => name !== rerouting.to);
+    const services = [rerouting.canaryService, rerouting.oldService].filter((name) => name !== rerouting.newService);
     const unreferencedServices = services.filter((name) => explainRemainingServiceReference(routePatches, name) === null);
     const unusedObjects = [
         ...canaryRoutes,
@@ -4230,7 +4231,7 @@ const planFlaggerCutover = (canary, context, provider) => {
     return (0,units.ok)({
         manualTasksBefore: [
             ...buildSuspendSyncNotes([canary, target]),
-            `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
+            `Find everything other than this namespace's routes that refers to \`${rerouting.oldService}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
         ],
         steps: buildFlaggerCutoverSteps({ canary, target, primary, sources, routePatches, unusedObjects }),
         manualTasksAfter: [
@@ -4302,12 +4303,12 @@ const findDeploymentsInManifests = (deployStep, { sources }) => {
         paths.some((path) => path === '.' || `${source.file}/`.startsWith(`${path}/`)));
 };
 const buildStepInputRow = (field, name, value) => {
-    const inputs = { [name]: value };
+    const addedInputs = { [name]: value };
     const isComputedByWorkflow = /\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value);
     if (!isComputedByWorkflow)
-        return { ...Row.converted(field, `\`${name}\``), inputs };
+        return { ...Row.converted(field, `\`${name}\``), addedInputs };
     const text = `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`;
-    return { ...Row.manual(field, text), inputs };
+    return { ...Row.manual(field, text), addedInputs };
 };
 /** k8s-deploy sets each image on the containers that use the same image repository. */
 const convertImagesInput = (deployStep, deployment) => {
@@ -4345,13 +4346,13 @@ const convertWorkloadInputs = (deployStep, deployment) => {
         const noDeploymentNote = 'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
         rows.push({
             ...Row.manual(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
-            inputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
+            addedInputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
         });
     }
     else {
         rows.push({
             ...Row.manual(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
-            inputs: { manifest: deployment.file ?? '' },
+            addedInputs: { manifest: deployment.file ?? '' },
         });
     }
     const namespace = readDeployStepInput(deployStep, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
@@ -4402,11 +4403,11 @@ const convertStrategyToSteps = (first, deploySteps) => {
         const next = forwardSteps[index + 1];
         const gates = next === undefined ? [deployStep.step.get('uses')] : listGitHubEnvironmentsBetweenSteps(deployStep, next);
         rows.push(...gates.map((gate) => Row.changed(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
-        canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, approval: gates.length > 0 });
+        canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, needsApproval: gates.length > 0 });
     }
     const steps = canarySteps.filter(({ weight }, index) => weight < 100 && weight !== canarySteps[index + 1]?.weight);
     if (strategy === 'blue-green')
-        steps.push({ weight: 100, intervalMs: 10 * ONE_MINUTE_MS, approval: false });
+        steps.push({ weight: 100, intervalMs: 10 * ONE_MINUTE_MS, needsApproval: false });
     return [...rows, ...convertStepsToConfigRows(field, steps)];
 };
 const convertTrafficSplitMethod = (deployStep) => {
@@ -4588,7 +4589,7 @@ const convertKruiseSteps = (stepsField, splitsByReplicas, router) => {
             continue;
         }
         const duration = step.duration('pause', 'duration');
-        steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
+        steps.push({ weight, intervalMs: duration ?? 0, needsApproval: duration === null });
         rows.push(...matchRows);
         if (duration === null)
             rows.push(Row.changed(step.get('pause'), APPROVAL_STEP_NOTE));
@@ -4750,8 +4751,8 @@ const listUnusedSources = (sources, releases) => {
         if (why === null)
             continue;
         unusedSources.push({
-            place: getRootField(source).formatLocation(),
-            why: `\`${formatSourceName(source)}\` ${why}`,
+            location: getRootField(source).formatLocation(),
+            reason: `\`${formatSourceName(source)}\` ${why}`,
         });
     }
     return unusedSources;
@@ -4764,14 +4765,14 @@ const isReleaseRequested = (release, { deployment, namespace }) => {
 };
 /** Converts each requested release to a config file and workflows that pass this action's validation. */
 const convertAllReleases = (migrationSources, request) => {
-    const context = { sources: migrationSources.sources, catalogue: request.catalogue };
+    const context = { sources: migrationSources.sources, catalog: request.catalog };
     const releases = migrationSources.sources.flatMap((source) => convertSourceToReleases(source, context));
     const validatedReleases = releases
         .filter((release) => isReleaseRequested(release, request))
         .map((release) => ({
         ...release,
         name: getReleaseName(release),
-        ...mergeAndValidateConvertedSettings(release.rows, request.catalogue),
+        ...mergeAndValidateConvertedSettings(release.rows, request.catalog),
     }));
     const convertibleReleases = validatedReleases.filter(({ settings }) => settings !== null);
     const migrations = validatedReleases.map((release) => {
@@ -4903,7 +4904,7 @@ const readMigrationSourcesFromFiles = ({ context }, paths) => {
         const fileResult = (0,workspace_file/* readWorkspaceFile */.sL)(workspace, path, MAX_SOURCE_FILE_KIB);
         if (fileResult.kind === 'read')
             return readSourcesFromFile({ path, text: fileResult.text });
-        return { sources: [], skipped: fileResult.kind === 'refused' ? [{ place: path, why: fileResult.why }] : [] };
+        return { sources: [], skipped: fileResult.kind === 'refused' ? [{ location: path, reason: fileResult.why }] : [] };
     };
     return (0,units.ok)(mergeSourceReadResults([...files].map(readSourceFile)));
 };
@@ -4912,7 +4913,7 @@ const connectAndReadMigrationSources = async (run, settings, namespace) => {
     if (!cluster.ok)
         return (0,units/* problem */.CC)((0,rejection/* buildKubeconfigRejection */.NX)(cluster.problem));
     const searchNamespace = namespace === '*' ? '' : (namespace ?? cluster.value.defaultNamespace);
-    const sources = await readMigrationSourcesFromCluster(cluster.value, searchNamespace, routers/* routeKinds */.t.map(({ kind }) => kind), run.cancelled);
+    const sources = await readMigrationSourcesFromCluster(cluster.value, searchNamespace, routers/* routeKinds */.t.map(({ kind }) => kind), run.cancelSignal);
     if (sources.kind === 'ok')
         return (0,units.ok)(sources.value);
     if (sources.kind !== 'forbidden')
@@ -4923,8 +4924,8 @@ const connectAndReadMigrationSources = async (run, settings, namespace) => {
 /**
  * Returns this action's `OWNER/REPO@REF` as the running workflow references it, or a placeholder if that is unknown.
  */
-const getActionReference = ({ environment }) => {
-    const reference = `${environment['GITHUB_ACTION_REPOSITORY'] ?? ''}@${environment['GITHUB_ACTION_REF'] ?? ''}`;
+const getActionReference = ({ env }) => {
+    const reference = `${env['GITHUB_ACTION_REPOSITORY'] ?? ''}@${env['GITHUB_ACTION_REF'] ?? ''}`;
     return /^[\w.-]+\/[\w.-]+@[\w./-]+$/.test(reference) ? reference : 'OWNER/canary-rollout@v1';
 };
 const runMigrateCommand = async (run) => {
@@ -4952,7 +4953,7 @@ const runMigrateCommand = async (run) => {
         deployment,
         namespace: namespace === '*' ? null : namespace,
         actionRef: getActionReference(run),
-        catalogue: configure/* ADAPTER_CATALOG */.mu,
+        catalog: configure/* ADAPTER_CATALOG */.mu,
     };
     const translation = convertAllReleases(sources.value, options);
     if (translation.migrations.length > 0)
@@ -4968,7 +4969,7 @@ const runMigrateCommand = async (run) => {
     const notFoundFinding = buildSourceNotFoundFinding(`No Canary, Rollout or k8s-deploy step found${filterText}. ${advice}`);
     return (0,units/* problem */.CC)((0,rejection/* rejectInvalidConfig */.td)([
         notFoundFinding,
-        ...translation.skipped.map(({ place, why }) => buildSourceNotFoundFinding(`\`${place}\`: ${why}`)),
+        ...translation.skipped.map(({ location, reason }) => buildSourceNotFoundFinding(`\`${location}\`: ${reason}`)),
     ]));
 };
 const toMigrationOutcome = (translation) => {
