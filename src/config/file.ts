@@ -122,7 +122,7 @@ const mergeConfigLayers = (
   const issueCount = issues.length;
   if (!isServiceOptional) checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs), report);
   const isDeploymentMissing = deployment === '' && issues.length > issueCount;
-  const selectedService = services.services.find(({ name }) => isSameDeploymentName(name, deployment));
+  const selectedService = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
   const serviceLayer = selectedService?.entries ?? [];
   const serviceEnvironmentLayer =
     selectedService?.environments.find(({ name }) => isSameEnvironmentName(name, environmentName))?.entries ?? [];
@@ -138,7 +138,7 @@ const mergeConfigLayers = (
     tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowedKeys.includes(key)) },
     issues,
     environments,
-    services: services.services,
+    services: services.all,
     selectedService,
   };
 };

@@ -28,7 +28,7 @@ const parseSlackMentions = (text: string): string | null => {
  */
 const NOTIFIER_VALUE_PARSERS: Readonly<
   Record<
-    Exclude<NotifierInput['format'], 'headers'>,
+    Exclude<NotifierInput['valueKind'], 'headers'>,
     readonly [parse: (text: string) => string | null, errorMessage: string]
   >
 > = {
@@ -77,13 +77,13 @@ const checkNotifierDependencies = (
 
 const readNotifierValue = (
   reader: ConfigReader,
-  { format, commonMistakes }: NotifierInput,
+  { valueKind, commonMistakes }: NotifierInput,
   rawText: string,
   place: SourcePosition,
 ): string | null => {
-  if (format === 'headers') return null;
+  if (valueKind === 'headers') return null;
   const text = stripSurroundingQuotes(rawText.trim()).replace(/^bearer\s+/i, '');
-  const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[format];
+  const [parseValue, formatHint] = NOTIFIER_VALUE_PARSERS[valueKind];
   const knownMistake = commonMistakes.find(([pattern]) => pattern.test(text))?.[1];
   const value = knownMistake === undefined ? parseValue(text) : null;
   if (value === null) reader.report(place, knownMistake ?? formatHint);
@@ -99,8 +99,8 @@ export const readNotifierSettings = (reader: ConfigReader): { readonly notifiers
     if (tree === null) continue;
     const value = readNotifierValue(reader, definition, tree.text, tree.place);
     if (value !== null) values[definition.name] = value;
-    if (definition.format === 'headers') headers[definition.name] = readHeadersInput(tree, reader.report) ?? [];
-    if (value !== null || definition.format === 'headers') checkNotifierDependencies(reader, definition, tree.place);
+    if (definition.valueKind === 'headers') headers[definition.name] = readHeadersInput(tree, reader.report) ?? [];
+    if (value !== null || definition.valueKind === 'headers') checkNotifierDependencies(reader, definition, tree.place);
   }
   return Object.keys(values).length === 0 ? {} : { notifiers: { values, headers } };
 };

@@ -99,12 +99,12 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   }
 
   // 3. Find the Deployment and its Service. If either is missing, findings about routes would only be noise.
-  const resolvedWorkload = await resolveWorkload(initialInput, request, discoveryCache);
-  if (isWorkloadOrServiceMissing(initialInput.spec, resolvedWorkload))
-    return reject([...manifest.findings, ...resolvedWorkload.findings]);
+  const initialResolution = await resolveWorkload(initialInput, request, discoveryCache);
+  if (isWorkloadOrServiceMissing(initialInput.spec, initialResolution))
+    return reject([...manifest.findings, ...initialResolution.findings]);
 
   // 4. Choose the route, and check that its router and the RBAC permissions support this release.
-  const workloadDiscovery = { request, cache: discoveryCache, resolvedWorkload, manifestFindings: manifest.findings };
+  const workloadDiscovery = { request, cache: discoveryCache, initialResolution, manifestFindings: manifest.findings };
   const routing = await resolveTargetWithRoute(initialInput, workloadDiscovery, declaredPermissions);
   if (!routing.ok) return reject(routing.problem);
   const { spec, selection, permissions } = routing.value;

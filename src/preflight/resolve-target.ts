@@ -67,7 +67,8 @@ export const isWorkloadOrServiceMissing = ({ service }: Spec, { target, findings
 interface WorkloadDiscovery {
   readonly request: WorkloadRequest;
   readonly cache: ObjectCache;
-  readonly resolvedWorkload: WorkloadResolution;
+  /** The workload as resolved before the router was known. */
+  readonly initialResolution: WorkloadResolution;
   readonly manifestFindings: readonly Finding[];
 }
 
@@ -94,7 +95,7 @@ interface RoutedTarget {
  */
 export const resolveTargetWithRoute = async (
   initialInput: PreflightContext,
-  { request, cache, resolvedWorkload: initialResolution, manifestFindings }: WorkloadDiscovery,
+  { request, cache, initialResolution, manifestFindings }: WorkloadDiscovery,
   declaredPermissions: readonly Permission[],
 ): Promise<Result<RoutedTarget, readonly Finding[]>> => {
   const serviceName = initialResolution.target?.service ?? initialInput.spec.service;

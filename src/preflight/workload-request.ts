@@ -52,6 +52,7 @@ const getRequestedVersion = ({ command, manifest, images }: Spec): RequestedVers
 
 interface ManifestDryRunResult {
   readonly request: WorkloadRequest;
+  /** Null if the Deployment already exists. */
   readonly createRequest: WriteRequest | null;
   readonly findings: readonly Finding[];
 }

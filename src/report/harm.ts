@@ -79,7 +79,7 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
 
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   findDelayedErrorProvider(rollout.plan) !== null ||
-  metric.hasUncountedRequests === true ||
+  metric.hasCounterGap === true ||
   mayHaveSubtractedFailures(metric) ||
   hasUncountedCanaryGap(metric) ||
   // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.

@@ -20,7 +20,6 @@ export interface VerifiedComment {
    * only once.
    */
   readonly commandId: string;
-
   readonly createdAt: Ms;
   /** The repository as `owner/name`. A pull request number is only unique within a repository. */
   readonly repository: string;
@@ -100,7 +99,6 @@ export const verifyCommentCommand = async (
   return ok({
     author: person.login,
     commandId: `comment-${id}`,
-
     createdAt: createdAt.value,
     repository: `${repository.owner}/${repository.name}`,
     pullRequest: issue,

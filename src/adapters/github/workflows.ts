@@ -174,6 +174,7 @@ interface WorkflowFinderOptions {
   readonly repository: { readonly owner: string; readonly name: string };
   /** The branch or tag of the current run, from `readDispatchableRef`. */
   readonly gitRef: string | null;
+  /** Returns null if the text is not a workflow. */
   readonly parseWorkflow: (text: string) => WorkflowFile | null;
 }
 

@@ -12,7 +12,7 @@ export type StageSection =
 /** The facts about a rollout from which a stage writes its log line. */
 export interface StageStart {
   readonly plan: Plan;
-  readonly stepIndex: PlannedStep | undefined;
+  readonly plannedStep: PlannedStep | undefined;
   readonly desiredTraffic: Traffic;
   readonly verificationLevel: VerificationLevel | null;
   readonly hasHadTraffic: boolean;

@@ -38,8 +38,8 @@ const describeAutoscaler = ({ target }: Plan): string =>
 const formatCopiedResources = (copiedResources: Plan['target']['copiedResources']): string =>
   copiedResources.map(({ ref }) => formatObjectRef(ref)).join(', ');
 
-export const needsCanaryScaleUp = ({ stepIndex, observation }: StageStart): boolean =>
-  (observation?.canary?.replicas ?? 0) < (stepIndex?.canaryReplicas ?? 0);
+export const needsCanaryScaleUp = ({ plannedStep, observation }: StageStart): boolean =>
+  (observation?.canary?.replicas ?? 0) < (plannedStep?.canaryReplicas ?? 0);
 
 const STAGES = {
   // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
@@ -155,7 +155,7 @@ const STAGES = {
     scalesCanaryFor: 'step',
     reportsCanaryStartErrors: true,
     describe: (start) => {
-      const pods = formatPodCount(start.stepIndex?.canaryReplicas ?? 0);
+      const pods = formatPodCount(start.plannedStep?.canaryReplicas ?? 0);
       return needsCanaryScaleUp(start) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
     },
   },
@@ -191,11 +191,11 @@ const STAGES = {
     hasConstantWeight: true,
     pollsSlowly: true,
     logsMetricsInHeartbeat: true,
-    describe: ({ desiredTraffic, verificationLevel, stepIndex, skipsSteps }) => {
+    describe: ({ desiredTraffic, verificationLevel, plannedStep, skipsSteps }) => {
       const verification = verificationLevel === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[verificationLevel];
       const weightText = `Canary weight is ${formatWeight(desiredTraffic.canary)} (${verification})`;
       if (skipsSteps) return `${weightText}. Analysing the canary once before skipping the remaining steps`;
-      return `${weightText}. Holding for ${formatDuration(stepIndex?.intervalMs ?? 0)}`;
+      return `${weightText}. Holding for ${formatDuration(plannedStep?.intervalMs ?? 0)}`;
     },
   },
   recheck: {

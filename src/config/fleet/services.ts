@@ -31,7 +31,7 @@ export interface ServiceOverrides {
 }
 
 export interface ServicesSection {
-  readonly services: readonly ServiceOverrides[];
+  readonly all: readonly ServiceOverrides[];
   /** The position of the `services` key, or null if the config file does not have it. */
   readonly place: SourcePosition | null;
 }
@@ -127,17 +127,17 @@ export const readServicesSection = (
   report: ReportIssue,
 ): ServicesSection => {
   const entry = findMapEntry(file, SERVICES_KEY);
-  if (entry === null) return { services: [], place: null };
+  if (entry === null) return { all: [], place: null };
   const { value: tree, place } = entry;
   const error = findServicesMapProblem(tree);
   if (error !== null || tree.kind !== 'map') {
     report('invalid-service', tree.place, error ?? '');
-    return { services: [], place };
+    return { all: [], place };
   }
-  const services = tree.entries.map((serviceEntry, index) =>
+  const all = tree.entries.map((serviceEntry, index) =>
     readServiceOverrides(serviceEntry, tree.entries.slice(0, index), declaredEnvironments, report),
   );
-  return { services, place };
+  return { all, place };
 };
 
 /**
@@ -145,13 +145,13 @@ export const readServicesSection = (
  * to the file, not to the input, so that `abort` still works for a service that was just removed from the file.
  */
 export const checkServiceSelection = (
-  { services, place }: ServicesSection,
+  { all, place }: ServicesSection,
   deployment: string,
   isRelease: boolean,
   report: ReportIssue,
 ): void => {
-  const names = services.map(({ name }) => name);
-  if (place === null || services.length === 0 || names.some((name) => isSameDeploymentName(name, deployment))) return;
+  const names = all.map(({ name }) => name);
+  if (place === null || all.length === 0 || names.some((name) => isSameDeploymentName(name, deployment))) return;
   if (deployment !== '') {
     const message = `\`${SERVICES_KEY}\` has no entry for Deployment ${quoteUserValue(stripKindPrefix(deployment))}${suggestClosestName(stripKindPrefix(deployment), names)}`;
     report('invalid-service', place, message);

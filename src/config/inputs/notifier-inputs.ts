@@ -1,16 +1,18 @@
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputType } from './input-definition.ts';
 
-/** An input that configures a notification target. Its `format` determines how it is parsed, validated and masked. */
+/**
+ * An input that configures a notification target. Its `valueKind` determines how it is parsed, validated and masked.
+ */
 export interface NotifierInput<Name extends string = string, Need extends string = Name> extends InputDefinition {
   readonly name: Name;
-  readonly format: 'address' | 'token' | 'headers' | 'channel' | 'people';
+  readonly valueKind: 'address' | 'token' | 'headers' | 'channel' | 'people';
   /** If this input is set, at least one of the listed inputs must be set too. */
   readonly requiresOneOf: readonly Need[];
   /** Patterns for values that users often pass by mistake, each with its error message. */
   readonly commonMistakes: readonly (readonly [pattern: RegExp, message: string])[];
 }
 
-const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['format'], InputType>> = {
+const INPUT_TYPE_BY_VALUE_KIND: Readonly<Record<NotifierInput['valueKind'], InputType>> = {
   address: 'url',
   token: 'string',
   headers: 'headers',
@@ -23,16 +25,16 @@ const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['format'], InputType>> =
  * are sent.
  */
 const defineNotifierInput = <const Name extends string, const Need extends string = never>({
-  format,
+  valueKind,
   requiresOneOf = [],
   commonMistakes = [],
   ...options
-}: Pick<NotifierInput<Name, Need>, 'name' | 'format' | 'example' | 'description'> &
+}: Pick<NotifierInput<Name, Need>, 'name' | 'valueKind' | 'example' | 'description'> &
   Partial<
     Pick<NotifierInput<Name, Need>, 'secret' | 'defaultValue' | 'requiresOneOf' | 'commonMistakes'>
   >): NotifierInput<Name, Need> => ({
-  ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[format], inConfigFile: false }),
-  format,
+  ...defineInput({ ...options, type: INPUT_TYPE_BY_VALUE_KIND[valueKind], inConfigFile: false }),
+  valueKind,
   requiresOneOf,
   commonMistakes,
 });
@@ -44,7 +46,7 @@ export const DEFAULT_PAGERDUTY_URL = 'https://events.pagerduty.com';
 export const NOTIFIER_INPUTS = [
   defineNotifierInput({
     name: 'slack-token',
-    format: 'token',
+    valueKind: 'token',
     secret: true,
     requiresOneOf: ['slack-channel'],
     example: formatWorkflowExpression('secrets.SLACK_TOKEN'),
@@ -56,14 +58,14 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'slack-channel',
-    format: 'channel',
+    valueKind: 'channel',
     requiresOneOf: ['slack-token'],
     example: 'C0123456789',
     description: 'The ID or name of the Slack channel.',
   }),
   defineNotifierInput({
     name: 'slack-webhook',
-    format: 'address',
+    valueKind: 'address',
     secret: true,
     example: formatWorkflowExpression('secrets.SLACK_WEBHOOK'),
     description: 'A Slack incoming webhook, notified at the start, at the end and when action is needed.',
@@ -77,14 +79,14 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'slack-mention',
-    format: 'people',
+    valueKind: 'people',
     requiresOneOf: ['slack-token', 'slack-webhook'],
     example: 'here',
     description: 'Who to mention on a rollback or when action is needed: `here`, `channel`, or member and group IDs.',
   }),
   defineNotifierInput({
     name: 'slack-url',
-    format: 'address',
+    valueKind: 'address',
     defaultValue: DEFAULT_SLACK_API_URL,
     requiresOneOf: ['slack-token'],
     example: 'https://slack-gov.com/api',
@@ -92,21 +94,21 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'teams-webhook',
-    format: 'address',
+    valueKind: 'address',
     secret: true,
     example: formatWorkflowExpression('secrets.TEAMS_WEBHOOK'),
     description: 'The URL of a Microsoft Teams workflow that posts cards.',
   }),
   defineNotifierInput({
     name: 'events-webhook',
-    format: 'address',
+    valueKind: 'address',
     secret: true,
     example: formatWorkflowExpression('secrets.EVENTS_WEBHOOK'),
     description: 'A URL that receives a CloudEvent for the start, each step, each manual wait and the end.',
   }),
   defineNotifierInput({
     name: 'events-headers',
-    format: 'headers',
+    valueKind: 'headers',
     secret: true,
     requiresOneOf: ['events-webhook'],
     example: `Authorization: Bearer ${formatWorkflowExpression('secrets.EVENTS_TOKEN')}`,
@@ -114,7 +116,7 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'pagerduty-key',
-    format: 'token',
+    valueKind: 'token',
     secret: true,
     example: formatWorkflowExpression('secrets.PAGERDUTY_KEY'),
     description: 'A PagerDuty integration key, for change events at the start and the end.',
@@ -127,7 +129,7 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'pagerduty-url',
-    format: 'address',
+    valueKind: 'address',
     defaultValue: DEFAULT_PAGERDUTY_URL,
     requiresOneOf: ['pagerduty-key'],
     example: 'https://events.eu.pagerduty.com',
@@ -135,14 +137,14 @@ export const NOTIFIER_INPUTS = [
   }),
   defineNotifierInput({
     name: 'grafana-url',
-    format: 'address',
+    valueKind: 'address',
     requiresOneOf: ['grafana-token'],
     example: 'https://grafana.example.com',
     description: 'The Grafana instance to annotate with the rollout and its steps.',
   }),
   defineNotifierInput({
     name: 'grafana-token',
-    format: 'token',
+    valueKind: 'token',
     secret: true,
     requiresOneOf: ['grafana-url'],
     example: formatWorkflowExpression('secrets.GRAFANA_TOKEN'),

@@ -44,7 +44,7 @@ const isWorkloadItsOwnRoute = (route: RouteChoice | null, name: string | null): 
     route.routes.every((routeRef) => routeRef.kind === KNATIVE_SERVICE_KIND && routeRef.name === name));
 
 /**
- * Returns the `workload` and `route` of a Knative Service, which splits its own traffic and so is its own route.
+ * Returns the `workloadAdapter` and `route` of a Knative Service, which splits its own traffic and so is its own route.
  * Reports inputs that conflict with that. Returns an empty object for a Deployment.
  */
 export const resolveKnativeRoute = (

@@ -79,8 +79,8 @@ const listSecretsInCaBundle = (text: string): readonly string[] =>
  * Lists the secrets in a notification input. Besides the whole webhook URL, only its random-looking segments are
  * masked, because words such as `checkout` appear in every report.
  */
-const listNotifierSecrets = ({ format }: NotifierInput, text: string): readonly string[] => {
-  if (format === 'headers') return listSecretsInHeaders(text);
+const listNotifierSecrets = ({ valueKind }: NotifierInput, text: string): readonly string[] => {
+  if (valueKind === 'headers') return listSecretsInHeaders(text);
   const value = stripSurroundingQuotes(text.trim()).replace(/^bearer\s+/i, '');
   const secrets: string[] = [];
   if (value.length >= MIN_UNLABELLED_SECRET_LENGTH) secrets.push(value);

@@ -44,6 +44,7 @@ const resolveTraceparent = ({ env }: NotificationTargetContext): string => {
 interface Span {
   /** The span id is derived from this key, so that every job computes the same id. */
   readonly key: string;
+  /** Null if the parent is the workflow's span. */
   readonly parentKey: string | null;
   readonly name: string;
   readonly from: Ms;

@@ -57,6 +57,7 @@ export interface AnalysisContext {
  */
 export interface ScoredMetric extends MetricInput {
   readonly calibration: Calibration;
+  /** The settings of the test with the strongest evidence. */
   readonly evidenceSettings: EvidenceSettings;
   readonly streams: readonly EvidenceStream[];
   /**

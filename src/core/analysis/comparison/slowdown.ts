@@ -16,7 +16,7 @@ import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceVersionCountKey, VARIANCE_KEY
 import { scorePoissonExcess } from './poisson.ts';
 
 /**
- * A slowdown matters if latency is multiplied by at least `minFactor` and also rises by at least `ms` milliseconds. A
+ * A slowdown matters if latency is multiplied by at least `factor` and also rises by at least `ms` milliseconds. A
  * slowdown by a factor of `gross` or more can fail the analysis before the pods have fully warmed up.
  */
 export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;

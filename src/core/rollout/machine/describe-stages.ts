@@ -8,7 +8,7 @@ import { hasStepPassedWithoutData } from './steps.ts';
 
 const toStageStart = (rollout: Rollout): StageStart => ({
   plan: rollout.plan,
-  stepIndex: rollout.plan.steps[rollout.step],
+  plannedStep: rollout.plan.steps[rollout.step],
   desiredTraffic: rollout.traffic.desired,
   verificationLevel: rollout.traffic.verificationLevel,
   hasHadTraffic: rollout.traffic.firstTrafficAt !== null,

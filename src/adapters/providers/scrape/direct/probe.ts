@@ -187,10 +187,10 @@ const canScrapesSkewRequestCount = async (
   if (isBusy(stored)) return false;
   const counters = createScrapedCounterTracker(createCachingSelectorCompiler());
   let previousCount: number | null = null;
-  for (let scrapedAt = 0; scrapedAt < MAX_PROBE_SCRAPES; scrapedAt += 1) {
+  for (let scrapeIndex = 0; scrapeIndex < MAX_PROBE_SCRAPES; scrapeIndex += 1) {
     const response = await reader.read(endpoint, signal);
     if (response.kind !== 'answer') return true;
-    const sample = counters.buildSample(query, [{ ...response, endpoint, scrapedAt }]);
+    const sample = counters.buildSample(query, [{ ...response, endpoint, scrapedAt: scrapeIndex }]);
     const count = isCounterSample(sample)
       ? listRequestCountSeries(sample).reduce((sum, counter) => sum + getLastSeriesPoint(counter)[1], 0)
       : 0;
