@@ -87,6 +87,20 @@ describe.concurrent('`load` with writes and headers', () => {
   );
 
   test(
+    "`resume` on a slow API server does not warn that the canary's pods are not ready",
+    inShop({}, async (shop) => {
+      servePodApp(shop);
+      expectStatus(await shop.release({ ...LOAD_INPUTS, until: '20' }), 'paused', 'paused', 0);
+      const matches = ({ path }: { readonly path: string }): boolean => path.endsWith('/checkout-canary');
+      shop.cluster.faults.push({ matches, answer: { kind: 'silence' }, times: 1 });
+      const resume = await runCommandJob(shop, 'resume');
+
+      expectStatus(resume, 'promoted', 'completed', 0);
+      expect(resume.stdout).not.toContain('Could not analyse `load`');
+    }),
+  );
+
+  test(
     '`resume` continues a GET-only `load` without repeating its inputs',
     inShop({}, async (shop) => {
       const state = { isBroken: false };

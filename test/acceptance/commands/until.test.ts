@@ -48,6 +48,18 @@ describe.concurrent('`until` with a weight', () => {
   );
 
   test(
+    'resuming a rollout without metrics does not warn that its weight was changed',
+    inShop({ rps: 20 }, async (shop) => {
+      // The second weight needs no further pod, so one poll ends the first step and starts the second.
+      expectPausedAtWeight(shop, await shop.release({ weights: '20, 21', until: '20' }), 20);
+      const resume = await runCommandJob(shop, 'resume');
+
+      expectStatus(resume, 'promoted', 'completed', 0);
+      expect(resume.stdout).not.toContain('Warning:');
+    }),
+  );
+
+  test(
     'a later job aborts a rollout that is paused at a weight',
     inShop({ rps: 20 }, async (shop) => {
       const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));

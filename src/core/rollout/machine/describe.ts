@@ -200,7 +200,8 @@ const findScaleUpReplicasForNextWeight = ({ stage, effects }: Rollout, id: numbe
 // --- transitions --------------------------------------------------------------
 
 const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
-  const isSameStage = before.stage.name === after.stage.name && before.phase === after.phase;
+  const isSameStage =
+    before.stage.name === after.stage.name && before.phase === after.phase && before.step === after.step;
   if (
     event.kind === 'observed' &&
     isSameStage &&

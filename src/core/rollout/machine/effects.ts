@@ -169,7 +169,8 @@ const scheduleLoadTestRound = (rollout: Rollout, now: Ms): Rollout => {
     return updateRollout(rollout, {
       effects: { pending: rollout.effects.pending.filter(({ kind }) => kind !== 'load') },
     });
-  if (hasOpenEffect(rollout, 'load')) return rollout;
+  // A job that resumes the rollout does not know the pods before its first poll.
+  if (rollout.observation === null || hasOpenEffect(rollout, 'load')) return rollout;
   return addOpenEffect(rollout, { kind: 'load', share: computeCanaryShareOfLoadTest(rollout) }, now);
 };
 
