@@ -17,8 +17,8 @@ const CASES: readonly (Defect & { readonly check: AuditCheck; readonly inputs: S
     check: 'version and weight',
     name: 'the log gives twice the weight',
     file: 'src/base/model/stages.ts',
-    find: 'traffic.canary)} (',
-    put: '2 * traffic.canary)} (',
+    find: 'desiredTraffic.canary)} (',
+    put: '2 * desiredTraffic.canary)} (',
     inputs: { weights: '20' },
   },
   {
