@@ -156,7 +156,7 @@ const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
 
 const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.stage.name !== 'smoke' || findSmokeTestResult(rollout) !== null) return rollout;
-  if (now < rollout.stage.retryAt || hasOpenEffect(rollout, 'smoke')) return rollout;
+  if (rollout.observation === null || now < rollout.stage.retryAt || hasOpenEffect(rollout, 'smoke')) return rollout;
   return addOpenEffect(rollout, { kind: 'smoke' }, now);
 };
 

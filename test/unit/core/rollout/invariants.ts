@@ -33,6 +33,8 @@ export const listBrokenInvariants = ({ event, before, after, world, saved }: Wal
   expect(countOpenWrites('rollback') <= 1, 'at most one rollback write is open');
   for (const kind of ['wake', 'observe', 'query', 'save'] as const)
     expect(countOpenEffects(after, (effect) => effect.kind === kind) <= 1, `at most one ${kind} is open`);
+  const requestsToPods = countOpenEffects(after, ({ kind }) => kind === 'smoke' || kind === 'load');
+  expect(after.observation !== null || requestsToPods === 0, 'no request goes to a pod before the first poll');
   if (isTerminalPhase(after.phase)) {
     expect(after.effects.pending.length === 0, 'what ended has nothing open');
     expect(

@@ -277,6 +277,17 @@ describe('reopenSavedRollout', () => {
     });
   });
 
+  test('sends no smoke test before the first poll of a reopened rollout', () => {
+    const check = { path: '/', port: '80', scheme: 'http', expectedStatus: null, expectedBodyText: null } as const;
+    const smokeTests = [{ ...check, timeoutMs: 1_000 }];
+    const saved = { ...findLastStateOfStage('smoke', { smokeTests }), phase: 'preparing', step: -1 } as const;
+    const now = saved.stage.since + 60_000;
+    const { effects } = applyRolloutEvent(reopenSavedRollout(saved, null, now), { kind: 'started', now });
+
+    expect(effects.pending.map(({ kind }) => kind)).toContain('observe');
+    expect(effects.pending.map(({ kind }) => kind)).not.toContain('smoke');
+  });
+
   test('treats a run that died in the `commit` stage as past the point of no return', () => {
     const atCommit = updateRollout(findLastStateOfStage('commit'), { promotion: { committedAt: null } });
 
