@@ -79,7 +79,7 @@ const mayHaveSubtractedFailures = (metric: MetricState): boolean =>
 
 const areCanaryCountsIncomplete = (rollout: Rollout, metric: MetricState): boolean =>
   findDelayedErrorProvider(rollout.plan) !== null ||
-  metric.hasCounterGap === true ||
+  metric.hasCounterDrop === true ||
   mayHaveSubtractedFailures(metric) ||
   hasUncountedCanaryGap(metric) ||
   // The canary keeps its traffic after a run has lost the lock, and that run no longer counts.

@@ -239,10 +239,10 @@ const formatServedVersusExpected = (served: number, expectedCount: number): stri
 
 const warnIfCanaryServedTooFew = (
   { plan, reason }: Rollout,
-  { traffic, hasCounterGap }: MetricState,
+  { traffic, hasCounterDrop }: MetricState,
 ): InlineText | null => {
   const isCanarySilent = reason?.cause === 'unanswered' || reason?.cause === 'no-users';
-  if (traffic === undefined || hasCounterGap === true || isCanarySilent) return null;
+  if (traffic === undefined || hasCounterDrop === true || isCanarySilent) return null;
   if (hasStickySessions(plan.target)) return null;
   const { answered, due } = countExpectedRequests(traffic, plan);
   return isRequestCountUnexpected(answered, due) && answered < 0.75 * due
@@ -256,9 +256,9 @@ const warnIfCanaryServedTooFew = (
  */
 const warnIfCanaryServedTooMany = (
   { phase }: Rollout,
-  { responsesByStep = [], hasCounterGap }: MetricState,
+  { responsesByStep = [], hasCounterDrop }: MetricState,
 ): InlineText | null => {
-  if (phase === 'promoted' || hasCounterGap === true) return null;
+  if (phase === 'promoted' || hasCounterDrop === true) return null;
   const [canary, stable] = [
     addRouteCounts(responsesByStep.map((step) => step.canary)),
     addRouteCounts(responsesByStep.map((step) => step.stable)),

@@ -425,7 +425,7 @@ export const metricStateSchema = z.object({
   /** The time up to which every canary pod has been scraped. */
   scrapedUntil: instantSchema.exactOptional(),
   /** True if counters decreased without a restart, so that some requests were not counted. */
-  hasCounterGap: flagSchema,
+  hasCounterDrop: flagSchema,
   /** True if the canary's user requests were subtracted as probes or scrapes that the app does not count. */
   hasOverSubtracted: flagSchema,
   /** The canary's requests that were subtracted as scrapes, without proof that the app counts its scrapes. */

@@ -194,7 +194,7 @@ const METRIC_STATE: StoredKeys<MetricState> = {
   noDataReason: 'noDataWhy',
   verdict: { evidenceScore: 'odds', recheckCause: ['doubt', DOUBT] },
   listedRoutes: 'routes',
-  hasCounterGap: 'isPartial',
+  hasCounterDrop: 'isPartial',
   lacksHistoryBetweenJobs: 'isGapLost',
   hasOverSubtracted: 'hasSubtractedUsers',
   lacksLatencyBound: 'hasOtherBuckets',

@@ -23,7 +23,7 @@ export {
   buildMetricsServiceCopyRef,
   findStableOnlyMetricsServices,
   isObjectNameTaken,
-  listMonitorsToCopy,
+  listServiceMonitorsToCopy,
   type MetricsService,
   PROMETHEUS_SCRAPE_ANNOTATION,
 } from './deployment/canary/metrics-services.ts';

@@ -21,7 +21,7 @@ const MAX_DRIFT_FACTOR = 1.5;
 const MIN_LOG_ODDS_TO_RECHECK = Math.log(1000);
 
 const findLastStepTraffic = ({ stage }: Rollout, metric: MetricState): StepTraffic | undefined =>
-  hasStageFlag(stage, 'isFullLoad') && !metric.hasCounterGap ? metric.traffic?.countsByStep.at(-1) : undefined;
+  hasStageFlag(stage, 'isFullLoad') && !metric.hasCounterDrop ? metric.traffic?.countsByStep.at(-1) : undefined;
 
 /**
  * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The

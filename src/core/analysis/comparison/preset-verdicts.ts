@@ -75,9 +75,9 @@ const checkCanaryServesUsers: SignalCheck = ({
     record: { steps },
   },
   signals,
-  metricState: { traffic, hasCounterGap },
+  metricState: { traffic, hasCounterDrop },
 }) => {
-  const isApplicable = traffic !== undefined && hasCounterGap !== true && isPresetCheckEnabled(signals, 'unanswered');
+  const isApplicable = traffic !== undefined && hasCounterDrop !== true && isPresetCheckEnabled(signals, 'unanswered');
   const silence = isApplicable ? findCanaryIdlePeriod(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.durationMs)}, although about ${formatCount(silence.expectedRequests)} were expected`;

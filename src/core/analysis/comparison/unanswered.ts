@@ -87,8 +87,8 @@ export const findCanaryIdlePeriod = (
  * True if the canary's requests are counted completely, and follow its weight. Counter drops, unmonitored periods and
  * `ignore-first` leave served requests uncounted. With `sticky`, the canary's share lags behind its weight.
  */
-const areRequestCountsReliable = ({ plan, analysis }: Rollout, { hasCounterGap }: MetricState): boolean =>
-  hasCounterGap !== true &&
+const areRequestCountsReliable = ({ plan, analysis }: Rollout, { hasCounterDrop }: MetricState): boolean =>
+  hasCounterDrop !== true &&
   analysis.unanalysedPeriods.length === 0 &&
   plan.analysis.ignoreFirstMs === 0 &&
   plan.target.sticky === undefined;

@@ -352,7 +352,7 @@ const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: Po
   step: { ...metric.step, [version]: addRequestCounts(metric.step[version], pollCounts.stepCounts) },
   total: { ...metric.total, [version]: addRequestCounts(metric.total[version], pollCounts.totals) },
   ...(metric.versionUnderTest === 'canary' && accumulateRouteCounts(metric, version, pollCounts.readings)),
-  ...(pollCounts.podsWithCounterDrop.length > 0 && { hasCounterGap: true }),
+  ...(pollCounts.podsWithCounterDrop.length > 0 && { hasCounterDrop: true }),
   ...(wereUsersSubtracted(pollCounts.cursors, 'canary') && { hasOverSubtracted: true }),
   ...(version === 'canary' &&
     pollCounts.assumedScrapes > 0 && { assumedScrapes: (metric.assumedScrapes ?? 0) + pollCounts.assumedScrapes }),

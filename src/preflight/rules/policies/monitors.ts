@@ -17,7 +17,7 @@ import {
   findPolicyCoverage,
   findStableOnlyMetricsServices,
   isObjectNameTaken,
-  listMonitorsToCopy,
+  listServiceMonitorsToCopy,
   type MetricsService,
   PROMETHEUS_SCRAPE_ANNOTATION,
 } from '../../../core/workloads/policies.ts';
@@ -46,7 +46,7 @@ const explainServiceCopyObstacles = (
   const ref = buildMetricsServiceCopyRef(metricsService.service, namespace);
   if (isObjectNameTaken(cache, ref))
     return [`Rename or delete ${formatObjectRef(ref)}, because the canary's copy needs that name.`];
-  return listMonitorsToCopy(metricsService, namespace, copiedResources).map(
+  return listServiceMonitorsToCopy(metricsService, namespace, copiedResources).map(
     ({ kind, object }) =>
       `${kind} ${object.metadata.name} selects labels that a copied Service does not have, so it must be copied too. \`copy: ${kind}\` prints the Role for that.`,
   );

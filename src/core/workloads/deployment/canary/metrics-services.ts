@@ -197,7 +197,7 @@ const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor
  * Lists the monitors that must be copied to scrape the canary's copy of a metrics Service. Returns none if a monitor
  * already selects that Service, because a second monitor would count its pods twice.
  */
-export const listMonitorsToCopy = (
+export const listServiceMonitorsToCopy = (
   { service, monitors }: MetricsService,
   namespace: string,
   plannedCopies: readonly CopiedResource[],
@@ -238,11 +238,11 @@ export const buildMetricsServiceCopies = (
     request.copiedKinds.includes(kind) && !request.uncopiedObjects.includes(`${object.kind}/${object.metadata.name}`);
   const copies: CopiedResource[] = [];
   for (const metricsService of findStableOnlyMetricsServices(cache, target, stable, existingCanary)) {
-    const monitorsToCopy = listMonitorsToCopy(metricsService, namespace, [...target.copiedResources, ...copies]);
-    if (!monitorsToCopy.every(canCopyMonitor)) return [];
+    const monitors = listServiceMonitorsToCopy(metricsService, namespace, [...target.copiedResources, ...copies]);
+    if (!monitors.every(canCopyMonitor)) return [];
     copies.push(
       buildMetricsServiceCopy(metricsService.service, namespace, selector),
-      ...monitorsToCopy.map((monitor) => buildMonitorCopy(monitor, metricsService.service, namespace)),
+      ...monitors.map((monitor) => buildMonitorCopy(monitor, metricsService.service, namespace)),
     );
   }
   if (copies.some(({ ref }) => isObjectNameTaken(cache, ref))) return [];
