@@ -73,7 +73,10 @@ const runUncachedReleases = async (
       });
     });
   await Promise.all(Array.from({ length: Math.min(Number(options.jobs), queue.length) }, runWorker));
-  return tasks.map((task) => JSON.parse(readFileSync(`${getCachePath(task)}.json`, 'utf8')) as BenchReleaseOutcome);
+  return tasks.map((task) => ({
+    ...(JSON.parse(readFileSync(`${getCachePath(task)}.json`, 'utf8')) as BenchReleaseOutcome),
+    summary: readFileSync(`${getCachePath(task)}.md`, 'utf8'),
+  }));
 };
 
 const formatMean = (numbers: readonly number[]): string =>
@@ -90,10 +93,14 @@ const formatStatusCounts = (outcomes: readonly BenchReleaseOutcome[]): string =>
     })
     .join(', ');
 
-const buildScenarioCells = ({ name }: Scenario, allOutcomes: readonly BenchReleaseOutcome[]): readonly string[] => {
+const buildScenarioCells = (
+  { name, summaryPattern }: Scenario,
+  allOutcomes: readonly BenchReleaseOutcome[],
+): readonly string[] => {
   const outcomes = allOutcomes.filter(({ scenario }) => scenario === name);
+  const reported = outcomes.filter(({ summary }) => summaryPattern?.test(summary));
   return [
-    formatStatusCounts(outcomes),
+    `${formatStatusCounts(outcomes)}${summaryPattern === undefined ? '' : `; ${reported.length} say why`}`,
     formatMean(outcomes.map(({ harmed }) => harmed)),
     formatMean(outcomes.map((outcome) => outcome.seconds)),
   ];

@@ -24,6 +24,7 @@ export interface PodStatus {
   readonly name: string;
   readonly isNew: boolean;
   readonly isReady: boolean;
+  readonly node: string;
 }
 
 export interface AppBackend {
@@ -63,6 +64,9 @@ export interface App {
 interface Pod {
   readonly name: string;
   readonly isNew: boolean;
+  readonly isFresh: boolean;
+  readonly node: string;
+  readonly latencyFactor: number;
   readonly nth: number;
   readonly index: number;
   readonly createdAt: number;
@@ -79,7 +83,7 @@ interface Pod {
 interface AppState {
   readonly scenario: Scenario;
   readonly platform: Platform;
-  readonly random: Readonly<Record<'users' | 'fault' | 'phases', () => number>>;
+  readonly random: Readonly<Record<'users' | 'fault' | 'phases' | 'speeds', () => number>>;
   readonly visitor: (now: number) => Visitor | null;
   readonly pods: Map<string, Pod>;
   readonly router: ScrapeTarget;
@@ -87,6 +91,7 @@ interface AppState {
   readonly totals: { users: number; onNew: number; harmed: number };
   inFlight: { readonly at: number; readonly finish: () => void }[];
   ticks: number;
+  createdPods: number;
   newPods: number;
   firstOnNewAt: number | null;
 }
@@ -97,10 +102,11 @@ const scrapeTarget = ({ platform }: AppState, target: ScrapeTarget, at: number, 
 
 const syncPods = (state: AppState, now: number): void => {
   const podStatuses = state.platform.pods();
-  for (const { name, isNew, isReady } of podStatuses) {
+  for (const { name, isNew, isReady, node } of podStatuses) {
     const pod = state.pods.get(name) ?? {
       ...{ name, isNew, nth: isNew ? state.newPods++ : -1, createdAt: now, phase: state.random.phases() },
-      index: state.pods.size,
+      ...{ index: state.createdPods++, isFresh: state.ticks > 1, node },
+      latencyFactor: 1 + (state.scenario.podSpeedSpread ?? 0) * (2 * state.random.speeds() - 1),
       ...{ target: createScrapeTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
     };
     pod.isReady = isReady;
@@ -160,7 +166,7 @@ const drawArrivalCount = ({ random }: AppState, rps: number): number => {
 const drawLatencyMs = ({ scenario: { spread = 0.5 }, random }: AppState, medianMs: number): number =>
   medianMs * Math.exp(spread * Math.sqrt(-2 * Math.log(1 - random.users())) * Math.cos(2 * Math.PI * random.users()));
 
-const drawHealthyResponse = (state: AppState, visitor: Visitor | null): Response => {
+const drawHealthyResponse = (state: AppState, pod: Pod, visitor: Visitor | null): Response => {
   const { routes = DEFAULT_APP_ROUTES } = state.scenario;
   const errorRate = visitor?.isFailing === true ? 0.5 : (state.scenario.errorRate ?? 0.005);
   const draw = state.random.users;
@@ -168,7 +174,7 @@ const drawHealthyResponse = (state: AppState, visitor: Visitor | null): Response
   let code = 200;
   if (draw() < errorRate) code = 500;
   else if (clientError !== undefined && draw() < clientError[1]) code = clientError[0];
-  return { route: name, code, ms: drawLatencyMs(state, ms * (visitor?.slowness ?? 1)) };
+  return { route: name, code, ms: drawLatencyMs(state, ms * pod.latencyFactor * (visitor?.slowness ?? 1)) };
 };
 
 const recordResponse = (state: AppState, { pod, service }: Destination, response: Response, now: number): void => {
@@ -205,10 +211,12 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
     const { pod } = destination;
     pod.firstUserAt ??= now;
     if (pod.isNew) state.firstOnNewAt ??= now;
-    const healthy = drawHealthyResponse(state, visitor);
+    const healthy = drawHealthyResponse(state, pod, visitor);
     const change = scenario.change?.(healthy, {
       ...{
         isNew: pod.isNew,
+        isFresh: pod.isFresh,
+        node: pod.node,
         nth: pod.nth,
         pod: pod.index,
         served: pod.served,
@@ -297,12 +305,18 @@ const runAppTick = (state: AppState, now: number): void => {
 
 export const createApp = (scenario: Scenario, platform: Platform, seed: number): App => {
   const streams = createNamedRandomStreams(seed * 7919);
-  const random = { users: streams('users'), fault: streams('fault'), phases: streams('phases') };
+  const random = {
+    users: streams('users'),
+    fault: streams('fault'),
+    phases: streams('phases'),
+    speeds: streams('speeds'),
+  };
   const { sessions, rps = 50 } = scenario;
   const state: AppState = {
     visitor: sessions === undefined ? () => null : createVisitorPicker(sessions, rps, streams('sessions')),
     ...{ scenario, platform, random, pods: new Map(), router: createScrapeTarget(), routerPhase: random.phases() },
-    ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], ticks: 0, newPods: 0, firstOnNewAt: null },
+    ...{ totals: { users: 0, onNew: 0, harmed: 0 }, inFlight: [], ticks: 0, firstOnNewAt: null },
+    ...{ createdPods: 0, newPods: 0 },
   };
   return { tick: (now) => runAppTick(state, now), totals: () => ({ ...state.totals }) };
 };

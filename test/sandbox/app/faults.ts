@@ -47,3 +47,17 @@ export const simulateColdStart =
   (seconds: number): Change =>
   ({ ms }, { isNew, busySeconds }) =>
     isNew ? { ms: ms * (1 + 3 * Math.exp(-busySeconds / seconds)) } : null;
+
+/** Makes a fresh pod of either version three times as slow at first. The extra latency decays with its requests. */
+export const warmUpByRequests =
+  (requests: number): Change =>
+  ({ ms }, { isFresh, served }) =>
+    isFresh ? { ms: ms * (1 + 2 * Math.exp(-served / requests)) } : null;
+
+/** Applies the second change to the result of the first. */
+export const chainChanges =
+  (first: Change, second: Change): Change =>
+  (response, request) => {
+    const changed = { ...response, ...first(response, request) };
+    return { ...changed, ...second(changed, request) };
+  };

@@ -92,8 +92,12 @@ const createPlatform = (
     const { revision } = cluster.context.store.counter;
     if (revision === cache.revision) return cache.pods;
     const statuses = cluster.list('v1', 'Pod', 'shop').map((pod): [string, PodStatus] => {
-      const isNew = viewSpec<PodTemplate['spec']>(pod).containers[0]?.image.startsWith(newImage) === true;
-      return [pod.metadata.uid ?? '', { name: pod.metadata.name, isNew, isReady: isSandboxPodReady(pod) }];
+      const { containers, nodeName = '' } = viewSpec<PodTemplate['spec'] & { nodeName?: string }>(pod);
+      const isNew = containers[0]?.image.startsWith(newImage) === true;
+      return [
+        pod.metadata.uid ?? '',
+        { name: pod.metadata.name, isNew, isReady: isSandboxPodReady(pod), node: nodeName },
+      ];
     });
     return Object.assign(cache, { revision, pods: new Map(statuses) }).pods;
   };
@@ -153,7 +157,7 @@ export const runWithUserTraffic = async <Value>(
   body: (sandbox: Sandbox, app: App) => Promise<Value>,
 ): Promise<Value> => {
   const { seed } = options;
-  const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000 };
+  const pace = { startDelayMs: (scenario.startSeconds ?? 10) * 1000, stopDelayMs: 5_000, nodes: scenario.nodes ?? 1 };
   const sandbox = await startSandbox({ ...options, pace, prometheus: { scrapeIntervalMs: NEVER_MS } });
   sandbox.recorder.scrapeIntervalMs = getScrapeIntervalMs(seed);
   sandbox.cluster.apply(deployed.objects);

@@ -38,6 +38,9 @@ export interface Response {
 /** The facts about one user request that a scenario can base its response on. */
 export interface Request {
   readonly isNew: boolean;
+  /** True for a pod that was created after the app started, whichever its version. */
+  readonly isFresh: boolean;
+  readonly node: string;
   readonly random: () => number;
   /** The number of user requests that this pod has served so far. `busySeconds` is the time since the first one. */
   readonly served: number;
@@ -77,12 +80,18 @@ export interface Scenario {
   readonly name: string;
   /** The correct outcome. `limit` means that request counts cannot decide it (docs/concepts/analysis-limits.md). */
   readonly expect: 'promoted' | 'rolled-back' | 'limit';
+  /** A pattern that the job summary must match as well. */
+  readonly summaryPattern?: RegExp;
   /** User requests per second. Defaults to 50. */
   readonly rps?: number;
   /** Returns the multiple of `rps` that arrives, from the seconds since the app started. Defaults to 1. */
   readonly rpsFactor?: (age: number) => number;
   /** The number of stable pods. Defaults to 3. */
   readonly replicas?: number;
+  /** The number of nodes. Defaults to 1. */
+  readonly nodes?: number;
+  /** Each pod's latency is multiplied by a factor that differs from 1 by up to this much. */
+  readonly podSpeedSpread?: number;
   /** The share of requests that fail with 500 on both versions. Defaults to 0.5%. */
   readonly errorRate?: number;
   readonly routes?: readonly Route[];

@@ -14,6 +14,7 @@ import {
   simulateColdStart,
   slowDownBy,
 } from './faults.ts';
+import { LIKE_WITH_LIKE_SCENARIOS } from './like-with-like-scenarios.ts';
 import { MORE_SCENARIOS } from './more-scenarios.ts';
 import {
   DEFAULT_APP_ROUTES,
@@ -145,7 +146,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
     scrapedTogether: true,
   }),
   buildGoodRelease('shared-incident-4%', { change: simulateSharedIncident(0.04) }),
-  buildUndecidableRelease('noisy-node-1.5x', { change: ({ ms }, { nth }) => (nth === 0 ? { ms: ms * 1.5 } : null) }),
+  buildGoodRelease('noisy-node-1.5x', { change: ({ ms }, { nth }) => (nth === 0 ? { ms: ms * 1.5 } : null) }),
   buildGoodRelease('retry-storm-spread', { client: { ...RETRY_STORM, sticks: false } }),
   buildUndecidableRelease('retry-storm-sticks', { client: { ...RETRY_STORM, sticks: true } }),
   buildGoodRelease('bot-404-sticks', { client: STICKY_BOT }),
@@ -167,6 +168,7 @@ export const APP_SCENARIOS: readonly Scenario[] = [
   buildGoodRelease('equal-0.2rps', { rps: 0.2 }),
   buildGoodRelease('equal-0.5rps', { rps: 0.5 }),
   ...MORE_SCENARIOS,
+  ...LIKE_WITH_LIKE_SCENARIOS,
 ];
 
 const SCENARIOS_AT_20_RPS: readonly Scenario[] = [

@@ -22,6 +22,8 @@ export interface ClusterPace {
   gatewayIsFrozen: boolean;
   /** While set, the workload controllers do nothing. */
   controllersAreFrozen: boolean;
+  /** The number of nodes that new pods are spread over. */
+  nodes: number;
 }
 
 export interface ClusterContext {
@@ -59,6 +61,7 @@ export const DEFAULT_PACE: Readonly<ClusterPace> = {
   routeApplyDelayMs: 60,
   gatewayIsFrozen: false,
   controllersAreFrozen: false,
+  nodes: 1,
 };
 
 export const scheduleAfter = (context: ClusterContext, ms: number, action: () => void): void => {

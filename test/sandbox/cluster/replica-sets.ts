@@ -6,6 +6,7 @@ import { generateNameSuffix } from './handlers.ts';
 import { isSandboxPodReady } from './kubelet.ts';
 import type { KubeObject, PodTemplate, WorkloadSpec } from './objects.ts';
 import { asJson, cloneJson, isEqualAsJson, viewSpec } from './objects.ts';
+import { selectNode } from './scheduler.ts';
 import { createStoredObject, deleteStoredObject, updateStoredObject } from './store.ts';
 
 export const POD_TEMPLATE_HASH_LABEL = 'pod-template-hash';
@@ -53,7 +54,7 @@ export const createPodFromTemplate = (
       namespace,
       ownerReferences: [buildControllerReference(owner)],
     },
-    spec: asJson({ ...cloneJson(template.spec), nodeName: 'node-1' }),
+    spec: asJson({ ...cloneJson(template.spec), nodeName: selectNode(context, namespace, template.spec) }),
   });
   createStoredObject(context.store, PODS, pod, { manager: 'kube-controller-manager' });
 };

@@ -63,12 +63,14 @@ const createSimulatedCluster = (scenario: Scenario, seed: number) => {
     name: `checkout-old-${index}`,
     isNew: false,
     isReady: true,
+    node: 'node-1',
   }));
   const listCanaryPods = (): readonly PodStatus[] =>
     state.readyAt.map((readyAt, index) => ({
       name: `checkout-canary-${index}`,
       isNew: true,
       isReady: readyAt <= state.now,
+      node: 'node-1',
     }));
   const listReadyPodNames = (pods: readonly PodStatus[]): readonly string[] =>
     pods.flatMap((pod) => (pod.isReady ? pod.name : []));

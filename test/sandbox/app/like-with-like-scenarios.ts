@@ -1,0 +1,113 @@
+// Releases in which a new pod is not like an old one, stable is not healthy, or this minute's requests are too few. The
+// expected outcomes are model-labelled.
+import {
+  buildBadRelease,
+  buildGoodRelease,
+  type Change,
+  chainChanges,
+  failWith500,
+  injectFault,
+  matchEveryRequest,
+  matchShareOfRequests,
+  respondWithStatus,
+  slowDownBy,
+  warmUpByRequests,
+} from './faults.ts';
+import { halveEveryTenMinutes } from './more-scenarios.ts';
+import { type Scenario, STATUS_HANGS } from './scenario.ts';
+
+const SERVICE = { rps: 20, errorRate: 0.002 } as const;
+const JVM = { ...SERVICE, exporter: 'spring' } as const;
+const STICKY_USERS = {
+  sessions: { gapSeconds: 5, seconds: 120 },
+  inputs: { sticky: 'true', allow: 'sticky-untested-controller' },
+} as const;
+
+const fillLocalCache: Change = ({ ms }, { isFresh, served, random }) =>
+  isFresh && random() < Math.exp(-served / 300) ? { ms: ms + 200 } : null;
+const failFirstRequests: Change = (_, { isFresh, served }) => (isFresh && served < 3 ? { code: 503 } : null);
+const failOnSickStablePod: Change = (_, { pod, random }) => (pod === 1 && random() < 0.1 ? { code: 500 } : null);
+const failWithFlappingDependency: Change = (_, { age, random }) =>
+  age % 170 < 15 && random() < 0.3 ? { code: 503, ms: 1000 } : null;
+/** Stable's three pods fill the other nodes, so the scheduler puts the canary's first pod on this one. */
+const slowDownFourthNode: Change = ({ ms }, { node }) => (node === 'node-4' ? { ms: ms * 2 } : null);
+const hangHalf = injectFault(matchShareOfRequests(0.5), respondWithStatus(STATUS_HANGS));
+
+/** The new version writes data that the old one cannot read. */
+const breakStableWithTheWeight: Change = (_, { isNew, newShare, random }) =>
+  !isNew && random() < 0.16 * newShare ? { code: 500, harmed: true } : null;
+
+/** The new version's pages lack the checkout button, so its users browse on instead. */
+const loseCheckouts: Change = ({ route, ms }, { newShare, random }) =>
+  route === '/checkout' && random() < newShare ? { route: '/products', ms: ms / 7.5, harmed: true } : null;
+
+/** A quarter of the requests are for a file of the build that served the page. The other build answers 404. */
+const requestHashedAssets: Change = (_, { isNew, newShare, random }) => {
+  if (random() >= 0.25) return null;
+  const isFileOfNewVersion = random() < newShare;
+  return {
+    route: '/assets',
+    ms: 2,
+    code: isFileOfNewVersion === isNew ? 200 : 404,
+    harmed: isFileOfNewVersion !== isNew,
+  };
+};
+
+export const LIKE_WITH_LIKE_SCENARIOS: readonly Scenario[] = [
+  buildGoodRelease('jit-warm-up', { ...JVM, change: warmUpByRequests(500) }),
+  buildGoodRelease('jit-warm-up-traefik', { ...SERVICE, exporter: 'traefik', change: warmUpByRequests(500) }),
+  buildGoodRelease('jit-warm-up-second-release', {
+    ...JVM,
+    change: warmUpByRequests(500),
+    earlierRelease: { change: warmUpByRequests(500) },
+  }),
+  buildGoodRelease('cache-warm-up', { ...SERVICE, change: fillLocalCache }),
+  buildGoodRelease('fails-first-3-requests', { ...SERVICE, change: failFirstRequests }),
+  buildBadRelease(
+    'jit-warm-up-and-3x-slower',
+    chainChanges(warmUpByRequests(500), injectFault(matchEveryRequest, slowDownBy(3))),
+    JVM,
+  ),
+  buildBadRelease(
+    'fails-first-3-requests-and-5%',
+    chainChanges(failFirstRequests, injectFault(matchShareOfRequests(0.05), failWith500)),
+    SERVICE,
+  ),
+  buildGoodRelease('slow-node-2x', { ...SERVICE, nodes: 4, change: slowDownFourthNode }),
+  buildBadRelease('500-for-5%-2rps', injectFault(matchShareOfRequests(0.05), failWith500), { ...SERVICE, rps: 2 }),
+  buildBadRelease('500-for-30%-0.2rps', injectFault(matchShareOfRequests(0.3), failWith500), {
+    ...SERVICE,
+    rps: 0.2,
+    replicas: 2,
+  }),
+  buildBadRelease(
+    '500-for-8%-beside-a-sick-pod',
+    chainChanges(failOnSickStablePod, injectFault(matchShareOfRequests(0.08), failWith500)),
+    { ...SERVICE, summaryPattern: /pod checkout-(?!canary)\w+-\w+/ },
+  ),
+  buildGoodRelease('equal-beside-a-sick-pod', { ...SERVICE, change: failOnSickStablePod }),
+  buildGoodRelease('dependency-flaps', { ...SERVICE, change: failWithFlappingDependency }),
+  buildBadRelease('hangs-50%-sticky', hangHalf, { ...SERVICE, ...STICKY_USERS }),
+  buildBadRelease('hangs-50%-traffic-falls', hangHalf, { ...SERVICE, rpsFactor: halveEveryTenMinutes }),
+  buildBadRelease('hangs-50%-traffic-rises', hangHalf, {
+    ...SERVICE,
+    rpsFactor: (age) => 1 / halveEveryTenMinutes(age),
+  }),
+  buildBadRelease('hangs-50%-traffic-in-waves', hangHalf, {
+    ...SERVICE,
+    rpsFactor: (age) => 1 + 0.5 * Math.sin(age / 30),
+  }),
+  buildBadRelease(
+    '401-for-10%-of-a-route',
+    injectFault(({ route }, { random }) => route === '/cart' && random() < 0.1, respondWithStatus(401)),
+    SERVICE,
+  ),
+  buildBadRelease(
+    'extra-second-for-3%-traefik',
+    injectFault(matchShareOfRequests(0.03), ({ ms }) => ({ ms: ms + 1000 })),
+    { ...SERVICE, exporter: 'traefik' },
+  ),
+  buildGoodRelease('breaks-stable', { ...SERVICE, change: breakStableWithTheWeight, summaryPattern: /^###.*⚠️/m }),
+  buildGoodRelease('route-vanishes', { ...SERVICE, rps: 50, change: loseCheckouts, summaryPattern: /^###.*⚠️/m }),
+  buildBadRelease('hashed-assets', requestHashedAssets, { ...SERVICE, summaryPattern: /sticky: true/ }),
+];
