@@ -1,7 +1,7 @@
 // Describes the requests that the `load` input generates, for the plan, the report and the `result` output.
 
+import type { RequestCounts } from '../base/model/evidence.ts';
 import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../base/model/load.ts';
-import type { RequestCounts } from '../base/model/metric.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { Rollout } from '../base/model/rollout.ts';
 import { formatDuration } from '../base/util/format.ts';

@@ -1,4 +1,4 @@
-import type { RequestCounts } from '../../src/base/model/metric.ts';
+import type { RequestCounts } from '../../src/base/model/evidence.ts';
 import type { Observation } from '../../src/base/model/observation.ts';
 import type { Plan } from '../../src/base/model/plan.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../src/base/model/rollout.ts';

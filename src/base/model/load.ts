@@ -1,7 +1,7 @@
 // Types and schemas for the `load` input: the requests that the action generates, and their results.
 import { z } from 'zod';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { evidenceSchema } from './metric.ts';
+import { evidenceSchema } from './evidence.ts';
 import { countSchema, durationSchema, flagSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 export const LOAD_METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;

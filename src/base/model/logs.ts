@@ -1,7 +1,7 @@
 // The settings, readings and saved state of `preset: logs`. None of them holds log text, which may contain secrets.
 import { z } from 'zod';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { evidenceSchema } from './metric.ts';
+import { evidenceSchema } from './evidence.ts';
 import { buildPerVersionSchema, countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 export const LOGS_PRESET = 'logs';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { evidenceSchema } from './metric.ts';
+import { evidenceSchema } from './evidence.ts';
 import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
 
 const trackedPodSchema = z.object({

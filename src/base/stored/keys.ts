@@ -2,7 +2,8 @@
 // key never changes: to rename a field, add it here. test/unit/base/stored/ pins the keys of every stored format.
 import type { RecordedCommand } from '../model/command.ts';
 import type { ReleaseNote } from '../model/controller-note.ts';
-import type { DispersionSums, Evidence, MetricState } from '../model/metric.ts';
+import type { DispersionSums, Evidence } from '../model/evidence.ts';
+import type { MetricState } from '../model/metric.ts';
 import type { MetricSpec } from '../model/metric-spec.ts';
 import type { VersionStatus } from '../model/observation.ts';
 import type { Plan, PlannedAnalysis, Timings } from '../model/plan.ts';

@@ -1,4 +1,5 @@
-import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../src/base/model/metric.ts';
+import type { EvidenceStream, RequestCounts } from '../../../src/base/model/evidence.ts';
+import type { MetricVerdict } from '../../../src/base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../src/base/model/plan.ts';
 import type { Rollout } from '../../../src/base/model/rollout.ts';
 import { findObviousFailure } from '../../../src/core/analysis/comparison/backstop.ts';

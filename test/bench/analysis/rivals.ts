@@ -1,4 +1,4 @@
-import type { RequestCounts } from '../../../src/base/model/metric.ts';
+import type { RequestCounts } from '../../../src/base/model/evidence.ts';
 import {
   getSimulatedStepWeight,
   SIMULATED_STEP_SECONDS,

@@ -1,4 +1,4 @@
-import type { RequestCounts } from '../../../src/base/model/metric.ts';
+import type { RequestCounts } from '../../../src/base/model/evidence.ts';
 import type { Sample, Series } from '../../../src/base/model/sample.ts';
 import type { PodScrapeCounts } from '../../../src/core/analysis/service/overdispersion.ts';
 import type { SeededRandom } from './random.ts';

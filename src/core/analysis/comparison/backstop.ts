@@ -2,7 +2,7 @@
 // uses only the request and failure counts of this rollout, so neither the estimated burst size nor the tolerance can
 // weaken it.
 
-import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../../../base/model/metric.ts';
+import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../../../base/model/evidence.ts';
 
 /**
  * To count as an obvious failure, the canary's error rate must exceed stable's by 10 percentage points. Smaller

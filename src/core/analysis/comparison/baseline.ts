@@ -1,6 +1,7 @@
 // With `route: selector` the versions never have users at the same time. Stable is counted before the switch, and the
 // canary is compared with that baseline afterwards.
-import type { Evidence, EvidenceStream, MetricState } from '../../../base/model/metric.ts';
+import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../../../base/model/sample.ts';

@@ -1,14 +1,8 @@
 // Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
+import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
-import type {
-  ComparisonState,
-  EvidenceStream,
-  MetricState,
-  OpenReading,
-  RecentReadings,
-  RequestCounts,
-} from '../../../base/model/metric.ts';
+import type { ComparisonState, MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';

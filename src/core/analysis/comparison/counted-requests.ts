@@ -1,13 +1,8 @@
 // The requests that a verdict shows. They are plain counts of whole scrapes. The evidence has other figures, which are
 // prorated to align the versions in time, and err on the side of the version under test.
 
-import type {
-  CountsByVersion,
-  EvidenceStart,
-  EvidenceStream,
-  MetricState,
-  RequestCounts,
-} from '../../../base/model/metric.ts';
+import type { CountsByVersion, EvidenceStart, EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
 import { formatDuration, formatVersionName } from '../../../base/util/format.ts';
 import { getOtherVersion, type VersionRole } from '../../../base/util/units.ts';

@@ -1,5 +1,5 @@
 // The sequential test that compares the version under test (the subject) with the other version (the reference).
-import type { Evidence, EvidenceStart, RequestCounts } from '../../../base/model/metric.ts';
+import type { Evidence, EvidenceStart, RequestCounts } from '../../../base/model/evidence.ts';
 import { addRiskDifference, compareErrorRates, compareErrorRateWithLimit } from './backstop.ts';
 
 /** The new requests and failures of both versions over the same time range, from one poll. */

@@ -1,4 +1,6 @@
 // Compares both versions' responses to the generated requests of `load`, with the same sequential test as for metrics.
+
+import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
 import {
   formatLoadRequest,
   LOAD_ROUND_MS,
@@ -11,7 +13,6 @@ import {
   type PlannedRequest,
   type RequestState,
 } from '../../../base/model/load.ts';
-import type { Evidence, RequestCounts } from '../../../base/model/metric.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import { formatCount, formatDuration, formatNumber } from '../../../base/util/format.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';

@@ -1,4 +1,5 @@
-import type { EvidenceStream, MetricState, MetricVerdict, RequestCounts } from '../../../base/model/metric.ts';
+import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import { computeFailureRatio } from './evidence.ts';
 import { formatFailureRates } from './verdict-text.ts';

@@ -1,7 +1,8 @@
 // Applies a preset's checks that do not compare the versions statistically: a canary without users or successes, and a
 // service that got worse on both versions.
 
-import type { MetricState, MetricVerdict, RequestCounts } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled, type PresetFailureCause, type Signals } from '../../../base/model/signals.ts';

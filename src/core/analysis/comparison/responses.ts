@@ -1,6 +1,7 @@
 // Records both versions' responses by step, route and status, and computes the evidence for any subset of them.
 
-import type { Evidence, RequestCounts, StepResponses } from '../../../base/model/metric.ts';
+import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
+import type { StepResponses } from '../../../base/model/metric.ts';
 import { addRouteCounts, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC } from '../../../base/util/units.ts';

@@ -1,7 +1,8 @@
 // Compares the error rate of each route, because the overall rate hides a broken route with little traffic.
 
 import { FAILED_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
-import type { MetricState, RequestCounts, StepResponses } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import { selectCountedResponses } from './counted-requests.ts';
 import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';

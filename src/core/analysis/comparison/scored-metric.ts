@@ -1,6 +1,7 @@
 // The types that the scoring of a metric and the wording of its verdict share.
 
-import type { EvidenceStart, EvidenceStream, MetricState } from '../../../base/model/metric.ts';
+import type { EvidenceStart, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';

@@ -1,7 +1,8 @@
 // Catches a broken canary whose errors the metric's `failures` selector misses. That selector may name a metric that is
 // not exported, or leave out a status. The 5xx responses among the `requests` series still reveal those errors.
 
-import type { MetricState, MetricVerdict, RequestCounts, UncountedErrors } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, MetricVerdict, UncountedErrors } from '../../../base/model/metric.ts';
 import type { CountedSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import { findPlaceholders } from '../../../base/model/placeholders.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';

@@ -3,10 +3,9 @@ import type {
   Evidence,
   EvidenceStart,
   EvidenceStream,
-  MetricState,
-  MetricVerdict,
   RequestCounts,
-} from '../../../base/model/metric.ts';
+} from '../../../base/model/evidence.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
 import {

@@ -1,5 +1,6 @@
 import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
-import type { Evidence, EvidenceStream, MetricVerdict } from '../../../base/model/metric.ts';
+import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
+import type { MetricVerdict } from '../../../base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';

@@ -1,7 +1,8 @@
 // A direct scrape is ahead of Prometheus. A job that resumes a rollout starts from Prometheus's last point before the
 // gap, and would count the requests between that point and the last direct scrape a second time.
 
-import type { MetricState, RequestCounts } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Series } from '../../../base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../base/util/units.ts';
 import { type Cursors, getPodFirstSeenTime, type Increment, isValidCounterValue, sumIncrements } from './increments.ts';

@@ -1,4 +1,5 @@
-import type { MetricState, RequestCounts, SuspectedCounterReset } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, SuspectedCounterReset } from '../../../base/model/metric.ts';
 import type { VersionStatus } from '../../../base/model/observation.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';

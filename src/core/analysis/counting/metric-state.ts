@@ -1,4 +1,5 @@
-import type { EvidenceStream, MetricState, PendingShareCounts, RequestCounts } from '../../../base/model/metric.ts';
+import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, PendingShareCounts } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';

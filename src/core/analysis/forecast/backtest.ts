@@ -1,5 +1,5 @@
+import type { Evidence, RequestCounts } from '../../../base/model/evidence.ts';
 import type { Backtest, BacktestRemedy } from '../../../base/model/forecast.ts';
-import type { Evidence, RequestCounts } from '../../../base/model/metric.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { findObviousFailure } from '../comparison/backstop.ts';

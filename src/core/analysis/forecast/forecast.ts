@@ -1,3 +1,4 @@
+import type { Evidence } from '../../../base/model/evidence.ts';
 import type {
   Detection,
   Forecast,
@@ -7,7 +8,6 @@ import type {
   RegressionFactor,
   TotalFailureCost,
 } from '../../../base/model/forecast.ts';
-import type { Evidence } from '../../../base/model/metric.ts';
 import type { Calibration, Plan, PlannedAnalysis } from '../../../base/model/plan.ts';
 import { findDelayedProvider } from '../../../base/model/provider-delay.ts';
 import type { Sample } from '../../../base/model/sample.ts';

@@ -2,8 +2,9 @@
 // nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
 // same, except that it does not follow the weight.
 
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
-import type { MetricState, MetricVerdict, RequestCounts } from '../../../base/model/metric.ts';
+import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isPresetCheckEnabled } from '../../../base/model/signals.ts';

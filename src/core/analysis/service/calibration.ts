@@ -1,6 +1,6 @@
 // Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
 
-import type { RequestCounts } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Sample } from '../../../base/model/sample.ts';

@@ -1,4 +1,4 @@
-import type { Evidence, EvidenceStream } from '../../../base/model/metric.ts';
+import type { Evidence, EvidenceStream } from '../../../base/model/evidence.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
 import { estimateDispersion, MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 

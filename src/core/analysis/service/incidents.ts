@@ -1,7 +1,7 @@
 // Finds incidents in stable's history. An incident does not show how failures usually arrive, and it would dominate any
 // variance estimate that includes it.
 
-import type { RequestCounts } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { addRequestCounts, computeFailureRatio, ZERO_COUNTS } from '../comparison/evidence.ts';
 import type { PodInterval } from './history.ts';

@@ -1,4 +1,4 @@
-import type { DispersionSums, RequestCounts } from '../../../base/model/metric.ts';
+import type { DispersionSums, RequestCounts } from '../../../base/model/evidence.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { PodInterval } from './history.ts';
 import { withoutIncidents } from './incidents.ts';

@@ -1,5 +1,5 @@
 // Estimates how bursty failures are while the rollout's steps run.
-import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } from '../../../base/model/metric.ts';
+import type { DispersionSums, DispersionView, Overdispersion, RequestCounts } from '../../../base/model/evidence.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { addRequestCounts } from '../comparison/evidence.ts';

@@ -1,6 +1,6 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../../base/findings/metric-allowances.ts';
-import type { RequestCounts } from '../../../base/model/metric.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { Sample, Series } from '../../../base/model/sample.ts';
 import { formatCount, formatRate } from '../../../base/util/format.ts';
 

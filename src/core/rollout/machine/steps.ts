@@ -1,4 +1,5 @@
-import type { CountsByVersion, MetricState, RequestCounts } from '../../../base/model/metric.ts';
+import type { CountsByVersion, RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import type { Rollout, StepMetric, StepRecord } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { VerificationLevel } from '../../../base/model/traffic.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { EvidenceStream, RequestCounts } from '../../../../src/base/model/metric.ts';
+import type { EvidenceStream, RequestCounts } from '../../../../src/base/model/evidence.ts';
 import type { Sample, Series } from '../../../../src/base/model/sample.ts';
 import {
   compareWithStableBaseline,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Evidence } from '../../../../src/base/model/metric.ts';
+import type { Evidence } from '../../../../src/base/model/evidence.ts';
 import {
   computeEvidenceOfExceedingCeiling,
   computeEvidenceScore,

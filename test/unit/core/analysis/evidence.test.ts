@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Evidence, RequestCounts } from '../../../../src/base/model/metric.ts';
+import type { Evidence, RequestCounts } from '../../../../src/base/model/evidence.ts';
 import {
   computeEvidenceOfExceedingCeiling,
   computeEvidenceScore,

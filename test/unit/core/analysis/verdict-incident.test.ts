@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Evidence, RequestCounts } from '../../../../src/base/model/metric.ts';
+import type { Evidence, RequestCounts } from '../../../../src/base/model/evidence.ts';
 import { NO_EVIDENCE, updateEvidence } from '../../../../src/core/analysis/comparison/evidence.ts';
 import { analyseMetrics, buildEvidenceSettings } from '../../../../src/core/analysis/comparison/verdict.ts';
 import { COUNTED_ERROR_METRIC, DEFAULT_PLANNED_ANALYSIS } from '../rollout/plan.ts';

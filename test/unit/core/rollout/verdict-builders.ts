@@ -1,4 +1,5 @@
-import type { EvidenceStream, MetricVerdict, RequestCounts } from '../../../../src/base/model/metric.ts';
+import type { EvidenceStream, RequestCounts } from '../../../../src/base/model/evidence.ts';
+import type { MetricVerdict } from '../../../../src/base/model/metric.ts';
 import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../../src/base/model/plan.ts';
 import { getOtherVersion } from '../../../../src/base/util/units.ts';
