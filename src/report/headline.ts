@@ -156,6 +156,8 @@ const formatStepPosition = (rollout: Rollout): string =>
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { newVersion }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
+  if (hasStageFlag(rollout.stage, 'isControl') && rollout.record.finishedAt === null)
+    return inlineText`🟠 ${deployment}: comparing ${newVersion} with a fresh pod of ${from}, which serves all users meanwhile`;
   if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)
     return inlineText`🟠 ${deployment}: rechecking at weight 0 whether ${newVersion} is the cause of a finding in ${inlineCode(rollout.analysis.rechecks?.at(-1)?.rollbackReason.metric ?? 'metrics')}`;
   switch (rollout.phase) {

@@ -6,6 +6,9 @@ export const FAILED_KEY = 'failed';
 
 export const LATENCY_SUM_KEY = 'sum';
 
+/** The extra latency that the pods' warm-up may add to a scrape's requests, in multiples of stable's mean. */
+export const WARM_UP_KEY = 'warm-up';
+
 export const toCountKey = (kind: string, route: string): string => `${kind} ${route}`;
 
 export const parseCountKey = (key: string): readonly [kind: string, route: string] => {

@@ -16,6 +16,7 @@ import {
 import type { ShareMeasurement } from './share.ts';
 import { PRESET_FAILURE_CAUSES } from './signals.ts';
 import { metricTimelineSchema } from './timeline.ts';
+import { type PodHistory, podAgesSchema } from './warm-up.ts';
 
 // Types and schemas for the state of one metric's canary analysis.
 
@@ -104,17 +105,10 @@ const latencyProfilesSchema = z.object({
    */
   decayedCounts: routeCountsSchema,
   updatedAt: instantSchema,
-  /** The request counts by latency, without the short warm-up of new pods (30 seconds and 20 requests per pod). */
-  afterShortWarmUp: routeCountsSchema,
-  /** The request counts by latency, without the long warm-up of new pods (normally two minutes). */
-  afterLongWarmUp: routeCountsSchema,
-  /**
-   * The request counts by latency that `afterShortWarmUp` leaves out. Unset if an earlier version of the action saved
-   * them.
-   */
-  duringShortWarmUp: routeCountsSchema.exactOptional(),
-  /** The request counts by latency from pods that have had twice the warm-up of the last promoted release. */
-  afterDoubleWarmUp: routeCountsSchema.exactOptional(),
+  /** The request counts by latency of all analysed requests. */
+  allCounts: routeCountsSchema,
+  /** The request counts by latency since the pods last got faster. They decay slowly. */
+  settledCounts: routeCountsSchema,
   /** For each HTTP route, the logarithm of the evidence score that the mean latency is higher. */
   meanLatencyLogEvidence: routeCountsSchema.exactOptional(),
 });
@@ -123,19 +117,6 @@ const latencyProfilesSchema = z.object({
  * is used to detect a slowdown.
  */
 export type LatencyProfiles = Infer<typeof latencyProfilesSchema>;
-
-const warmUpSchema = z.object({
-  since: instantSchema,
-  readyPods: countSchema,
-  requests: countSchema,
-  /** When each pod got its first user, and its request count since then. Empty if the series do not name the pods. */
-  progressByPod: z.record(textSchema, z.object({ since: instantSchema, requests: countSchema })).exactOptional(),
-});
-/**
- * When the version under test (normally the canary) last got new pods, how many were ready, and its request count since
- * then.
- */
-export type WarmUp = Infer<typeof warmUpSchema>;
 
 const uncountedErrorsSchema = z.object({
   /**
@@ -298,11 +279,8 @@ export const metricStateSchema = z.object({
    * would be too large.
    */
   latencyProfiles: latencyProfilesSchema.optional(),
-  /**
-   * How far the version under test (normally the canary) has warmed up since it last got new pods. Only a latency
-   * metric records it.
-   */
-  warmUp: warmUpSchema.optional(),
+  /** How many requests the pods of the version under test (normally the canary) have served. */
+  podAges: podAgesSchema.optional(),
   /**
    * The last sample of each counter series, from which the next increase is computed. Its key is the counter's role
    * (such as `requests`), the version and the series id. Other keys hold times, such as when a pod was first seen
@@ -324,6 +302,8 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
    * same period arrive. This field is not saved, so provisional counts become final when a rollout is resumed.
    */
   readonly recentScrapes?: RecentReadings | undefined;
+  /** How each pod of the version under test has fared as it got older. This field is not saved. */
+  readonly podHistory?: PodHistory | undefined;
   /** The requests from which the reports take the canary's share at the current weight. This field is not saved. */
   readonly shareMeasurement?: ShareMeasurement | undefined;
 }
@@ -334,11 +314,6 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
  */
 export interface OpenReading extends ScrapeReading {
   readonly stepIndex: number;
-  /**
-   * How far the pod had warmed up at this scrape. A pod is `overdue` if the last promoted release was fast by then, and
-   * `warm` once no warm-up excuses it. Each value has its own counts in `LatencyProfiles`.
-   */
-  readonly warmUpPhase: 'cold' | 'started' | 'overdue' | 'warm';
 }
 
 /** The part of a metric's state that changes when the scrapes of both versions are compared. */

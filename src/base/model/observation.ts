@@ -60,6 +60,10 @@ const versionStatusSchema = z.object({
    * Knative, where it means that the Service's template is the released one.
    */
   hasNewVersion: flagSchema,
+  /** True if the canary Deployment has the old version's template, as a control. */
+  isControl: flagSchema,
+  /** The node that runs all of the canary's pods. Unset if there are several, or if the pods were not read. */
+  nodeName: textSchema.exactOptional(),
   images: z.array(containerImageSchema).max(100),
   ...imageDigestsSchema.shape,
   /**

@@ -3,7 +3,8 @@
 import { z } from 'zod';
 import type { Ms } from '../util/units.ts';
 import { reasonSchema } from './reason.ts';
-import { countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
+import { basisPointsSchema, countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
+import { warmUpSchema } from './warm-up.ts';
 
 const symptomSchema = z.object({
   /** The way in which users miss a timely, successful response. `overload` affects both versions. */
@@ -30,6 +31,31 @@ export const doubtSchema = symptomSchema.extend({
 /** A symptom that may have another cause than the new version, with the two levels that a recheck can find. */
 export type Doubt = Infer<typeof doubtSchema>;
 
+const controlSchema = z.object({
+  /** The canary's pods and weight when the control began. The old version gets the same. */
+  pods: countSchema,
+  weight: basisPointsSchema,
+  /** The number of requests that each pod should serve. */
+  requests: countSchema,
+  /** The canary's symptom: its latency as a multiple of stable's, or the number of failures at a pod's start. */
+  canaryLevel: countSchema,
+  /** The node of all the canary's pods, which their successors avoid. Unset if they were on several nodes. */
+  node: textSchema.exactOptional(),
+  /** When the canary Deployment began to change to the old version. */
+  deployedAt: instantSchema.exactOptional(),
+  /** When it began to change back, and when it ran the new version again. */
+  replacedAt: instantSchema.exactOptional(),
+  endedAt: instantSchema.exactOptional(),
+  /** The control's symptom, in the unit of `canaryLevel`, and the requests that showed it. */
+  measured: z.object({ level: countSchema, requests: countSchema }).exactOptional(),
+  /** Set if the control had the canary's symptom too. */
+  warmUp: warmUpSchema.exactOptional(),
+  /** Why the control could not be measured. */
+  problem: textSchema.exactOptional(),
+});
+/** Fresh pods of the old version that take the canary's place, to show whether a symptom comes with any new pod. */
+export type Control = Infer<typeof controlSchema>;
+
 export const recheckSchema = z.object({
   doubt: doubtSchema,
   /** The reason for the rollback if the recheck confirms the symptom. It names the metric. */
@@ -47,8 +73,23 @@ export const recheckSchema = z.object({
    * service's level without the canary, and become null again when the service falls below it.
    */
   baseline: z.object({ counts: z.record(z.string().max(300), z.number().finite()), ms: countSchema }).nullable(),
+  /** Set if the old version takes the canary's weight, instead of stable's pods taking it. */
+  control: controlSchema.exactOptional(),
 });
 export type Recheck = Infer<typeof recheckSchema>;
+
+interface Rechecks {
+  readonly rechecks?: readonly Recheck[];
+}
+
+export const findRunningControl = ({ rechecks }: Rechecks): Control | null => {
+  const control = rechecks?.at(-1)?.control;
+  return control === undefined || control.endedAt !== undefined ? null : control;
+};
+
+/** True while the canary Deployment may have pods of the old version. Nothing that they do counts for the canary. */
+export const isControlDeployed = (analysis: Rechecks): boolean =>
+  findRunningControl(analysis)?.deployedAt !== undefined;
 
 /** An overload returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
 export const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;

@@ -97,6 +97,8 @@ export type WorkloadStage =
   /** Pins the traffic to the stable revision, so that deploying a new revision does not move it. */
   | { readonly kind: 'pin' }
   | { readonly kind: 'canary'; readonly replicas: number }
+  /** Replaces the canary's pods with fresh ones: of the old version as a control, or of the new version afterwards. */
+  | { readonly kind: 'replace-canary-pods'; readonly version: 'old' | 'new'; readonly avoidedNode?: string }
   /** Creates or deletes the pod and the Service that serve the preview to testers. */
   | { readonly kind: 'preview' | 'remove-preview' }
   /** Deploys the previous version again, to replace the canary revision. */

@@ -23,6 +23,7 @@ export interface StageStart {
   readonly allTrafficText: string;
   readonly endOfStepsText: string;
   readonly recheckReason: string;
+  readonly isControlDeployed: boolean;
 }
 
 export interface StageProperties {
@@ -55,9 +56,12 @@ export interface StageProperties {
   /** True if the stage analyses the canary with all traffic, while automatic rollback is still possible. */
   readonly isFullLoad?: true;
   /**
-   * True if the stage sets the canary's weight to 0 to see whether a symptom stops. The verdicts do not change in it.
+   * True if the new version has no traffic during the stage, to find the cause of a symptom. The verdicts do not change
+   * in it.
    */
   readonly isRecheck?: true;
+  /** True if the stage belongs to a control, which is a recheck in which the old version takes the canary's place. */
+  readonly isControl?: true;
   /**
    * True if the stage ends automatic rollback, by removing the annotations that the rollback patch requires.
    * `Rollout.committedAt` shows whether that has happened.
@@ -126,7 +130,7 @@ export interface StageProperties {
    * step until automatic rollback is no longer possible. With `route: replicas`, `shift` replaces `scale`. If unset,
    * the saved stage starts again.
    */
-  readonly resumesAt?: 'scale' | 'capacity';
+  readonly resumesAt?: 'scale' | 'capacity' | 'control-drain';
   /**
    * True if the stage may be interrupted to move all traffic to one version, because the other has lost its ready pods.
    * Such a stage waits for stable, which can take minutes.

@@ -41,6 +41,16 @@ const formatCopiedResources = (copiedResources: Plan['target']['copiedResources'
 export const needsCanaryScaleUp = ({ plannedStep, observation }: StageStart): boolean =>
   (observation?.canary?.replicas ?? 0) < (plannedStep?.canaryReplicas ?? 0);
 
+const CONTROL_STAGE = {
+  section: 'fullLoad',
+  metricsMode: 'queried',
+  isRecheck: true,
+  isControl: true,
+  isOutOfSequence: true,
+  awaitsScrape: true,
+  omitsHoldWarning: true,
+} as const;
+
 const STAGES = {
   // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
   claim: {
@@ -208,6 +218,35 @@ const STAGES = {
     readsPodsIfSplitByPods: true,
     omitsHoldWarning: true,
     describe: ({ recheckReason }) => `Rechecking at weight 0 whether the canary is the cause. ${recheckReason}`,
+  },
+  'control-drain': {
+    ...CONTROL_STAGE,
+    readsPods: true,
+    pollsQuicklyAtStart: true,
+    describe: ({ isControlDeployed, recheckReason }) =>
+      isControlDeployed
+        ? 'Setting canary weight to 0 to end the comparison'
+        : `Setting canary weight to 0 to check whether a fresh pod of the old version does the same. ${recheckReason}`,
+  },
+  'control-start': {
+    ...CONTROL_STAGE,
+    readsPods: true,
+    resumesAt: 'control-drain',
+    describe: ({ plan }) => `Starting the old version in Deployment ${plan.target.canaryDeployment}`,
+  },
+  control: {
+    ...CONTROL_STAGE,
+    needsReadyCanary: true,
+    readsPodsIfSplitByPods: true,
+    resumesAt: 'control-drain',
+    pollsQuicklyAtStart: true,
+    describe: ({ desiredTraffic }) =>
+      `Sending ${formatWeight(desiredTraffic.canary)} of traffic to the fresh pods of the old version`,
+  },
+  'control-end': {
+    ...CONTROL_STAGE,
+    readsPods: true,
+    describe: ({ plan }) => `Starting the new version in Deployment ${plan.target.canaryDeployment} again`,
   },
 
   // Stages of the `promoting` phase.
@@ -423,6 +462,11 @@ const STAGES = {
     section: 'canaryRemoval',
     metricsMode: 'off',
     describe: ({ plan }) => `Redeploying the old version to replace ${plan.target.canaryDeployment}`,
+  },
+  'restore-canary': {
+    section: 'canaryRemoval',
+    metricsMode: 'off',
+    describe: ({ plan }) => `Starting the failed version in Deployment ${plan.target.canaryDeployment} again`,
   },
   'hold-canary': {
     section: 'canaryRemoval',

@@ -1,5 +1,5 @@
 // Turns a metrics provider's samples into the state of each metric: requests, failures and the canary's share.
-export { withoutRecentScrapes } from './comparison/comparing.ts';
+export { withoutRecentScrapes, withReplacedPods } from './comparison/comparing.ts';
 export { addRequestCounts, computeFailureRatio, sanitiseCounts } from './comparison/evidence.ts';
 export { trackUncountedServerErrors } from './comparison/uncounted-errors.ts';
 export { countObservedCanaryPods, recordContainers } from './counting/counting.ts';

@@ -13,7 +13,9 @@ import { sumScrapedCounts } from '../counting/counting.ts';
 import { getVersionUnderTest, NO_REQUEST_COUNTS } from '../counting/metric-state.ts';
 import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
-import { trackPodWarmUp } from '../service/warm-up.ts';
+import { allowForWarmUp, getKnownWarmUp } from '../warm-up/allowance.ts';
+import { trackPodAges, updatePodHistory } from '../warm-up/pod-history.ts';
+import { measureNewPods } from '../warm-up/trend.ts';
 import { compareWithStableBaseline, isVersionWithoutUsers } from './baseline.ts';
 import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from './evidence.ts';
 import { updateLatencyProfiles } from './latency-profiles.ts';
@@ -55,7 +57,8 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
  */
 export const withoutRecentScrapes = ({
   recentScrapes,
-  shareMeasurement: _unsaved,
+  shareMeasurement: _share,
+  podHistory: _history,
   ...metric
 }: MetricState): MetricState => {
   const { uncoveredReadings = [] } = recentScrapes ?? {};
@@ -63,6 +66,17 @@ export const withoutRecentScrapes = ({
     addPendingCounts(stream, metric.versionUnderTest, sumScrapedCounts(uncoveredReadings, index));
   return uncoveredReadings.length === 0 ? metric : { ...metric, streams: metric.streams.map(withUncoveredCounts) };
 };
+
+/** Forgets the ages and the recent scrapes of the canary's pods, because other pods take their place. */
+export const withReplacedPods = (metric: MetricState): MetricState => ({
+  ...metric,
+  podAges: undefined,
+  podHistory: undefined,
+  recentScrapes: {
+    ...NO_RECENT_READINGS,
+    readings: { stable: metric.recentScrapes?.readings.stable ?? [], canary: [] },
+  },
+});
 
 export interface ScrapedReadings {
   /** The counts of each scrape interval that qualifies for analysis. */
@@ -86,10 +100,12 @@ export const compareCanaryAndStableScrapes = (
   const mergeReadings = (version: VersionRole): readonly ScrapeReading[] =>
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
-  const { warmUp, labelled } = trackPodWarmUp(rollout, metric.warmUp, scraped[subject].readings, now);
+  const { podAges, agedReadings } = trackPodAges(rollout, metric, scraped[subject].readings, now);
+  const podHistory = updatePodHistory(spec, metric, agedReadings, readings[getOtherVersion(subject)]);
+  const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
   const stepIndex = getEvidenceStepIndex(rollout, subject);
-  const open = [...before.openReadings, ...labelled.map((reading) => ({ ...reading, stepIndex }))];
-  const state = spec.kind === 'latency' ? { ...metric, warmUp } : metric;
+  const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
+  const state = { ...metric, podAges, podHistory };
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
@@ -129,7 +145,6 @@ const toUnalignedScrapeCounts = (
       (reading): ReadingPair => ({
         ...noReference,
         stepIndex,
-        warmUpPhase: 'cold',
         to: reading.to,
         subject: noCounts,
         reference: reading,
@@ -140,7 +155,6 @@ const toUnalignedScrapeCounts = (
       (reading): ReadingPair => ({
         ...noReference,
         stepIndex: reading.stepIndex,
-        warmUpPhase: reading.warmUpPhase,
         to: reading.to,
         subject: reading,
       }),
@@ -196,16 +210,13 @@ const addScrapePairsToEvidence = (
     }, stream),
   );
   if (!isAnalysed) return { ...metric, streams };
-  if (spec.kind === 'latency')
-    return {
-      ...metric,
-      streams,
-      latencyProfiles: updateLatencyProfiles(
-        metric.latencyProfiles,
-        pairs,
-        metric.counts?.[getOtherVersion(subject)] ?? {},
-      ),
-    };
+  if (spec.kind === 'latency') {
+    const history = metric.counts?.[getOtherVersion(subject)] ?? {};
+    const profiles = updateLatencyProfiles(metric.latencyProfiles, pairs, history);
+    // Pods that are getting faster will not stay as slow as they have been.
+    const isImproving = measureNewPods(metric)?.trend === 'improving';
+    return { ...metric, streams, latencyProfiles: isImproving ? { ...profiles, settledCounts: {} } : profiles };
+  }
   const isPreset = spec.signals !== undefined && subject === 'canary';
   return {
     ...metric,

@@ -7,6 +7,7 @@ import {
   REQUESTS_KEY,
   toCountKey,
   toSlowCountKey,
+  WARM_UP_KEY,
 } from '../../../base/model/count-keys.ts';
 import type { LatencyProfiles } from '../../../base/model/metric.ts';
 import {
@@ -18,6 +19,7 @@ import {
   scaleRouteCounts,
   sumOverRoutes,
 } from '../../../base/model/readings.ts';
+import type { PodPeriod } from '../../../base/model/warm-up.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { ReadingPair } from '../counting/alignment.ts';
 
@@ -44,20 +46,22 @@ const HALF_LIFE_MS: Ms = 15_000;
  */
 const MIN_ROUTE_REQUESTS = 5;
 
-/** The `afterLongWarmUp` profile forgets slowly, so that a long healthy step cannot hide a slowdown at a later weight. */
-const WARM_HALF_LIFE_MS: Ms = 120_000;
+/** The `settledCounts` profile forgets slowly, so that a long healthy step cannot hide a slowdown at a later weight. */
+const SETTLED_HALF_LIFE_MS: Ms = 120_000;
 /**
- * The `afterLongWarmUp` profile keeps at least this many requests, because rare slow requests only show in a large
+ * The `settledCounts` profile keeps at least this many requests, because rare slow requests only show in a large
  * sample.
  */
-const MIN_WARM_REQUESTS_KEPT = 2_000;
+const MIN_SETTLED_REQUESTS_KEPT = 2_000;
 
-const decayWarmProfile = (warm: RouteCounts, elapsedMs: Ms): RouteCounts => {
-  const minFactor = MIN_WARM_REQUESTS_KEPT / sumOverRoutes(warm, REQUESTS_KEY);
-  return minFactor >= 1 ? warm : scaleRouteCounts(warm, Math.max(minFactor, 0.5 ** (elapsedMs / WARM_HALF_LIFE_MS)));
+const decaySettledProfile = (settled: RouteCounts, elapsedMs: Ms): RouteCounts => {
+  const minFactor = MIN_SETTLED_REQUESTS_KEPT / sumOverRoutes(settled, REQUESTS_KEY);
+  return minFactor >= 1
+    ? settled
+    : scaleRouteCounts(settled, Math.max(minFactor, 0.5 ** (elapsedMs / SETTLED_HALF_LIFE_MS)));
 };
 
-const NO_PROFILES: LatencyProfiles = { decayedCounts: {}, updatedAt: 0, afterShortWarmUp: {}, afterLongWarmUp: {} };
+const NO_PROFILES: LatencyProfiles = { decayedCounts: {}, updatedAt: 0, allCounts: {}, settledCounts: {} };
 
 interface LatencyMoments {
   readonly sum: number;
@@ -165,31 +169,50 @@ export const updateLatencyProfiles = (
   pairs: readonly ReadingPair[],
   history: RouteCounts,
 ): LatencyProfiles =>
-  pairs.reduce((profiles, { subject, reference, to, warmUpPhase }) => {
-    const {
-      decayedCounts,
-      updatedAt,
-      afterShortWarmUp,
-      afterLongWarmUp,
-      duringShortWarmUp = {},
-      afterDoubleWarmUp = {},
-      meanLatencyLogEvidence = {},
-    } = profiles;
-    const profile = buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history);
+  pairs.reduce((profiles, { subject, reference, to }) => {
+    const { decayedCounts, updatedAt, allCounts, settledCounts, meanLatencyLogEvidence = {} } = profiles;
+    const profile = {
+      ...buildPairedLatencyProfile(subject.counts, reference?.counts ?? {}, history),
+      [toCountKey(WARM_UP_KEY, '')]: getRouteCount(subject.counts, WARM_UP_KEY, ''),
+    };
     const elapsedMs = Math.max(0, to - updatedAt);
-    const decayed = scaleRouteCounts(decayedCounts, 0.5 ** (elapsedMs / HALF_LIFE_MS));
-    const addProfileIf = (counts: RouteCounts, ...warmths: readonly ReadingPair['warmUpPhase'][]): RouteCounts =>
-      warmths.includes(warmUpPhase) ? addRouteCounts([counts, profile]) : counts;
     return {
-      decayedCounts: addRouteCounts([decayed, profile]),
+      decayedCounts: addRouteCounts([scaleRouteCounts(decayedCounts, 0.5 ** (elapsedMs / HALF_LIFE_MS)), profile]),
       updatedAt: Math.max(updatedAt, to),
-      duringShortWarmUp: addProfileIf(duringShortWarmUp, 'cold'),
-      afterShortWarmUp: addProfileIf(afterShortWarmUp, 'started', 'overdue', 'warm'),
-      afterDoubleWarmUp: addProfileIf(afterDoubleWarmUp, 'overdue'),
-      afterLongWarmUp: addProfileIf(decayWarmProfile(afterLongWarmUp, elapsedMs), 'warm'),
+      allCounts: addRouteCounts([allCounts, profile]),
+      settledCounts: addRouteCounts([decaySettledProfile(settledCounts, elapsedMs), profile]),
       meanLatencyLogEvidence: addRouteCounts([meanLatencyLogEvidence, scoreMeanLatencyByRoute(profile, history)]),
     };
   }, before ?? NO_PROFILES);
+
+/**
+ * Returns a function that measures a scrape's latency against the other version's, route by route. `history` is used
+ * for a route with too few recent requests. Returns null if the other version has had too few requests at all.
+ */
+export const createLatencyRater = (
+  recent: RouteCounts,
+  history: RouteCounts,
+): ((counts: RouteCounts) => Pick<PodPeriod, 'extraLatency' | 'relativeLatency'>) | null => {
+  const sumLatency = (counts: RouteCounts, route: string): number =>
+    counts[toCountKey(LATENCY_SUM_KEY, route)] ?? estimateLatencyMoments(counts, route).sum;
+  const findMean = (sources: readonly RouteCounts[], route: string): number | null => {
+    const counts = sources.find((source) => getRouteCount(source, REQUESTS_KEY, route) >= MIN_ROUTE_REQUESTS);
+    const mean = counts === undefined ? 0 : sumLatency(counts, route) / getRouteCount(counts, REQUESTS_KEY, route);
+    return mean > 0 ? mean : null;
+  };
+  const overallMean = findMean([recent, history].map(mergeCountsOfAllRoutes), '');
+  if (overallMean === null) return null;
+  return (counts) => {
+    let [latency, expectedLatency, relativeLatency] = [0, 0, 0];
+    for (const route of listCountedRoutes(counts)) {
+      const mean = findMean([recent, history], route) ?? overallMean;
+      latency += sumLatency(counts, route);
+      expectedLatency += mean * getRouteCount(counts, REQUESTS_KEY, route);
+      relativeLatency += sumLatency(counts, route) / mean;
+    }
+    return { extraLatency: (latency - expectedLatency) / overallMean, relativeLatency };
+  };
+};
 
 /**
  * The test of mean latency stakes this share of its score on each scrape. `tolerance` is the canary's allowed multiple

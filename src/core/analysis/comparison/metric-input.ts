@@ -9,6 +9,7 @@ import { isLowTrafficStep } from '../counting/low-traffic.ts';
 import { assessSymptom } from '../recheck/doubt.ts';
 import { countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';
+import { assessNewPods } from '../warm-up/control.ts';
 import { findClientErrorEvidence } from './client-errors.ts';
 import { scoreHigherRate } from './poisson.ts';
 import { findRouteErrorEvidence } from './route-errors.ts';
@@ -66,5 +67,6 @@ export const buildMetricInput = (rollout: Rollout, spec: EvidenceSpec, state: Me
   hasLowTraffic: isLowTrafficStep(rollout, state),
   signalEvidence: listSignalEvidence(rollout, spec, state),
   repairedShares: spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map(),
+  ...(spec.kind === 'latency' && { newPods: assessNewPods(rollout, spec, state) }),
   assessSymptom: (symptom) => assessSymptom(rollout, state, symptom),
 });

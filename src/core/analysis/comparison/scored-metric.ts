@@ -7,6 +7,7 @@ import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
+import type { NewPodAssessment } from '../warm-up/control.ts';
 import type { EvidenceSettings } from './evidence.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
 import type { SlowdownState } from './slowdown.ts';
@@ -23,6 +24,7 @@ export interface MetricInput {
   readonly signalEvidence?: readonly SignalEvidence[];
   /** For each route that the canary repairs, the share of its requests that only stable fails. */
   readonly repairedShares?: ReadonlyMap<string, number>;
+  readonly newPods?: NewPodAssessment;
   readonly assessSymptom?: (symptom: Symptom) => SymptomAssessment;
 }
 

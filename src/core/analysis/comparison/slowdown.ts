@@ -1,7 +1,7 @@
 // Decides whether a slowdown is large enough to matter, and whether it lasts. The evidence score alone cannot, because
 // a change from 21 ms to 24 ms can move every request across a bucket boundary.
 
-import { LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey } from '../../../base/model/count-keys.ts';
+import { LATENCY_SUM_KEY, REQUESTS_KEY, toSlowCountKey, WARM_UP_KEY } from '../../../base/model/count-keys.ts';
 import type { LatencyProfiles, MetricState } from '../../../base/model/metric.ts';
 import type { LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import {
@@ -17,7 +17,7 @@ import { scorePoissonExcess } from './poisson.ts';
 
 /**
  * A slowdown matters if latency is multiplied by at least `factor` and also rises by at least `ms` milliseconds. A
- * slowdown by a factor of `gross` or more can fail the analysis before the pods have fully warmed up.
+ * slowdown by a factor of `gross` or more does not wait for new pods, unless they are getting faster.
  */
 export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;
 /** A slow latency tail only counts as a slowdown if it contains at least this share of the requests. */
@@ -48,12 +48,7 @@ export type Slowdown =
  */
 export type SlowdownState =
   | { readonly kind: 'none' }
-  | {
-      readonly kind: 'warming' | 'lasting';
-      readonly slowdown: Slowdown;
-      /** True if the pods had less than the default time to warm up. */
-      readonly isWarmUpCutShort?: boolean;
-    };
+  | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
 
 /**
  * Returns the milliseconds per histogram unit, or null if neither `unit` nor the metric name reveals the unit.
@@ -147,6 +142,15 @@ export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison 
 };
 
 /**
+ * Returns the total extra latency that the pods' warm-up may explain, in the histogram's unit. It may all be on one
+ * route, or in a few very slow requests.
+ */
+const computeWarmUpAllowance = (profile: RouteCounts): number => {
+  const allowance = getRouteCount(profile, WARM_UP_KEY, '');
+  return allowance === 0 ? 0 : allowance * (compareMeanLatency(profile)?.referenceMean ?? 0);
+};
+
+/**
  * A request that stable failed may take a second on the canary, or this multiple of stable's mean if that is longer.
  */
 const MAX_REPAIRED_LATENCY = { ms: 1_000, factor: 10 } as const;
@@ -181,6 +185,7 @@ const findMeanLatencySlowdown = (
   const routes = listRouteMeanLatencies(profile)
     .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
     .map((route) => ({ ...route, explainedIncrease: hasAllowance ? computeRepairAllowance(route, threshold) : 0 }));
+  const warmUpAllowance = computeWarmUpAllowance(profile);
   const isSlower = ({
     requests,
     testedMean,
@@ -188,8 +193,9 @@ const findMeanLatencySlowdown = (
     variance,
     explainedIncrease = 0,
   }: MeanLatencyComparison): boolean => {
-    const minDifference = Math.max(minIncrease, (minFactor - 1) * referenceMean);
-    const increase = testedMean - referenceMean - explainedIncrease;
+    const allowedMean = referenceMean + warmUpAllowance / requests;
+    const minDifference = Math.max(minIncrease, (minFactor - 1) * allowedMean);
+    const increase = testedMean - allowedMean - explainedIncrease;
     const lowerConfidenceBound = increase - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
     return (
       increase >= minDifference &&
@@ -226,14 +232,15 @@ const findTailLatencySlowdown = (profile: RouteCounts, threshold: SlowdownThresh
   const { minFactor, minIncrease, needsSignificance, repairedShares } = threshold;
   const requests = sumOverRoutes(profile, REQUESTS_KEY);
   const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * requests);
+  const warmUpAllowance = computeWarmUpAllowance(profile);
   const isSlower = (bound: number): boolean => {
     const slowRequests = getRouteCount(profile, toSlowCountKey(bound), '');
     return listReferenceLatencyBounds(profile).some((lower) => {
-      const isApart = bound >= minFactor * lower && bound - lower >= minIncrease;
+      if (bound < minFactor * lower || bound - lower < minIncrease) return false;
       const expected = countReferenceMisses(profile, lower, repairedShares);
       // The allowance is at most 2% of all requests, because long polls can make `expected` very large.
-      const allowed = expected + Math.min(expected / 2, requests / 50) + 1;
-      if (!isApart || slowRequests < minSlowRequests || slowRequests <= allowed) return false;
+      const allowed = expected + Math.min(expected / 2, requests / 50) + 1 + warmUpAllowance / (bound - lower);
+      if (slowRequests < minSlowRequests || slowRequests <= allowed) return false;
       const logOdds = requests * computeKlDivergence(Math.min(1, slowRequests / requests), allowed / requests);
       return !needsSignificance || logOdds >= SIGNIFICANCE_LIMITS.tail;
     });
@@ -257,7 +264,8 @@ const findSlowdownAboveBound = (
   { needsSignificance, repairedShares }: SlowdownThreshold,
 ): Slowdown | null => {
   const slowRequests = getRouteCount(profile, toSlowCountKey(bound), '');
-  const expected = countReferenceMisses(profile, bound, repairedShares);
+  // A warm-up is assumed to add at least a quarter of the bound to each request that it makes slow.
+  const expected = countReferenceMisses(profile, bound, repairedShares) + computeWarmUpAllowance(profile) / (bound / 4);
   const minScore = needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0;
   return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > minScore ? { kind: 'tail' } : null;
 };
@@ -286,78 +294,40 @@ const findMeanOrTailSlowdown = (
 };
 
 /**
- * True if the newest requests of the version under test look slower than the other version's. A mean of few requests
- * need not be significant, because a warm-up that goes unnoticed would shorten the next release's.
- */
-export const isSlowNow = (spec: LatencySpec, { decayedCounts }: LatencyProfiles): boolean => {
-  const threshold = buildSlowdownThreshold(spec, NO_REPAIRS);
-  const meanSlowdown = findMeanLatencySlowdown(decayedCounts, { ...threshold, needsSignificance: false }, false);
-  return (meanSlowdown ?? findMeanOrTailSlowdown(spec, decayedCounts, threshold)) !== null;
-};
-
-/**
  * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds. The report shows it regardless
  * of the evidence score.
  */
-export const findReportableSlowdown = (spec: LatencySpec, { afterShortWarmUp }: LatencyProfiles): Slowdown | null =>
-  findMeanLatencySlowdown(afterShortWarmUp, buildSlowdownThreshold(spec, NO_REPAIRS), false);
+export const findReportableSlowdown = (spec: LatencySpec, { settledCounts }: LatencyProfiles): Slowdown | null =>
+  findMeanLatencySlowdown(settledCounts, buildSlowdownThreshold(spec, NO_REPAIRS), false);
 
 export interface SlowdownContext {
   readonly latencyBounds: readonly (number | null)[];
-  /**
-   * True when the updated stable is tested. It runs the same image as the canary, so even a severe slowdown is put down
-   * to cold pods until the full warm-up time has passed.
-   */
-  readonly isSameImage: boolean;
+  /** True while the pods are new, and have not been seen to stay slow. */
+  readonly mayStillWarmUp: boolean;
   /** True if a suspect metric has already delayed the next step for the maximum time. */
   readonly hasReachedMaxHold: boolean;
   readonly repairedShares?: RepairedShares | undefined;
 }
 
-/** A pod is still warming up if its extra latency has fallen below this share of what it was at first. */
-const MAX_REMAINING_SHARE_WHILE_WARMING = 0.85;
-const MIN_REQUESTS_FOR_TREND = 30;
-
-/** True if pods that should be warm by now are about as slow as they were when they were cold. */
-const hasStayedAsSlow = (cold: RouteCounts, overdue: RouteCounts): boolean => {
-  const [first, later] = [compareMeanLatency(cold), compareMeanLatency(overdue)];
-  if (first === null || later === null || Math.min(first.requests, later.requests) < MIN_REQUESTS_FOR_TREND)
-    return false;
-  const computeExtraShare = ({ testedMean, referenceMean }: MeanLatencyComparison): number =>
-    testedMean / referenceMean - 1;
-  return computeExtraShare(later) >= MAX_REMAINING_SHARE_WHILE_WARMING * computeExtraShare(first);
-};
-
 export const classifySlowdown = (
   spec: LatencySpec,
-  { decayedCounts, afterShortWarmUp, afterLongWarmUp, duringShortWarmUp = {}, afterDoubleWarmUp = {} }: LatencyProfiles,
-  { latencyBounds, isSameImage, hasReachedMaxHold, repairedShares = NO_REPAIRS }: SlowdownContext,
+  { decayedCounts, allCounts, settledCounts }: LatencyProfiles,
+  { latencyBounds, mayStillWarmUp, hasReachedMaxHold, repairedShares = NO_REPAIRS }: SlowdownContext,
 ): SlowdownState => {
   const { bound } = spec;
   const relevant = buildSlowdownThreshold(spec, repairedShares);
-  const findRelevantSlowdown = (profile: RouteCounts, threshold = relevant): Slowdown | null => {
+  const findRelevantSlowdown = (profile: RouteCounts, threshold: SlowdownThreshold): Slowdown | null => {
     const slowdownAboveBound = bound === null ? null : findSlowdownAboveBound(profile, bound, threshold);
     const isOnlyUserBound = bound !== null && latencyBounds.every((streamBound) => streamBound === bound);
     return slowdownAboveBound ?? (isOnlyUserBound ? null : findMeanOrTailSlowdown(spec, profile, threshold));
   };
-  const severeSlowdown =
-    isSameImage || findRelevantSlowdown(afterShortWarmUp) === null
-      ? null
-      : findMeanOrTailSlowdown(spec, afterShortWarmUp, { ...relevant, minFactor: RELEVANT_SLOWDOWN.gross });
-  const overdueSlowdown = hasStayedAsSlow(duringShortWarmUp, afterDoubleWarmUp)
-    ? findRelevantSlowdown(afterDoubleWarmUp)
-    : null;
-  const lastingSlowdown = findRelevantSlowdown(afterLongWarmUp) ?? severeSlowdown;
-  if (lastingSlowdown !== null) return { kind: 'lasting', slowdown: lastingSlowdown };
-  if (overdueSlowdown !== null) return { kind: 'lasting', slowdown: overdueSlowdown, isWarmUpCutShort: true };
+  const settledSlowdown = findRelevantSlowdown(settledCounts, relevant);
+  if (settledSlowdown !== null && !mayStillWarmUp) return { kind: 'lasting', slowdown: settledSlowdown };
   // The weight is also held while it is unclear whether repaired requests explain a slowdown.
   const suspected = hasReachedMaxHold ? relevant : { ...relevant, minUnrepairedScore: 0 };
-  const looksSlow = (profile: RouteCounts): boolean =>
-    findRelevantSlowdown(profile, { ...suspected, needsSignificance: false }) !== null;
+  const looksSlow = findRelevantSlowdown(decayedCounts, { ...suspected, needsSignificance: false }) !== null;
   const slowdown =
-    findRelevantSlowdown(decayedCounts, suspected) ??
-    (looksSlow(decayedCounts) ? findRelevantSlowdown(afterShortWarmUp, suspected) : null);
+    findRelevantSlowdown(decayedCounts, suspected) ?? (looksSlow ? findRelevantSlowdown(allCounts, suspected) : null);
   if (slowdown === null) return { kind: 'none' };
-  const wasFastWhenWarm = sumOverRoutes(afterLongWarmUp, REQUESTS_KEY) >= 100 && !looksSlow(afterLongWarmUp);
-  return { kind: hasReachedMaxHold && !isSameImage && !wasFastWhenWarm ? 'lasting' : 'warming', slowdown };
+  return { kind: hasReachedMaxHold && !mayStillWarmUp ? 'lasting' : 'warming', slowdown };
 };

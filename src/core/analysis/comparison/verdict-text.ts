@@ -172,11 +172,6 @@ const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): st
     ? ''
     : `. Mean latency${formatMeanLatencies(metric, context)}`;
 
-const describeShortWarmUp = ({ slowdown }: ScoredMetric): string =>
-  slowdown?.kind === 'lasting' && slowdown.isWarmUpCutShort === true
-    ? '. The pods had twice the warm-up time that the last release needed. If this version needs more, set `ignore-first`'
-    : '';
-
 // --- Verdicts ---------------------------------------------------------------------
 
 export const buildFailedVerdict = (
@@ -195,7 +190,7 @@ export const buildFailedVerdict = (
       cause: signal.signal,
       ...pickDoubt(signal.assessment),
     };
-  const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}${describeShortWarmUp(metric)}`;
+  const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`;
   return { kind: 'failed', evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 
@@ -212,6 +207,15 @@ export const buildObviousFailureVerdict = (
   explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
   ...pickDoubt(metric.assessment),
 });
+
+export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisContext): MetricVerdict => {
+  const repeated = metric.newPods?.repeatedSlowdown;
+  const explanation =
+    repeated === undefined
+      ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
+      : `the canary is slow on new pods too, with ${repeated.factor.toFixed(1)}x stable's latency in ${formatCount(repeated.requests)} requests`;
+  return { kind: 'failed', evidenceScore: metric.evidenceScore, explanation, ...pickDoubt(metric.assessment) };
+};
 
 /** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
 export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
@@ -234,7 +238,7 @@ export const buildHeldVerdict = (
   context: AnalysisContext,
 ): MetricVerdict => {
   if (metric.slowdown?.kind === 'warming') {
-    const waitText = `The pods may still be warming up. ${describeWeightHold(metric, context)} until they get faster or the warm-up ends`;
+    const waitText = `The pods may still be warming up. ${describeWeightHold(metric, context)} until that is clear`;
     return {
       kind: 'held',
       evidenceScore,

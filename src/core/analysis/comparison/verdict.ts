@@ -25,6 +25,7 @@ import {
   buildHeldVerdict,
   buildObviousFailureVerdict,
   buildPassOrPendingVerdict,
+  buildSlowPodsVerdict,
 } from './verdict-text.ts';
 
 export type { AnalysisContext, EvidenceSpec, MetricInput } from './scored-metric.ts';
@@ -99,7 +100,9 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
       : undefined;
   const reliesOnAssumedBurstSize = ({ calibration, unadjustedScore }: ScoredMetric): boolean =>
     calibration.evidenceWeight * unadjustedScore >= holdOdds;
-  const hasUndecidedSignal = ({ strongestSignal }: ScoredMetric): boolean => strongestSignal?.needsMoreTime === true;
+  const hasUndecidedSignal = ({ strongestSignal, newPods, slowdown, assessment }: ScoredMetric): boolean =>
+    strongestSignal?.needsMoreTime === true ||
+    (newPods?.areSlow === true && slowdown?.kind === 'warming' && !isExcusedAssessment(assessment));
   const suspectMetric =
     combinedScores.evidenceScore >= holdOdds
       ? findStrongestMetric(({ evidenceScore }) => evidenceScore)
@@ -112,6 +115,7 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
       return buildFailedVerdict(metric, rollbackScore, otherMetricCount, context);
     if (metric.obviousFailureStart !== null)
       return buildObviousFailureVerdict(metric, metric.obviousFailureStart, context);
+    if (haveNewPodsStayedSlow(metric) && failingMetric === undefined) return buildSlowPodsVerdict(metric, context);
     if (context.hasReachedMaxHold) return buildPassOrPendingVerdict(metric, otherMetricCount, context);
     if (metric.sharedCeilingStream !== null)
       return buildBothUnhealthyVerdict(metric, metric.sharedCeilingStream, context);
@@ -123,6 +127,10 @@ export const analyseMetrics = (inputs: readonly MetricInput[], context: Analysis
       : buildPassOrPendingVerdict(metric, otherMetricCount, context);
   });
 };
+
+const haveNewPodsStayedSlow = ({ newPods, slowdown, assessment }: ScoredMetric): boolean =>
+  canFailRollout(assessment) &&
+  (newPods?.repeatedSlowdown !== undefined || (newPods?.areSlow === true && slowdown?.kind === 'lasting'));
 
 const NOT_ANALYSED_VERDICT: MetricVerdict = {
   kind: 'ignored',
@@ -290,13 +298,13 @@ const listMainSymptoms = (
 };
 
 const classifyMetricSlowdown = (
-  { spec, state, repairedShares }: MetricInput,
-  { versionUnderTest, hasReachedMaxHold }: AnalysisContext,
+  { spec, state, repairedShares, newPods }: MetricInput,
+  { hasReachedMaxHold }: AnalysisContext,
 ): SlowdownState | null => {
   if (spec.kind !== 'latency' || state.latencyProfiles === undefined) return null;
   return classifySlowdown(spec, state.latencyProfiles, {
     latencyBounds: state.streams.map(({ latencyBound }) => latencyBound),
-    isSameImage: versionUnderTest === 'stable',
+    mayStillWarmUp: newPods?.mayWarmUp === true,
     hasReachedMaxHold,
     repairedShares,
   });

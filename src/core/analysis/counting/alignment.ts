@@ -13,7 +13,7 @@ import type { Ms } from '../../../base/util/units.ts';
 type ReadingCounts = Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 
 /** The counts of both versions over the same time range. */
-export interface ReadingPair extends Pick<OpenReading, 'stepIndex' | 'warmUpPhase' | 'to'> {
+export interface ReadingPair extends Pick<OpenReading, 'stepIndex' | 'to'> {
   readonly subject: ReadingCounts;
   /** The counts of the version that serves as the reference. Null if it has no scrape for this time range. */
   readonly reference: ReadingCounts | null;
@@ -173,22 +173,19 @@ const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.a
  * together are then compared together.
  */
 const mergeSimultaneousScrapePairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
-  [
-    ...Map.groupBy(
-      pairs,
-      ({ stepIndex, warmUpPhase, to }) => `${stepIndex} ${warmUpPhase} ${Math.round(to / 1000)}`,
-    ).values(),
-  ].flatMap(([first, ...rest]) => {
-    if (first === undefined) return [];
-    const group = [first, ...rest];
-    return {
-      ...first,
-      subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
-      reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
-      worstCaseReference: sumCountsIfAny(group.flatMap(({ worstCaseReference }) => worstCaseReference ?? [])),
-      totalReferenceRequests: group.reduce((sum, pair) => sum + pair.totalReferenceRequests, 0),
-    };
-  });
+  [...Map.groupBy(pairs, ({ stepIndex, to }) => `${stepIndex} ${Math.round(to / 1000)}`).values()].flatMap(
+    ([first, ...rest]) => {
+      if (first === undefined) return [];
+      const group = [first, ...rest];
+      return {
+        ...first,
+        subject: sumScrapeIntervalCounts(group.map(({ subject }) => subject)),
+        reference: sumCountsIfAny(group.flatMap(({ reference }) => reference ?? [])),
+        worstCaseReference: sumCountsIfAny(group.flatMap(({ worstCaseReference }) => worstCaseReference ?? [])),
+        totalReferenceRequests: group.reduce((sum, pair) => sum + pair.totalReferenceRequests, 0),
+      };
+    },
+  );
 
 export const alignCanaryAndStableScrapes = (
   open: readonly OpenReading[],
@@ -197,7 +194,7 @@ export const alignCanaryAndStableScrapes = (
   const subjectTargets = groupByScrapeTarget(testedReadings);
   const referenceTargets = groupByScrapeTarget(referenceReadings);
   const pairings = open.map((reading) => {
-    const { from, to, stepIndex, warmUpPhase } = reading;
+    const { from, to, stepIndex } = reading;
     // The other version's counts are divided among the scrape targets of the version under test, so that no request
     // counts twice.
     const isActiveTarget = (targetReadings: readonly ScrapeReading[]): boolean =>
@@ -228,7 +225,6 @@ export const alignCanaryAndStableScrapes = (
       (sameRangeCounts?.requests ?? 0) * Math.max(1, referenceTargetCount / Math.max(1, coveringTargets.length));
     const pair = {
       stepIndex,
-      warmUpPhase,
       to,
       subject: reading,
       reference: referenceCounts,

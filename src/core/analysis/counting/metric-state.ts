@@ -104,7 +104,8 @@ export const NO_COMPARISON_STATE = {
   traffic: undefined,
   degraded: undefined,
   latencyProfiles: undefined,
-  warmUp: undefined,
+  podAges: undefined,
+  podHistory: undefined,
 } as const;
 
 /** Clears a metric's evidence, because a version's behaviour before a fix or an update does not apply afterwards. */

@@ -20,12 +20,14 @@ const MAX_STRAY_REQUEST_SHARE = 0.03;
  * Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods.
  */
 export const listFirstPodScrapeTimes = (
-  { plan: { target } }: Rollout,
+  { plan: { target }, analysis: { rechecks = [] } }: Rollout,
   { cursors }: MetricState,
   version: VersionRole,
 ): readonly Ms[] => {
   const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  return Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(keyPrefix) ? [at] : []));
+  // The canary's first pods and those of a control are gone.
+  const since = version === 'canary' ? (rechecks.findLast(({ control }) => control)?.control?.replacedAt ?? 0) : 0;
+  return Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(keyPrefix) && at >= since ? [at] : []));
 };
 
 /**

@@ -1,6 +1,7 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -33,6 +34,7 @@ import {
   describeUnusableSample,
   getVersionUnderTest,
   markMetricWithoutData,
+  NO_REQUEST_COUNTS,
   type SampleLookup,
   withoutEvidence,
 } from './metric-state.ts';
@@ -209,6 +211,16 @@ const lacksLatencyBound = ({ streams }: MetricState, sample: Sample): boolean =>
     ({ latencyBound }) => latencyBound !== null && !sample.buckets.some((bucket) => bucket.bound === latencyBound),
   );
 
+/** A control's requests went to the old version, so they are neither evidence nor harm. */
+const NO_CANARY_COUNTS = {
+  readings: [],
+  analysedReadings: [],
+  stepCounts: NO_REQUEST_COUNTS,
+  totals: NO_REQUEST_COUNTS,
+  failuresByPod: {},
+  assumedScrapes: 0,
+} as const;
+
 interface VersionUpdate extends MetricUpdate, ScrapedReadings {
   /** Why the version has no usable data, or null if it has. */
   readonly noDataReason: string | null;
@@ -247,7 +259,9 @@ const updateVersionCounts = (
   );
   // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
   const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
-  const keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysedReadings: [] } : pollCounts;
+  let keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysedReadings: [] } : pollCounts;
+  const isControl = version === 'canary' && isControlDeployed(rollout.analysis);
+  if (isControl) keptCounts = { ...pollCounts, ...NO_CANARY_COUNTS };
   const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
   const samples = [poll.getSample('canary'), poll.getSample('stable')];
   let next = pollCounts.counterGap === 'open' ? counted : closeUncountedGap(counted, version, samples);
@@ -263,7 +277,7 @@ const updateVersionCounts = (
     metric: {
       ...next,
       ...recordRequestsForTrafficShare(next, version, verifiedReadings, pollCounts.scrapedPodCount, scrapes),
-      timeline: addScrapesToTimeline(rollout, poll.spec, next, version, pollCounts.readings),
+      timeline: addScrapesToTimeline(rollout, poll.spec, next, version, isControl ? [] : pollCounts.readings),
     },
   };
 };

@@ -31,7 +31,7 @@ export type SymptomAssessment =
 
 /** A rollout rechecks at most this often. Any further finding causes a rollback. */
 const MAX_RECHECKS = 5;
-const MAX_RECHECK_MS: Ms = 2 * 60_000;
+export const MAX_RECHECK_MS: Ms = 2 * 60_000;
 /** A smaller rise of the service's total could also be the normal drift of real traffic. */
 const MIN_TOTAL_RISE = 1.2;
 /** A client that has only just begun hardly shows in the total yet. A recheck then looks for at least this rise. */
@@ -72,8 +72,8 @@ export const findExplainingRecheck = (
   signal: Symptom['signal'],
 ): Recheck | undefined =>
   rechecks.findLast(
-    ({ doubt, rollbackReason, outcome }) =>
-      outcome === 'continued' && rollbackReason.metric === metric && doubt.signal === signal,
+    ({ doubt, rollbackReason, outcome, control }) =>
+      outcome === 'continued' && control === undefined && rollbackReason.metric === metric && doubt.signal === signal,
   );
 
 /** Returns since when the canary has had its weight without a recheck. Infinity means that it still lacks it. */
@@ -188,8 +188,12 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const isSticky = hasStickySessions(plan.target);
   if (symptom.signal === 'errors' && !isSticky && traffic.desired.canary < ALL_TRAFFIC) return { kind: 'certain' };
-  if (rollout.analysis.rechecks !== undefined && !wasScrapedSinceRecheck(rollout, metric))
-    return { kind: 'unmeasured' };
+  const lastRecheck = rollout.analysis.rechecks?.at(-1);
+  if (lastRecheck !== undefined && !wasScrapedSinceRecheck(rollout, metric)) {
+    // A control has not changed the service, so the levels from before it still apply.
+    if (lastRecheck.control === undefined || lastRecheck.doubt.signal !== symptom.signal) return { kind: 'unmeasured' };
+    return lastRecheck.doubt.degradedLevel > 0 ? { kind: 'doubtful', doubt: lastRecheck.doubt } : { kind: 'certain' };
+  }
   const doubt = measureSymptomLevels(rollout, metric, symptom);
   if (canRecheckTellLevelsApart(rollout, metric, doubt)) return { kind: 'doubtful', doubt };
   // At full load, the canary is compared with stable's whole rollout. Stable may have ended it in the same incident.

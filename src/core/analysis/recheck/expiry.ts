@@ -19,7 +19,7 @@ export const expireBaselines = (rollout: Rollout): Rollout => {
       analysis: {
         rechecks: (current.analysis.rechecks ?? []).with(index, { ...recheck, baseline: null }),
         metrics: current.analysis.metrics.map((other) =>
-          other === metric ? { ...restarted, warmUp: metric.warmUp } : other,
+          other === metric ? { ...restarted, podAges: metric.podAges, podHistory: metric.podHistory } : other,
         ),
       },
     });

@@ -10,6 +10,13 @@ import { updateRollout, withWarnings } from '../../../base/model/update-rollout.
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
+import {
+  abandonControl,
+  advanceControl,
+  findControlProblem,
+  startControlOrRecheck,
+  withControlResultInReason,
+} from './control.ts';
 import { withDueEffects } from './effects.ts';
 import { findRolloutFailure } from './failure.ts';
 import { describeMissingData } from './first-scrape.ts';
@@ -24,7 +31,7 @@ import type { StageDefinition } from './phases/stage-definition.ts';
 import { findFailureAfterPromotion } from './phases/verify-stable.ts';
 import { findFreshObservation } from './phases/waits.ts';
 import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
-import { findBlockedRecheckReason, findDoubtToRecheck, finishRecheck, startRecheck } from './recheck.ts';
+import { findBlockedRecheckReason, finishRecheck } from './recheck.ts';
 import { recordRolloutEvent } from './record.ts';
 import { enterPhase, enterStage, enterStageByName, findNextStageDefinition, findStageDefinition } from './stage.ts';
 import { advanceStepClock, isBlockedBySuspectMetric, listActiveWaits } from './step-clock.ts';
@@ -117,6 +124,8 @@ export const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   const blockedRecheck = findBlockedRecheckReason(rollout);
   if (blockedRecheck !== null) return rollBackOrHalt(rollout, blockedRecheck, now);
   const failure = findRolloutFailure(rollout, now);
+  const controlProblem = findControlProblem(rollout, failure);
+  if (controlProblem !== null) return abandonControl(rollout, controlProblem, now);
   if (failure !== null) return handleStageFailure(rollout, definition.onFailure, failure, now);
   if (rollout.stage.name === 'read-stable') return finishOrUndoPromotionByStableVersion(rollout, now);
   if (hasCanaryBackendReappeared(rollout)) return restoreRouteAgain(rollout, now);
@@ -144,11 +153,12 @@ const continueAfterFailover = (rollout: Rollout, now: Ms): Rollout => {
 const handleStageFailure = (
   rollout: Rollout,
   onFailure: StageDefinition['onFailure'],
-  reason: Reason,
+  failure: Reason,
   now: Ms,
 ): Rollout => {
-  const doubt = findDoubtToRecheck(rollout, reason);
-  if (doubt !== null) return startRecheck(rollout, doubt, reason, now);
+  const investigating = startControlOrRecheck(rollout, failure, now);
+  if (investigating !== null) return investigating;
+  const reason = withControlResultInReason(rollout, failure);
   if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
   const warning = describeIncompleteCleanup(rollout, reason);
   return enterNextStage(withWarnings(rollout, warning), now);
@@ -219,6 +229,7 @@ const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   wereAllMetricsQueriedInStage(rollout, now);
 
 const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
+  if (hasStageFlag(rollout.stage, 'isControl')) return advanceControl(rollout, now);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return finishRecheck(rollout, now);
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary')) return continueFallbackToCanary(rollout, now);
   if (hasStageFlag(rollout.stage, 'isFailover')) return continueAfterFailover(rollout, now);

@@ -1,5 +1,6 @@
 // Describes the start of the current stage for the log.
 
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { StageStart } from '../../../base/model/stage-properties.ts';
 import { getStageProperties, hasStageFlag, needsCanaryScaleUp } from '../../../base/model/stages.ts';
@@ -18,6 +19,7 @@ const toStageStart = (rollout: Rollout): StageStart => ({
   allTrafficText: formatAllTrafficPhrase(rollout),
   endOfStepsText: describeEndOfSteps(rollout),
   recheckReason: rollout.analysis.rechecks?.at(-1)?.rollbackReason.text ?? '',
+  isControlDeployed: isControlDeployed(rollout.analysis),
 });
 
 /** Returns the log line for the start of the current stage, or null if the stage has none. */

@@ -4,6 +4,7 @@ import { isSameImage } from '../../../base/kube/image-name.ts';
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import type { Observation, VersionStatus } from '../../../base/model/observation.ts';
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import { RETRY_NEVER, type Rollout } from '../../../base/model/rollout.ts';
 import { isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
@@ -118,7 +119,10 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
       'canary-not-ready',
       `The image of ${describeCanaryWorkload(target)} was changed during the rollout`,
     );
-  const driftedImage = findDriftedCanaryImage(rollout, observation);
+  // A write whose response was lost can take effect after the control has ended.
+  if (observation.canary?.isControl && !isControlDeployed(rollout.analysis))
+    return createFailureReason('canary-not-ready', `${describeCanaryWorkload(target)} runs the old version`);
+  const driftedImage = isControlDeployed(rollout.analysis) ? null : findDriftedCanaryImage(rollout, observation);
   if (driftedImage !== null)
     return createFailureReason('image-moved', `A canary pod runs ${driftedImage}, which is not the analysed image`);
   if (

@@ -122,7 +122,8 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
   // A recheck has shown that the router obeys the weight, and that a client's requests stay on the canary.
   const hasStickyClient = rollout.analysis.rechecks?.some(
-    ({ outcome, doubt }) => outcome === 'continued' && doubt.signal !== 'overload' && doubt.signal !== 'unanswered',
+    ({ outcome, doubt, control }) =>
+      outcome === 'continued' && control === undefined && doubt.signal !== 'overload' && doubt.signal !== 'unanswered',
   );
   if (!hasStickyClient && computeCanaryShareLowerBound(rollout, state) > expectedShare + tolerance) {
     return buildUnconfirmedReason(

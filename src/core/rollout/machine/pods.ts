@@ -2,6 +2,7 @@ import type { Observation } from '../../../base/model/observation.ts';
 import { PODS_METRIC_NAME } from '../../../base/model/pod-health.ts';
 import type { OomKill, PodsState } from '../../../base/model/pods-state.ts';
 import type { Reason } from '../../../base/model/reason.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
@@ -23,8 +24,11 @@ import { CANARY_FAILURE_CODES } from './held-canary.ts';
  */
 const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
 
-const isPodAnalysisActive = ({ plan, phase, promotion }: Rollout): boolean =>
-  plan.analysis.podsMode !== undefined && phase !== 'rolling-back' && promotion.committedAt === null;
+const isPodAnalysisActive = ({ plan, phase, promotion, analysis }: Rollout): boolean =>
+  plan.analysis.podsMode !== undefined &&
+  !isControlDeployed(analysis) &&
+  phase !== 'rolling-back' &&
+  promotion.committedAt === null;
 
 export const withPodPollDue = (rollout: Rollout): Rollout =>
   rollout.analysis.pods === undefined
@@ -35,8 +39,9 @@ export const withPodPollDue = (rollout: Rollout): Rollout =>
  * True while the canary is rolled back for a failure that an OOM kill could explain. Failed requests and a Deployment
  * without ready pods can be seen before the pod's status is.
  */
-const mayOomKillExplainRollback = ({ plan, phase, reason }: Rollout): boolean =>
+const mayOomKillExplainRollback = ({ plan, phase, reason, analysis }: Rollout): boolean =>
   plan.analysis.podsMode !== undefined &&
+  !isControlDeployed(analysis) &&
   phase === 'rolling-back' &&
   reason !== null &&
   reason.cause !== 'oom-killed' &&

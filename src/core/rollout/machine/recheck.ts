@@ -1,7 +1,7 @@
 // Starts and ends a recheck, in which the canary's weight is 0 to see whether a symptom follows the weight.
 
 import type { Reason } from '../../../base/model/reason.ts';
-import { type Doubt, MAX_OVERLOAD_RETURN_MS, type Recheck } from '../../../base/model/recheck.ts';
+import { type Doubt, isControlDeployed, MAX_OVERLOAD_RETURN_MS, type Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -23,14 +23,18 @@ export const findDoubtToRecheck = (rollout: Rollout, reason: Reason): Doubt | nu
   return rollout.analysis.metrics.find(({ name }) => name === spec.name)?.verdict.recheckCause ?? null;
 };
 
-export const startRecheck = (rollout: Rollout, doubt: Doubt, rollbackReason: Reason, now: Ms): Rollout => {
-  const recheck: Recheck = { doubt, rollbackReason, startedAt: now, outcome: null, restoredAt: null, baseline: null };
+export const startRecheck = (
+  rollout: Rollout,
+  finding: Pick<Recheck, 'doubt' | 'rollbackReason' | 'control'>,
+  now: Ms,
+): Rollout => {
+  const recheck: Recheck = { ...finding, startedAt: now, outcome: null, restoredAt: null, baseline: null };
   const rechecks = [...(rollout.analysis.rechecks ?? []), recheck];
   // While the canary scales up for the promotion, it still has the last step's weight. That step is then repeated.
   const phase = rollout.traffic.desired.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
   return enterStageByName(
     dropCancellableEffects(updateRollout(rollout, { phase, analysis: { rechecks } })),
-    'recheck',
+    finding.control === undefined ? 'recheck' : 'control-drain',
     now,
   );
 };
@@ -40,7 +44,8 @@ export const startRecheck = (rollout: Rollout, doubt: Doubt, rollbackReason: Rea
  * once, because its write does not wait for the state to be saved, and has a last resort.
  */
 export const findBlockedRecheckReason = ({ stage, analysis }: Rollout): Reason | null => {
-  const isBlocked = hasStageFlag(stage, 'isRecheck') && stage.write.kind === 'none' && stage.problem !== null;
+  const hasNewVersion = !isControlDeployed(analysis) && hasStageFlag(stage, 'isRecheck');
+  const isBlocked = hasNewVersion && stage.write.kind === 'none' && stage.problem !== null;
   return isBlocked ? (analysis.rechecks?.at(-1)?.rollbackReason ?? null) : null;
 };
 
@@ -91,14 +96,22 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
   const metrics = isEvidenceStale
     ? rollout.analysis.metrics.map((metric) => ({
         ...withoutEvidence(metric),
-        warmUp: metric.warmUp,
+        podAges: metric.podAges,
+        podHistory: metric.podHistory,
         traffic: metric.traffic,
       }))
     : rollout.analysis.metrics;
-  const restarted: Rollout = updateRollout(finished, {
-    record: { warnings: [...rollout.record.warnings, describeDismissedFinding(recheck)] },
-    analysis: { metrics: metrics.map((metric) => ({ ...resetMetricForNewStep(metric, now), degraded: undefined })) },
-  });
+  const warnings = [...rollout.record.warnings, describeDismissedFinding(recheck)];
+  return restoreWeight(updateRollout(finished, { record: { warnings }, analysis: { metrics } }), now);
+};
+
+/** Gives the canary its weight back after a recheck, and starts the step again. */
+export const restoreWeight = (rollout: Rollout, now: Ms): Rollout => {
+  const metrics = rollout.analysis.metrics.map((metric) => ({
+    ...resetMetricForNewStep(metric, now),
+    degraded: undefined,
+  }));
+  const restarted = updateRollout(rollout, { analysis: { metrics } });
   if (rollout.phase === 'promoting') return enterStageByName(restarted, 'capacity', now);
   return enterStageByName(restartLatestStep(restarted), isSplitByRouter(rollout) ? 'scale' : 'shift', now);
 };

@@ -268,16 +268,20 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
   const isRollbackDone = hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isSplitByRouter(rollout);
   const rollbackDoneAt = isRollbackDone ? now : rollout.traffic.rollbackDoneAt;
   const { desired } = rollout.traffic;
+  const newVersionWeight = hasStageFlag(rollout.stage, 'isControl') ? 0 : desired.canary;
   return updateRollout(rollout, {
     stage: { ...rollout.stage, verifiedAt: now },
     traffic: { verified: desired, verificationLevel, rollbackDoneAt },
     analysis: markRechecksRestored(rollout, now),
     promotion: desired.canary === ALL_TRAFFIC ? { hadAllTraffic: true } : {},
-    record: { weightChanges: addWeightChange(rollout.record.weightChanges, desired.canary, now) },
+    record: { weightChanges: addWeightChange(rollout.record.weightChanges, newVersionWeight, now) },
   });
 };
 
-const markRechecksRestored = ({ analysis: { rechecks }, traffic }: Rollout, now: Ms): Partial<Rollout['analysis']> => {
-  if (rechecks === undefined || traffic.desired.canary === 0) return {};
+const markRechecksRestored = (
+  { analysis: { rechecks }, traffic, stage }: Rollout,
+  now: Ms,
+): Partial<Rollout['analysis']> => {
+  if (rechecks === undefined || traffic.desired.canary === 0 || hasStageFlag(stage, 'isControl')) return {};
   return { rechecks: rechecks.map((recheck) => ({ ...recheck, restoredAt: recheck.restoredAt ?? now })) };
 };

@@ -8,6 +8,7 @@ import { withImageDigests } from '../../../base/stored/earlier-versions.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { withoutRecentScrapes, withUncountedGap } from '../../analysis/samples.ts';
 import { canUndoPromotion } from './commands.ts';
+import { withInterruptedControl } from './control.ts';
 import { disableKeepingFailedCanary } from './held-canary.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
 import { extendCheckDeadlines } from './phases/workflows.ts';
@@ -50,7 +51,7 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
   if (!isForward) return resumePromotionOrRollback(rollout, stopReason, now);
   if (stopReason !== null)
     return enterPhase(updateRollout(rollout, { reason: stopReason, control: { paused: null } }), 'rolling-back', now);
-  return resumeRolloutBeforePromotion(rollout, now);
+  return resumeRolloutBeforePromotion(withInterruptedControl(rollout), now);
 };
 
 const withHaltReason = (saved: Rollout): Rollout => {
@@ -87,6 +88,7 @@ const MAX_IGNORED_GAP_MS: Ms = 20_000;
 const resumeRolloutBeforePromotion = (rollout: Rollout, now: Ms): Rollout => {
   const resumeStage = rollout.phase === 'preparing' ? undefined : getStageProperties(rollout.stage).resumesAt;
   if (resumeStage === undefined) return rollout;
+  if (resumeStage === 'control-drain') return enterStageByName(rollout, resumeStage, now);
   const name = resumeStage === 'scale' && !isSplitByRouter(rollout) ? 'shift' : resumeStage;
   return { ...rollout, stage: createStageState(name, now) };
 };

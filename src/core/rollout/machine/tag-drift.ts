@@ -3,6 +3,7 @@
 
 import { isSameDigestType, isSameImageId } from '../../../base/kube/image-id.ts';
 import type { ImageDigests, Observation, VersionStatus } from '../../../base/model/observation.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
@@ -92,7 +93,7 @@ export const findDriftedCanaryImage = (
   { analysis: { imageDigests } }: Pick<Rollout, 'analysis'>,
   observation: Observation,
 ): string | null => {
-  if (imageDigests === undefined) return null;
+  if (imageDigests === undefined || observation.canary?.isControl) return null;
   return findFirstDriftedImage(listUnanalysedImages(observation.canary, observation, imageDigests));
 };
 
@@ -115,6 +116,7 @@ export const recordAnalysedDigests = (rollout: Rollout, observation: Observation
   const isReady = podHealth?.canary.some((pod) => pod.isReady) === true;
   if (
     canary === null ||
+    isControlDeployed(rollout.analysis) ||
     canary.imageIds.length === 0 ||
     !hasNewVersionPods ||
     !isReady ||

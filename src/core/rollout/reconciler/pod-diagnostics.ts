@@ -9,6 +9,7 @@ import {
   type PodResourceUsage,
 } from '../../../base/model/pod-diagnostics.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import { groupCanaryLogErrors } from '../../analysis/logs.ts';
 import type { ReconcileContext } from './context.ts';
@@ -40,7 +41,9 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
     if (read.kind === 'failed') return { pods: [] };
     const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.listPods(read.cache, target, 'canary'))];
     const [pods, diagnostics] = await Promise.all([
-      rollout.phase === 'rolling-back' ? readFailedPodStatesAndLogs(context, failedPods, signal) : [],
+      rollout.phase === 'rolling-back' || hasStageFlag(rollout.stage, 'isControl')
+        ? readFailedPodStatesAndLogs(context, failedPods, signal)
+        : [],
       // A cancelled job skips the diagnostics, because it has only seconds left.
       cancelSignal.aborted
         ? null

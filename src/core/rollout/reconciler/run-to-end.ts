@@ -3,6 +3,7 @@
 import type { RequestedCheck } from '../../../base/model/checks.ts';
 import { listMembers } from '../../../base/model/group.ts';
 import type { JobResult } from '../../../base/model/outcome.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -34,6 +35,7 @@ export const runRolloutToEnd = async (
   let rollout = initialRollout;
   let rollbackPodReport: Promise<PodReport> | null = null;
   let finalStepPodReport: Promise<PodReport> | null = null;
+  let replacedPodReport: Promise<PodReport> = Promise.resolve({ pods: [] });
   let lastReported = { milestone: '', waits: '', at: 0 };
   for await (const next of runReconcileLoop(
     { ...context, store: withNotifierState(context.store) },
@@ -42,10 +44,16 @@ export const runRolloutToEnd = async (
   )) {
     if (rollout.phase === 'progressing' && ['promoting', 'left'].includes(next.phase))
       finalStepPodReport ??= collectPodReport(getMemberContext(context, next), next);
+    // A control deletes the canary's pods, so their logs are read before it.
+    if (hasStageFlag(next.stage, 'isControl') && !hasStageFlag(rollout.stage, 'isControl'))
+      replacedPodReport = collectPodReport(getMemberContext(context, next), next);
     rollout = next;
     input.onRolloutUpdate?.(next);
     input.notifier?.onRolloutEvent(next);
-    if (next.phase === 'rolling-back') rollbackPodReport ??= collectPodReport(getMemberContext(context, next), next);
+    if (next.phase === 'rolling-back')
+      rollbackPodReport ??= isControlDeployed(next.analysis)
+        ? replacedPodReport
+        : collectPodReport(getMemberContext(context, next), next);
     const milestone = buildProgressReportChangeKey(next);
     const waits = JSON.stringify(listMembers(next).map((member) => member.control.waits.map(({ kind }) => kind)));
     const now = context.clock.now();
@@ -81,6 +89,7 @@ const buildProgressReportChangeKey = ({ phase, step, stage, control, checks }: R
     phase,
     step,
     hasStageFlag(stage, 'holdsStep'),
+    hasStageFlag(stage, 'isControl'),
     control.commands.length,
     control.paused?.since,
     control.approval,

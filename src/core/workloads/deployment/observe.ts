@@ -17,6 +17,7 @@ import type { ContainerImage } from '../../../base/model/plan.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { asRecordArray, asString, toCanonicalJson } from '../../../base/util/shape.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
+import { runsControl } from './canary/control.ts';
 import {
   findCurrentReplicaSet,
   findVersionDeployment,
@@ -228,6 +229,11 @@ const listContainerImages = (deployment: Deployment): readonly ContainerImage[] 
 const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: VersionRole): boolean =>
   role === 'canary' && target.existingCanary !== null && !hasReleasedVersion(deployment, target);
 
+const findOnlyNode = (pods: readonly KubeObject[]): Pick<VersionStatus, 'nodeName'> => {
+  const [nodeName, ...others] = new Set(pods.map((pod) => getPodSpec(pod).nodeName));
+  return nodeName === undefined || others.length > 0 ? {} : { nodeName };
+};
+
 /**
  * Returns the current status of stable or the canary, or null if its Deployment does not exist. Image IDs, container
  * restarts (`restartFingerprints`) and pod problems are available only if pods were read.
@@ -250,6 +256,8 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
     templateHash,
     ...(restartFreeHash !== templateHash && { restartFreeHash }),
     ...(role === 'stable' && hasReleasedVersion(deployment, target) && { hasNewVersion: true }),
+    ...(role === 'canary' && runsControl(deployment) && { isControl: true }),
+    ...(role === 'canary' && findOnlyNode(listVersionPods(cache, target, role))),
     images: listContainerImages(deployment),
     ...summarizeRunningImages(cache, target, role),
     problem: describeDeploymentProblem(deployment, listVersionPods(cache, target, role)),

@@ -28,6 +28,7 @@ import {
   type PlannedRequests,
   planObjectDeletion,
 } from '../base/requests.ts';
+import { planCanaryPodReplacement } from './canary/control.ts';
 import { planCopyDeletion, planCreationOfCanaryResourceCopies } from './canary/copied-resources.ts';
 import {
   buildCanaryServiceSelector,
@@ -249,6 +250,8 @@ const planRequestsForStage = (
       return planCanaryServiceCreation(cache, target, guard);
     case 'canary':
       return planCanaryScalingRequests(cache, target, stage.replicas, guard);
+    case 'replace-canary-pods':
+      return planCanaryPodReplacement(cache, target, stage, guard);
     case 'update-stable':
       return planStableUpdate(cache, target, guard);
     case 'revert-stable':
@@ -310,10 +313,11 @@ export const planDeploymentStage = (
 ): PlannedRequests => {
   if (!hasHashedEnvValues(target.template)) return planRequestsForStage(cache, target, stage, guard);
   // The saved state holds only digests of `env` values, so a resumed rollout takes the values from the running
-  // Deployments.
-  const runningTemplates = (['canary', 'stable'] as const).map(
-    (version) => findVersionDeployment(cache, target, version)?.template ?? {},
-  );
+  // Deployments. During a control, only the canary's earlier ReplicaSet has them.
+  const runningTemplates = [
+    ...(['canary', 'stable'] as const).map((version) => findVersionDeployment(cache, target, version)?.template ?? {}),
+    ...listVersionReplicaSets(cache, target, 'canary').map(readReplicaSetTemplate),
+  ];
   const template = toJson(withEnvValuesRestored(asRecord(target.template), runningTemplates));
   const requests = planRequestsForStage(cache, { ...target, template }, stage, guard);
   if (requests.ok && hasHashedEnvValues(requests.value))

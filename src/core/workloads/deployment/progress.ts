@@ -1,5 +1,6 @@
 import { type Deployment, findConditionMessage } from '../../../base/kube/deployment.ts';
 import type { ObjectCache } from '../../../base/kube/objects.ts';
+import { getControllerUid } from '../../../base/kube/owned.ts';
 import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
 import { hasReleasedVersion } from '../../../base/kube/pod-template.ts';
 import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
@@ -9,13 +10,16 @@ import type { WorkloadStage } from '../../../base/model/rollout.ts';
 import type { Target } from '../../../base/model/target.ts';
 import { assertNever, type VersionRole } from '../../../base/util/units.ts';
 import { createPending, PROGRESS_DONE } from '../base/requests.ts';
+import { type ReplacePodsStage, runsControl } from './canary/control.ts';
 import { getCopiedResourcesProgress } from './canary/copied-resources.ts';
 import {
+  findCurrentReplicaSet,
   findVersionDeployment,
   getDeploymentRef,
   getServiceRef,
   getVersionServiceName,
   listVersionPods,
+  listVersionReplicaSets,
 } from './canary/version-objects.ts';
 import { readVersionStatus } from './observe.ts';
 import { getCanaryRestoreProgress } from './pair/pair-plan.ts';
@@ -105,6 +109,32 @@ const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: 
   );
 };
 
+const getPodReplacementProgress = (
+  cache: ObjectCache,
+  target: Target,
+  { version }: ReplacePodsStage,
+): StageProgress => {
+  const deployment = findVersionDeployment(cache, target, 'canary');
+  const versionStatus = readVersionStatus(cache, target, 'canary');
+  if (deployment === null || versionStatus === null || runsControl(deployment) !== (version === 'old'))
+    return createPending(`the ${version} version in ${formatObjectRef(getDeploymentRef(target, 'canary'))}`);
+  const { status, replicas } = deployment;
+  if (!status.isGenerationObserved) return createPending(`the Deployment controller to observe ${deployment.name}`);
+  const waitingFor =
+    status.updated < replicas || status.replicas > status.updated
+      ? `the pods of ${deployment.name} to be replaced${formatPodProblemSuffix(versionStatus)}`
+      : describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
+  if (waitingFor === null) return PROGRESS_DONE;
+  const currentUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'canary'))?.metadata.uid;
+  const newPods = listVersionPods(cache, target, 'canary').filter((pod) => getControllerUid(pod) === currentUid);
+  // The release can do without a control, so it does not wait for a quota to free up.
+  const creationFailure = version === 'old' ? findConditionMessage(status, 'ReplicaFailure', 'True') : null;
+  const failure = findPermanentStartFailure(newPods) ?? creationFailure;
+  if (failure === null) return createPending(waitingFor);
+  const reason = `The ${version} version cannot start: ${toSanitizedPodError(failure)}`;
+  return { kind: 'failed', code: 'canary-not-ready', reason };
+};
+
 const describeRemainingOldPods = ({ status }: Deployment): string | null =>
   status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to terminate` : null;
 
@@ -159,6 +189,8 @@ export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, s
     }
     case 'canary':
       return getCanaryScalingProgress(cache, target, stage.replicas);
+    case 'replace-canary-pods':
+      return getPodReplacementProgress(cache, target, stage);
     case 'update-stable':
       return getStableUpdateProgress(cache, target, 'released');
     case 'revert-stable':

@@ -5,15 +5,17 @@
 import type { Observation } from '../../../../src/base/model/observation.ts';
 import type { Reason } from '../../../../src/base/model/reason.ts';
 import type { Rollout } from '../../../../src/base/model/rollout.ts';
+import { hasStageFlag } from '../../../../src/base/model/stages.ts';
 import { getCookieGeneration } from '../../../../src/base/model/sticky-round.ts';
 import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
 import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
+import { advanceControl, startControlOrRecheck } from '../../../../src/core/rollout/machine/control.ts';
 import { describeWaitForMetricsAtWeight } from '../../../../src/core/rollout/machine/first-scrape.ts';
 import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
-import { findDoubtToRecheck, finishRecheck, startRecheck } from '../../../../src/core/rollout/machine/recheck.ts';
-import { enterStageByName } from '../../../../src/core/rollout/machine/stage.ts';
+import { finishRecheck } from '../../../../src/core/rollout/machine/recheck.ts';
+import { enterStageByName, findStageDefinition } from '../../../../src/core/rollout/machine/stage.ts';
 import { createInitialRollout } from '../../../../src/core/rollout/machine/start.ts';
 import {
   findMetricFailure,
@@ -23,20 +25,17 @@ import {
 } from '../../../../src/core/rollout/machine/step-gate.ts';
 import { updateStepRecord } from '../../../../src/core/rollout/machine/steps.ts';
 import { bindMetricQueries } from '../../../../src/core/rollout/reconciler/sampling.ts';
-import { createApp, type PodStatus, TICK_MS } from '../../../sandbox/app/app.ts';
-import { getScrapeIntervalMs } from '../../../sandbox/app/release.ts';
+import { TICK_MS } from '../../../sandbox/app/app.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';
-import type { SeriesStore } from '../../../sandbox/prometheus/samples.ts';
+import { createSimulatedCluster, type SimulatedCluster } from './cluster.ts';
 import {
   BENCH_EMPTY_CACHE,
   BENCH_SIGNAL,
   buildBenchPlan,
   buildReadyVersionStatus,
   createBenchWorkload,
-  createInProcessMetricsProvider,
 } from './plan.ts';
 
-const START_TIME = Date.parse('2026-03-01T10:00:00Z');
 const HISTORY_MS = 15 * 60_000;
 const POLL_MS = 5_000;
 /** The next step's pods start this long before the current step ends, as in the state machine. */
@@ -54,58 +53,6 @@ export interface AnalysedReleaseResult {
   readonly rechecks: number;
   readonly profile: Rollout['analysis']['serviceProfile'];
 }
-
-const createSimulatedCluster = (scenario: Scenario, seed: number) => {
-  const { replicas = 3, startSeconds = 10 } = scenario;
-  const samples: SeriesStore = new Map();
-  const state = { now: START_TIME, weight: 0, stickyRound: 0, readyAt: [] as number[] };
-  const stable = Array.from({ length: replicas }, (_, index) => ({
-    name: `checkout-old-${index}`,
-    isNew: false,
-    isReady: true,
-    node: 'node-1',
-  }));
-  const listCanaryPods = (): readonly PodStatus[] =>
-    state.readyAt.map((readyAt, index) => ({
-      name: `checkout-canary-${index}`,
-      isNew: true,
-      isReady: readyAt <= state.now,
-      node: 'node-1',
-    }));
-  const listReadyPodNames = (pods: readonly PodStatus[]): readonly string[] =>
-    pods.flatMap((pod) => (pod.isReady ? pod.name : []));
-  const backends = () => [
-    {
-      service: 'checkout',
-      weight: 10_000 - state.weight,
-      pods: listReadyPodNames(stable),
-      cookie: `stable-${state.stickyRound}`,
-    },
-    { service: 'checkout-canary', weight: state.weight, pods: listReadyPodNames(listCanaryPods()) },
-  ];
-  const platform = {
-    pods: () => [...stable, ...listCanaryPods()],
-    backends,
-    restart: () => {},
-    samples,
-    scrapeMs: getScrapeIntervalMs(seed),
-  };
-  const app = createApp(scenario, platform, seed);
-  return {
-    state,
-    app,
-    source: createInProcessMetricsProvider(samples, () => state.now),
-    readyPods: (): number => listReadyPodNames(listCanaryPods()).length,
-    scale: (pods: number): void => {
-      while (state.readyAt.length < pods) state.readyAt.push(state.now + startSeconds * 1000);
-    },
-    pass: (ms: number): void => {
-      for (const end = state.now + ms; state.now < end; app.tick(state.now)) state.now += TICK_MS;
-    },
-  };
-};
-
-type SimulatedCluster = ReturnType<typeof createSimulatedCluster>;
 
 const buildObservation = ({ plan }: Rollout, cluster: SimulatedCluster): Observation => ({
   ...{
@@ -158,10 +105,10 @@ const pollMetricsOnce = async (
     Math.min(...rollout.analysis.metrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - plan.timings.minWindowMs;
   const samples = await cluster.source.sample(queries, from, now, BENCH_SIGNAL);
   const names = plan.metrics.map(({ name }) => name);
-  return updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now);
+  const traced = updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now); (globalThis as any).TRACE?.(traced, cluster); return traced; // TRACE
 };
 
-/** Runs a recheck at weight 0. Returns the rollout as it is rolling back, or with its step started again. */
+/** Runs a recheck or a control. Returns the rollout as it is rolling back, or with its step started again. */
 const runRecheck = async (
   rollout: Rollout,
   scenario: Scenario,
@@ -169,11 +116,22 @@ const runRecheck = async (
   intervalMs: number,
 ): Promise<Rollout> => {
   const { state } = cluster;
-  state.weight = 0;
-  let current: Rollout = { ...rollout, stage: { ...rollout.stage, verifiedAt: state.now } };
-  while (current.stage.name === 'recheck') {
-    cluster.pass(POLL_MS);
-    current = finishRecheck(await pollMetricsOnce(current, scenario, cluster, intervalMs), state.now);
+  let current = rollout;
+  while (hasStageFlag(current.stage, 'isRecheck')) {
+    const { name } = current.stage;
+    const replacesPods = name === 'control-start' || name === 'control-end';
+    if (replacesPods) cluster.replaceCanaryPods(name === 'control-end');
+    state.weight = current.traffic.desired.canary;
+    current = { ...current, stage: { ...current.stage, verifiedAt: state.now } };
+    const isWaiting = (): boolean =>
+      replacesPods
+        ? cluster.readyPods() < state.canary.length
+        : findStageDefinition(current)?.waitingFor(current, state.now) != null;
+    while (isWaiting()) {
+      cluster.pass(POLL_MS);
+      current = await pollMetricsOnce(current, scenario, cluster, intervalMs);
+    }
+    current = name === 'recheck' ? finishRecheck(current, state.now) : advanceControl(current, state.now);
   }
   const rechecks = (current.analysis.rechecks ?? []).map((recheck) => ({
     ...recheck,
@@ -208,9 +166,9 @@ const analyseWeight = async (
     rollout = await pollMetricsOnce(rollout, scenario, cluster, intervalMs);
     const reason = findMetricFailure(rollout, state.now);
     if (reason !== null) {
-      const doubt = findDoubtToRecheck(rollout, reason);
-      if (doubt === null) return { ...rollout, reason };
-      rollout = await runRecheck(startRecheck(rollout, doubt, reason, state.now), scenario, cluster, intervalMs);
+      const rechecking = startControlOrRecheck(rollout, reason, state.now);
+      if (rechecking === null) return { ...rollout, reason };
+      rollout = await runRecheck(rechecking, scenario, cluster, intervalMs);
       return rollout.reason === null ? analyseWeight(rollout, scenario, cluster, index) : rollout;
     }
     if (rollout.stage.heldMs >= intervalMs - SCALE_AHEAD_MS && !hasSuspectMetric(rollout))

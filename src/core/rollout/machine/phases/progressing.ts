@@ -12,6 +12,7 @@ import {
   listReasonsStepMustWait,
   wasCanaryAnalysed,
 } from '../step-gate.ts';
+import { controlStages } from './control.ts';
 import { getFullCanarySize } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
 import { endMatchStage } from './match.ts';
@@ -148,4 +149,5 @@ export const progressingStages: readonly StageDefinition[] = [
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),
   recheckStage,
+  ...controlStages,
 ];

@@ -13,6 +13,7 @@ import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';
 import { cleanupStages } from './cleaning.ts';
+import { controlStages } from './control.ts';
 import { failoverStages } from './failover.ts';
 import {
   computeCanaryWeightAfterFailedPromotion,
@@ -135,6 +136,7 @@ export const promotingStages: readonly StageDefinition[] = [
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),
   recheckStage,
+  ...controlStages,
   defineStage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
   defineStage('update-stable', 'promote-failed', {
     shouldRun: needsStableUpdate,

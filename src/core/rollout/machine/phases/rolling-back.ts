@@ -1,4 +1,5 @@
 import type { Observation } from '../../../../base/model/observation.ts';
+import { isControlDeployed } from '../../../../base/model/recheck.ts';
 import type { Rollout } from '../../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../../base/model/serving.ts';
 import { toTrafficSplit } from '../../../../base/model/traffic.ts';
@@ -106,6 +107,11 @@ export const rollbackStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   ...cleanupStages.slice(0, 1),
+  defineStage('restore-canary', 'canary-not-ready', {
+    shouldRun: (rollout) => shouldKeepFailedCanary(rollout) && isControlDeployed(rollout.analysis),
+    intent: () => ({ kind: 'workload', stage: { kind: 'replace-canary-pods', version: 'new' } }),
+    onFailure: 'go-on',
+  }),
   // The route has been restored at this point. Stable's autoscaler is released here, so that it does not stay pinned
   // while the canary is being debugged.
   defineStage('hold-canary', 'promote-failed', {

@@ -43,6 +43,7 @@ export const describeRouterStatusWait = (rollout: Rollout): string | null => {
  */
 export const countLingeringCanaryPods = (rollout: Rollout): number =>
   (hasStageFlag(rollout.stage, 'rollsBackTraffic') || hasStageFlag(rollout.stage, 'isRecheck')) &&
+  rollout.traffic.desired.canary === 0 &&
   !isSplitByRouter(rollout)
     ? (findFreshObservation(rollout)?.canaryPods ?? 0)
     : 0;

@@ -60,7 +60,10 @@ export const buildCanaryPodLabels = (labels: Labels, relabel: Labels): Labels =>
  * Selecting the canary's label instead would let a canary pod land next to a stable pod. A spread constraint can still
  * be met, because the scheduler does not count a pod that its own constraint does not select.
  */
-const buildCanaryPodTemplate = (stable: Deployment, target: Target): UnknownRecord => {
+export const buildCanaryPodTemplate = (
+  stable: Deployment,
+  target: Pick<Target, 'template' | 'images' | 'labelOverrides' | 'wholeRelease'>,
+): UnknownRecord => {
   const { template, labels } = withReleasedTemplate(stable, target);
   const metadata = asRecord(template['metadata']);
 
