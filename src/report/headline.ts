@@ -1,4 +1,5 @@
 import { hasConfigPosition } from '../base/findings/position.ts';
+import type { Concern } from '../base/model/concern.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
@@ -201,7 +202,7 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   if (desiredWeight !== weight) {
     return inlineText`🟡 ${deployment}: shifting ${newVersion} from ${formatWeight(weight)} to ${formatWeight(desiredWeight)} of traffic · ${formatStepPosition(rollout)}`;
   }
-  return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, ${describeCanaryHealth(rollout)} · ${formatStepPosition(rollout)}`;
+  return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, ${describeCanaryHealth(rollout)}${formatConcernsSuffix(rollout)} · ${formatStepPosition(rollout)}`;
 };
 
 const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
@@ -296,7 +297,7 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}`;
+      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout) || formatConcernsSuffix(rollout)}`;
     case 'rolled-back':
       return buildRolledBackHeadline(rollout, describeWeightAndTimeAtRollback(rollout, durationText), now);
     case 'left':
@@ -324,6 +325,15 @@ export const formatNotAnalysedSuffix = ({ record, control, checks }: Rollout): s
     ? ' · not analysed: too little data'
     : '';
 };
+
+const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
+  'stable-degrades': "stable's errors rose with the weight",
+  'route-vanished': 'a route lost its traffic',
+  'weak-evidence': 'too little evidence to rule out errors',
+};
+
+const formatConcernsSuffix = ({ analysis: { concerns = [] } }: Rollout): string =>
+  concerns.length === 0 ? '' : ` · ⚠️ ${concerns.map(({ kind }) => CONCERN_TEXTS[kind]).join(', ')}`;
 
 const formatSkippedStepsSuffix = (rollout: Rollout): string => {
   const count = countSkippedSteps(rollout);
@@ -355,7 +365,7 @@ const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
     areAllMetricsPassing(rollout) && finishedAt !== null
       ? `, healthy until ${formatUtcTimeToMinute(finishedAt, now)}`
       : '';
-  return inlineText`🟠 ${deployment}: ${newVersion} paused${at}${by}${healthText} · ${resume}`;
+  return inlineText`🟠 ${deployment}: ${newVersion} paused${at}${by}${healthText}${formatConcernsSuffix(rollout)} · ${resume}`;
 };
 
 /** Describes the traffic split from the last confirmed weight, and never guesses an unknown one. */

@@ -74,7 +74,7 @@ const NEXT_STEPS: Readonly<Record<ReasonCode, string | null>> = {
 const NEXT_STEP_BY_CAUSE: Readonly<Record<NonNullable<Reason['cause']>, string | null>> = {
   'oom-killed': "Reduce the new version's memory use or raise the container's memory limit, and release again",
   'client-errors':
-    'Fix the new version and release it. If the new statuses are intended, such as a login or a redirect, add `client-errors: false` to the preset for this release',
+    'Fix the new version and release it. If the requests were for files of the old version, set `sticky: true` instead. If the new statuses are intended, such as a login or a redirect, add `client-errors: false` to the preset for this release',
   unanswered: "Look for a deadlock or an exhausted connection pool in the canary's logs, and release the fixed version",
   'no-users':
     "Look for requests in the canary's logs. If it got some, fix the hang. If it got none, split the traffic where users connect, or let clients reconnect",
@@ -114,8 +114,13 @@ const NEXT_STEP_BY_METRIC: ReadonlyMap<string, string> = new Map([
  * Returns the advice to show after a rollback. Advice for the specific cause or metric takes precedence over advice for
  * the reason code.
  */
-export const getNextStepAfterRollback = ({ code, cause, metric }: Reason): string | null =>
-  (cause && NEXT_STEP_BY_CAUSE[cause]) ?? NEXT_STEP_BY_METRIC.get(`${code} ${metric}`) ?? getNextStepForReason(code);
+export const getNextStepAfterRollback = ({ code, cause, metric, areVersionsMixed }: Reason): string | null => {
+  if (areVersionsMixed)
+    return "Each version seems to reject requests that belong to the other, such as those for a page's hashed files. Set `sticky: true` to keep each user on one version, and release again";
+  return (
+    (cause && NEXT_STEP_BY_CAUSE[cause]) ?? NEXT_STEP_BY_METRIC.get(`${code} ${metric}`) ?? getNextStepForReason(code)
+  );
+};
 
 /** Every rollback report links to this documentation page. */
 export const ROLLBACK_DOCS_PAGE = 'docs/operate/rolled-back.md';

@@ -3,7 +3,7 @@
 
 import { z } from 'zod';
 import type { VersionRole } from '../util/units.ts';
-import { buildPerVersionSchema, countSchema, type Infer, widenSchemaType } from './schema.ts';
+import { buildPerVersionSchema, countSchema, type Infer, ratioSchema, textSchema, widenSchemaType } from './schema.ts';
 
 export const requestCountsSchema = z.object({ requests: countSchema, failures: countSchema });
 /**
@@ -170,3 +170,7 @@ export const streamSchema = z.object({
  * threshold.
  */
 export type EvidenceStream = Infer<typeof streamSchema>;
+
+export const sickPodSchema = z.object({ name: textSchema, failureRatio: ratioSchema, othersFailureRatio: ratioSchema });
+/** A pod of stable that keeps failing while the others do not. It is left out of the comparison with the canary. */
+export type SickPod = Infer<typeof sickPodSchema>;

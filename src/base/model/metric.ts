@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Ms, VersionRole } from '../util/units.ts';
-import { requestCountsSchema, streamSchema } from './evidence.ts';
+import { requestCountsSchema, sickPodSchema, streamSchema } from './evidence.ts';
 import type { ScrapeReading } from './readings.ts';
 import { doubtSchema } from './recheck.ts';
 import {
@@ -279,6 +279,8 @@ export const metricStateSchema = z.object({
    * would be too large.
    */
   latencyProfiles: latencyProfilesSchema.optional(),
+  /** Only an error metric records a sick pod. */
+  sickPod: sickPodSchema.exactOptional(),
   /** How many requests the pods of the version under test (normally the canary) have served. */
   podAges: podAgesSchema.optional(),
   /**

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { plannedCheckSchema, plannedWorkflowSchema } from './checks.ts';
 import { configChangesSchema } from './config-changes.ts';
 import type { PlannedController } from './controller.ts';
+import { sickPodSchema } from './evidence.ts';
 import { plannedLoadSchema } from './load.ts';
 import { logsSpecSchema } from './logs.ts';
 import { metricSpecSchema } from './metric-spec.ts';
@@ -180,6 +181,10 @@ const calibrationSchema = z.object({
   traffic: z
     .object({ requests: countSchema, durationMs: durationSchema, dispersion: z.number().min(1) })
     .exactOptional(),
+  /** The estimates and the error rate above leave this pod out. */
+  sickPod: sickPodSchema.exactOptional(),
+  /** How long the incidents in stable's history lasted, if it has several short ones. */
+  recurringIncidentMs: durationSchema.exactOptional(),
 });
 export type Calibration = Infer<typeof calibrationSchema>;
 

@@ -91,6 +91,8 @@ export const reasonSchema = z.object({
    * from the pods' status.
    */
   cause: z.enum([...PRESET_FAILURE_CAUSES, 'oom-killed']).exactOptional(),
+  /** With the cause `client-errors`, true if stable returned the status too, but only while both versions served. */
+  areVersionsMixed: flagSchema,
   /**
    * With the code `superseded`, true if the newer release requests the version that stable already runs. It is only set
    * if the user's own deploy step updates stable.

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Ms } from '../util/units.ts';
 import { requestedCheckSchema } from './checks.ts';
 import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
+import { concernSchema } from './concern.ts';
 import type { ControllerState } from './controller.ts';
 import { loadStateSchema } from './load.ts';
 import { logsStateSchema } from './logs.ts';
@@ -248,6 +249,8 @@ const analysisStateSchema = z.object({
   rechecks: z.array(recheckSchema).max(100).exactOptional(),
   /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */
   serviceProfile: serviceProfileSchema.exactOptional(),
+  /** The warnings that the headline names. Unset if there are none. */
+  concerns: z.array(concernSchema).max(10).exactOptional(),
   /** True once the warning about decreasing counters has been added, so that it appears only once. */
   hasWarnedOfCounterDrop: z.literal(true).exactOptional(),
   /**
@@ -344,6 +347,8 @@ const promotionStateSchema = z.object({
    * halted rollout, and is replaced or removed when the rollout is next reopened.
    */
   haltReason: reasonSchema.exactOptional(),
+  /** True once a finding against the updated stable has been rechecked, with the canary serving beside it. */
+  hasRecheckedStable: flagSchema,
 });
 
 const rolloutRecordSchema = z.object({

@@ -1,8 +1,10 @@
 // Turns the state of the metrics into verdicts on the canary.
 export { isBaselineStep, usesStableBaseline, withBaselineVerdict } from './comparison/baseline.ts';
 export { countAnalysedSteps, getEvidenceStepIndex } from './comparison/comparing.ts';
+export { listConcerns } from './comparison/concerns.ts';
 export { UPPER_BOUND_MULTIPLES } from './comparison/evidence.ts';
 export { assessFullLoad } from './comparison/full-load-responses.ts';
+export { applyHistoryTest } from './comparison/history-test.ts';
 export { analyseMatchStep } from './comparison/match-step.ts';
 export { buildMetricInput } from './comparison/metric-input.ts';
 export { applyPresetChecks } from './comparison/preset-verdicts.ts';

@@ -2,6 +2,7 @@
 // to the canary looks the same, so a finding is rechecked before it causes a rollback.
 
 import { parseCountKey } from '../../../base/model/count-keys.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
@@ -13,6 +14,8 @@ import type { Symptom } from '../../../base/model/recheck.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
 import { CLIENT_ERRORS_KEY, countAllRequests, countSymptom, countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { selectCountedResponses } from './counted-requests.ts';
+import { scoreTotals } from './evidence.ts';
+import { hasFailureRatioRisen } from './poisson.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
 import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
@@ -65,6 +68,25 @@ const compareShareOfRequests = (
 };
 
 /**
+ * At a high weight, stable has few requests to compare with. If the steps already speak against the canary and stable's
+ * rate has not risen, stable's requests from all steps are the reference.
+ */
+const withEarlierSteps: typeof compareShareOfRequests = (steps, count, settings) => {
+  const comparison = compareShareOfRequests(steps, count, settings);
+  const sumStable = (part: readonly StepResponses[]): RequestCounts => {
+    const counts = addRouteCounts(part.map(({ stable }) => stable));
+    return { requests: countAllRequests(counts), failures: count(counts) };
+  };
+  const { evidenceScore, canary, stable } = comparison;
+  const hasStableChanged = [1, 2].some((last) =>
+    hasFailureRatioRisen(sumStable(steps.slice(-last)), sumStable(steps.slice(0, -last))),
+  );
+  if (evidenceScore < MIN_ODDS_OF_LOST_SUCCESSES || hasStableChanged) return comparison;
+  const totalsScore = scoreTotals(canary, stable, { ...settings, stepCount: 1, ceiling: null, floor: null });
+  return { ...comparison, evidenceScore: Math.max(evidenceScore, totalsScore) };
+};
+
+/**
  * True if the client errors took the place of successes. A 400 instead of a 500, or a 410 instead of a 404, costs no
  * user a response.
  */
@@ -94,10 +116,8 @@ export const findClientErrorEvidence = (
   for (const symptom of symptoms) {
     if (countSymptom(canary, symptom) < MIN_CLIENT_ERRORS) continue;
     const count = (counts: RouteCounts): number => countSymptom(counts, symptom);
-    const comparison = {
-      ...compareShareOfRequests(steps, count, { dispersion, tolerance: CLIENT_ERROR_TOLERANCE }),
-      symptom,
-    };
+    const settings = { dispersion, tolerance: CLIENT_ERROR_TOLERANCE };
+    const comparison = { ...withEarlierSteps(steps, count, settings), symptom };
     if (comparison.evidenceScore > 1 && hasLostSuccesses(steps, comparison)) comparisons.push(comparison);
   }
   // The narrowest test that accounts for most of the excess is reported. Routes come first in the list.

@@ -1,6 +1,6 @@
 // Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
-import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
+import type { EvidenceStream, RequestCounts, SickPod } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { ComparisonState, MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
@@ -12,7 +12,9 @@ import { alignCanaryAndStableScrapes, type ReadingPair } from '../counting/align
 import { sumScrapedCounts } from '../counting/counting.ts';
 import { getVersionUnderTest, NO_REQUEST_COUNTS } from '../counting/metric-state.ts';
 import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
+import { getRecurringIncidentMs } from '../recheck/recurring-incidents.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
+import { findSickPod } from '../service/sick-pods.ts';
 import { allowForWarmUp, getKnownWarmUp } from '../warm-up/allowance.ts';
 import { trackPodAges, updatePodHistory } from '../warm-up/pod-history.ts';
 import { measureNewPods } from '../warm-up/trend.ts';
@@ -37,7 +39,7 @@ const NO_RECENT_READINGS: RecentReadings = {
 const getScrapeRetentionMs = ({ plan, stage, analysis }: Rollout): Ms =>
   Math.max(
     45_000,
-    4 * plan.timings.counterIntervalMs,
+    4 * plan.timings.counterIntervalMs + 2 * getRecurringIncidentMs(plan),
     hasStageFlag(stage, 'isRecheck') ? getRecheckDurationMs(plan, analysis.rechecks?.at(-1)?.doubt) : 0,
   );
 
@@ -105,7 +107,8 @@ export const compareCanaryAndStableScrapes = (
   const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
   const stepIndex = getEvidenceStepIndex(rollout, subject);
   const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
-  const state = { ...metric, podAges, podHistory };
+  const sickPod = subject === 'canary' ? findSickStablePod(rollout, spec, metric, readings.stable) : null;
+  const state = { ...metric, podAges, podHistory, ...(sickPod && { sickPod }) };
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
@@ -114,10 +117,13 @@ export const compareCanaryAndStableScrapes = (
       recentScrapes: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),
     };
   }
+  const allReferenceReadings = readings[getOtherVersion(subject)];
+  const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name);
   const aligned = alignCanaryAndStableScrapes(open, {
     testedReadings: readings[subject],
-    referenceReadings: readings[getOtherVersion(subject)],
-    referenceTargetCount: scraped[getOtherVersion(subject)].targetCount,
+    referenceReadings,
+    referenceTargetCount:
+      scraped[getOtherVersion(subject)].targetCount - Number(referenceReadings.length < allReferenceReadings.length),
     scrapeMs: spec.provider?.bucketMs ?? rollout.plan.timings.counterIntervalMs,
   });
   const settled = addScrapePairsToEvidence(rollout, spec, state, aligned.settledPairs);
@@ -127,6 +133,23 @@ export const compareCanaryAndStableScrapes = (
     ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisionalPairs),
     recentScrapes: dropExpiredScrapes(rollout, readings, aligned, settledState),
   };
+};
+
+/** Returns the sick pod of stable that its history or this rollout has shown, or null. */
+const findSickStablePod = (
+  { plan }: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  readings: readonly ScrapeReading[],
+): SickPod | null => {
+  if (spec.kind !== 'counted') return null;
+  const known = metric.sickPod ?? getMetricCalibration(plan.analysis, spec.name).sickPod;
+  const toInterval = ({ pod, failures: [failures = 0], ...reading }: ScrapeReading) => ({
+    ...reading,
+    pod: pod ?? '',
+    failures,
+  });
+  return known ?? findSickPod(readings.map(toInterval));
 };
 
 /**

@@ -276,6 +276,13 @@ export const computeEvidenceScore = (evidence: Evidence, { stepCount, ceiling, f
   return Math.min(odds, MAX_EVIDENCE_SCORE);
 };
 
+/** Computes the evidence score from both versions' totals, as if neither error rate had changed over time. */
+export const scoreTotals = (subject: RequestCounts, reference: RequestCounts, settings: EvidenceSettings): number => {
+  const oneStep = { ...settings, stepCount: 1 };
+  const observation = { step: 0, subject, reference, referenceUpperLimit: null };
+  return computeEvidenceScore(updateEvidence(NO_EVIDENCE, observation, oneStep), oneStep);
+};
+
 /**
  * Computes the evidence score that a version's failure ratio exceeds the user's `ceiling`. Returns 1 if no ceiling is
  * set. A separate test starts at each of the plan's `steps`, because the version may only exceed the ceiling in a later

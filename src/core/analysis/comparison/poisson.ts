@@ -1,3 +1,5 @@
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+
 /**
  * Measures how poorly a Poisson mean explains a count. The result is the log-likelihood ratio of the best-fitting mean
  * to the given one.
@@ -33,3 +35,11 @@ export const scoreHigherRate = (subject: EventRate, reference: EventRate, tolera
     computePoissonLogLikelihoodRatio(reference.events, events - expected)
   );
 };
+
+/** True if there is a sign, not yet a proof, that a failure ratio is higher than it was. */
+export const hasFailureRatioRisen = (now: RequestCounts, before: RequestCounts): boolean =>
+  scoreHigherRate(
+    { events: now.failures, exposure: now.requests },
+    { events: before.failures, exposure: before.requests },
+    1,
+  ) >= Math.log(10);

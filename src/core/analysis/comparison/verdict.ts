@@ -186,7 +186,9 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     const isSuspect = obviousFailure !== null || computeStreamScore(stream) >= analysis.holdOdds;
     return isSuspect ? [index] : [];
   });
-  const symptoms = listMainSymptoms(input, suspectIndexes, meanWeight > 0 && meanScore >= analysis.holdOdds, slowdown);
+  const areNewPodsSlow = input.newPods?.areSlow === true || input.newPods?.repeatedSlowdown !== undefined;
+  const isMeanSuspect = (meanWeight > 0 && meanScore >= analysis.holdOdds) || areNewPodsSlow;
+  const symptoms = listMainSymptoms(input, suspectIndexes, isMeanSuspect, slowdown);
   // The user's `ceiling` is an absolute limit, which applies whatever the cause.
   const isAboveCeiling =
     getStreamSettings(strongestStream).ceiling !== null &&

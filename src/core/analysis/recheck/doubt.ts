@@ -8,6 +8,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { computePoissonLogLikelihoodRatio, scoreHigherRate } from '../comparison/poisson.ts';
+import { compareWithRecurringIncidents } from './recurring-incidents.ts';
 import {
   computeObservedMs,
   computeServiceRequestRate,
@@ -184,7 +185,13 @@ const canRecheckTellLevelsApart = ({ plan }: Rollout, metric: MetricState, doubt
  */
 export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Symptom): SymptomAssessment => {
   const { plan, traffic, step } = rollout;
-  if (metric.versionUnderTest !== 'canary') return { kind: 'certain' };
+  const isCanaryTested = metric.versionUnderTest === 'canary';
+  if (traffic.desired.canary === (isCanaryTested ? ALL_TRAFFIC : 0) && plan.target.selectors === undefined) {
+    const usualLevel = computeSymptomLevel(sumStableCounts(metric), symptom);
+    const incident = compareWithRecurringIncidents(plan, metric, symptom, usualLevel);
+    if (incident !== 'lasts-longer') return { kind: incident === 'may-end' ? 'unmeasured' : 'explained' };
+  }
+  if (!isCanaryTested) return { kind: 'certain' };
   if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const isSticky = hasStickySessions(plan.target);
   if (symptom.signal === 'errors' && !isSticky && traffic.desired.canary < ALL_TRAFFIC) return { kind: 'certain' };

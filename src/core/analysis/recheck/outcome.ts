@@ -1,10 +1,11 @@
 // Decides whether a symptom stopped or continued while the canary had no traffic.
 
 import type { MetricState } from '../../../base/model/metric.ts';
+import type { RouteCounts } from '../../../base/model/readings.ts';
 import type { Doubt, Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { scorePoissonExcess } from '../comparison/poisson.ts';
+import { scoreHigherRate, scorePoissonExcess } from '../comparison/poisson.ts';
 import { getPositiveHealthyLevel, getRecheckDurationMs } from './doubt.ts';
 import { MAX_DEGRADED_HOLD_MS } from './overload.ts';
 import {
@@ -58,6 +59,22 @@ const wasStableAffected = (rollout: Rollout, metric: MetricState, doubt: Doubt, 
   const wasRecheckExtended = now - since > getRecheckDurationMs(plan, doubt) + plan.timings.counterIntervalMs;
   // Missing responses have no count of their own, so only the time shows that stable lacked them too.
   return wasRecheckExtended || (doubt.signal !== 'unanswered' && hasStableShownSymptom(metric, doubt, since));
+};
+
+/**
+ * True if stable had client errors while the canary served, and has clearly fewer without it. Each version then rejects
+ * requests that were meant for the other.
+ */
+export const hasStableRecoveredToo = (
+  { analysis }: Rollout,
+  { doubt, rollbackReason }: Recheck,
+  since: Ms,
+): boolean => {
+  const metric = analysis.metrics.find(({ name }) => name === rollbackReason.metric);
+  if (doubt.signal !== 'client-errors' || metric === undefined) return false;
+  const toRate = (counts: RouteCounts) => ({ events: countSymptom(counts, doubt), exposure: countAllRequests(counts) });
+  const alone = sumScrapeReadings(metric.recentScrapes?.readings.stable.filter(({ from }) => from >= since) ?? []);
+  return scoreHigherRate(toRate(metric.counts?.stable ?? {}), toRate(alone), 1) >= MIN_LOG_ODDS_CONTINUED;
 };
 
 const measureBaseline = (metric: MetricState, since: Ms): Recheck['baseline'] => {

@@ -15,6 +15,7 @@ import { getMsPerHistogramUnit } from '../comparison/slowdown.ts';
 import { type EvidenceSpec, getMetricCalibration } from '../comparison/verdict.ts';
 import { sumScrapedCounts } from '../counting/counting.ts';
 import { canRecheck, getLastRecheckEnd, isSymptomExplained } from './doubt.ts';
+import { compareWithRecurringIncidents } from './recurring-incidents.ts';
 import { toStreamCountName } from './symptom.ts';
 
 /** If the weight cannot be changed for a recheck, it is held for at most this long while both versions are degraded. */
@@ -113,8 +114,9 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
 export const checkSharedDegradation = (
   rollout: Rollout,
   spec: EvidenceSpec,
-  { degraded, streams }: MetricState,
+  metric: MetricState,
 ): MetricVerdict | null => {
+  const { degraded, streams } = metric;
   if (degraded === undefined) return null;
   const { index, ratio, since, at } = degraded;
   const bound = streams[index]?.latencyBound ?? null;
@@ -122,6 +124,12 @@ export const checkSharedDegradation = (
     bound === null || spec.kind === 'counted' ? 'fail' : `take longer than ${formatNumber(bound, spec.unit ?? '')}`;
   const healthyLevel = findBaselineFailureRatio(rollout, spec, index) ?? 0;
   const state = `${formatRatio(ratio)} of requests ${symptomText} on both versions, up from ${formatRatio(healthyLevel)} before the rollout`;
+  const incident = compareWithRecurringIncidents(rollout.plan, metric, toOverloadSymptom(index), healthyLevel);
+  if (incident === 'has-ended') return null;
+  if (incident === 'may-end') {
+    const explanation = `${state}. Stable's history has several such incidents. The weight is held until this one ends`;
+    return { kind: 'held', evidenceScore: null, explanation };
+  }
   const failure = { kind: 'failed', evidenceScore: null, cause: 'overload' } as const;
   if (canRecheck(rollout) && !spec.dryRun)
     return {

@@ -5,7 +5,9 @@ import type { CountedSpec, LatencySpec, MetricSpec } from '../../../base/model/m
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { computeFailureRatio } from '../comparison/evidence.ts';
 import { listPodIntervals, type PodInterval } from './history.ts';
+import { measureRecurringIncidentMs } from './incidents.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 import {
   DEFAULT_TOLERANCE,
@@ -14,6 +16,7 @@ import {
   sumRequestCounts,
 } from './overdispersion-estimate.ts';
 import { measureRecentRequestRate } from './request-rate.ts';
+import { findSickPod } from './sick-pods.ts';
 
 /**
  * A histogram bound is useful for comparing latency if the share of requests above it lies between `minShare` and
@@ -48,8 +51,13 @@ export const calibrateMetric = (
   );
   const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
   const [firstStream = history === null ? [] : listPodIntervals(history, null)] = nonEmptyStreams;
-  const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(ticks, canaryPods));
-  const historySummary = summariseHistory(firstStream);
+  const [, end] = getTimeSpan(firstStream);
+  const sickPod =
+    metric.kind === 'counted' ? findSickPod(firstStream.filter(({ to }) => to > end - 2 * RECENT_HISTORY_MS)) : null;
+  const withoutSickPod = (ticks: readonly PodInterval[]) => ticks.filter(({ pod }) => pod !== sickPod?.name);
+  const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(withoutSickPod(ticks), canaryPods));
+  const historySummary = summariseHistory(firstStream, withoutSickPod(firstStream));
+  const recurringIncidentMs = Math.max(0, ...nonEmptyStreams.map(measureRecurringIncidentMs));
   const shouldLearn = (historySummary?.durationMs ?? 0) < MIN_FULL_HISTORY_MS;
   const traffic =
     metric.kind === 'counted' && metric.signals !== undefined ? measureRecentRequestRate(firstStream) : null;
@@ -60,6 +68,8 @@ export const calibrateMetric = (
     latencyBounds,
     history: historySummary,
     ...(traffic !== null && { traffic }),
+    ...(sickPod !== null && { sickPod }),
+    ...(recurringIncidentMs > 0 && { recurringIncidentMs }),
     ...(shouldLearn && { learnsDispersion: shouldLearn }),
   };
 };
@@ -76,14 +86,17 @@ const estimateDispersionForStickySessions = (
   shouldLearn: boolean,
 ): number => Math.max(shouldLearn ? MAX_ASSUMED_BURST_SIZE : 1, dispersion, ...streams.map(estimateDispersionOverTime));
 
-const summariseHistory = (ticks: readonly PodInterval[]): Calibration['history'] => {
-  const { requests, failures } = sumRequestCounts(ticks);
+const summariseHistory = (
+  ticks: readonly PodInterval[],
+  healthyTicks: readonly PodInterval[],
+): Calibration['history'] => {
+  const { requests } = sumRequestCounts(ticks);
   const [from, to] = getTimeSpan(ticks);
   if (requests === 0 || to <= from) return null;
   return {
     durationMs: to - from,
     requestsPerSecond: (requests * 1_000) / (to - from),
-    failureRatio: failures / requests,
+    failureRatio: computeFailureRatio(sumRequestCounts(healthyTicks)),
   };
 };
 

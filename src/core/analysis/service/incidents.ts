@@ -37,12 +37,11 @@ interface Episode {
   isSevere: boolean;
 }
 
-/**
- * Removes the severe and the largest incidents from stable's history. An incident is a period in which the error rate
- * of all pods together was far from its median.
- */
-export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms): readonly PodInterval[] => {
-  const blockMs = Math.max(MIN_BLOCK_MS, scrapeMs);
+export const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
+  intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
+
+const sumByBlock = (intervals: readonly PodInterval[]) => {
+  const blockMs = Math.max(MIN_BLOCK_MS, computeMedianScrapeInterval(intervals));
   const getBlockIndex = ({ from, to }: PodInterval): number => Math.floor((from + to) / 2 / blockMs);
   const blocks = new Map<number, RequestCounts>();
   for (const interval of intervals.toSorted((a, b) => getBlockIndex(a) - getBlockIndex(b)))
@@ -51,7 +50,26 @@ export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms
         getBlockIndex(interval),
         addRequestCounts(blocks.get(getBlockIndex(interval)) ?? ZERO_COUNTS, interval),
       );
+  return { blocks, blockMs, getBlockIndex };
+};
 
+/**
+ * Returns the usual length of the incidents in stable's history if there are at least three, and otherwise 0. Scrapes
+ * blur an incident by about one time window, which is subtracted.
+ */
+export const measureRecurringIncidentMs = (intervals: readonly PodInterval[]): Ms => {
+  const { blocks, blockMs } = sumByBlock(intervals);
+  const lengths = findErrorRateOutlierPeriods(blocks).map(({ firstIndex, lastIndex }) => lastIndex - firstIndex);
+  if (lengths.length < MAX_INCIDENTS) return 0;
+  return blockMs * Math.max(1, lengths.sort((a, b) => a - b)[lengths.length >> 1] ?? 0);
+};
+
+/**
+ * Removes the severe and the largest incidents from stable's history. An incident is a period in which the error rate
+ * of all pods together was far from its median.
+ */
+export const withoutIncidents = (intervals: readonly PodInterval[]): readonly PodInterval[] => {
+  const { blocks, getBlockIndex } = sumByBlock(intervals);
   const incidents = findErrorRateOutlierPeriods(blocks)
     .sort((a, b) => b.deviation - a.deviation)
     .filter(({ isSevere }, rank) => isSevere || rank < MAX_INCIDENTS);

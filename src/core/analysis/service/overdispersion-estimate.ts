@@ -1,7 +1,7 @@
 import type { DispersionSums, RequestCounts } from '../../../base/model/evidence.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import type { PodInterval } from './history.ts';
-import { withoutIncidents } from './incidents.ts';
+import { computeMedianScrapeInterval, withoutIncidents } from './incidents.ts';
 
 /** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */
 export const DEFAULT_TOLERANCE = 1.1;
@@ -62,7 +62,7 @@ export const estimateDispersionAndTolerance = (
   history: readonly PodInterval[],
   canaryPods: number,
 ): OverdispersionEstimate => {
-  const intervals = withoutIncidents(history, computeMedianScrapeInterval(history));
+  const intervals = withoutIncidents(history);
   const blocks = groupCountsForEachWindowLength(intervals);
   const [shortestBlocks = []] = blocks;
   const phiOverTime = selectSignificantDispersion(
@@ -119,9 +119,6 @@ const groupCountsForEachWindowLength = (intervals: readonly PodInterval[]): read
     groupPodCountsByTimeWindow(intervals, ms),
   );
 };
-
-const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
-  intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
 
 /**
  * Groups each pod's counts into time windows of length `ms`. A scrape interval belongs to the window that contains its

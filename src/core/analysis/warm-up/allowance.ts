@@ -115,7 +115,10 @@ export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
 };
 
 /** Returns the extra latency that some requests of a pod may have, in multiples of stable's mean. */
-export const computeLatencyAllowance = (warmUp: WarmUp, { age, requests }: Pick<PodPeriod, 'age' | 'requests'>): number =>
+export const computeLatencyAllowance = (
+  warmUp: WarmUp,
+  { age, requests }: Pick<PodPeriod, 'age' | 'requests'>,
+): number =>
   divideAmongAgeGroups(age, requests).reduce(
     (sum, share, group) => sum + WARM_UP_MARGIN * share * getExtraLatency(warmUp, group),
     0,
@@ -172,7 +175,9 @@ export const allowForWarmUp = (
 export const findFailuresAtStart = (metric: MetricState): number | null => {
   const pods = listPodHistories(metric);
   if (pods.some((periods) => countFirstFailures(periods) > FIRST_REQUESTS)) return null;
-  const { first = [], later = [] } = Object.groupBy(pods.flat(), ({ age }) => (age < FIRST_REQUESTS ? 'first' : 'later'));
+  const { first = [], later = [] } = Object.groupBy(pods.flat(), ({ age }) =>
+    age < FIRST_REQUESTS ? 'first' : 'later',
+  );
   const countFailuresAbove = (periods: readonly PodPeriod[], ratio: number): number =>
     sumPeriods(periods, 'failures') - ratio * sumPeriods(periods, 'requests');
   const laterRatio = sumPeriods(later, 'failures') / Math.max(1, sumPeriods(later, 'requests'));

@@ -68,7 +68,11 @@ const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, { canaryLev
   const factor = computeRelativeLatency(periods);
   // The standard deviation of latency within one route is assumed to be two thirds of its mean.
   const significantFactor = Math.exp((MIN_STANDARD_ERRORS_TO_CONFIRM * (2 / 3)) / Math.sqrt(requests));
-  const minFactor = Math.max(allowed * significantFactor, allowed * RELEVANT_SLOWDOWN.factor, Math.sqrt(allowed * canaryLevel));
+  const minFactor = Math.max(
+    allowed * significantFactor,
+    allowed * RELEVANT_SLOWDOWN.factor,
+    Math.sqrt(allowed * canaryLevel),
+  );
   return factor >= minFactor ? { factor, requests } : null;
 };
 

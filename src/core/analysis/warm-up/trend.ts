@@ -35,7 +35,10 @@ const splitInHalves = (periods: readonly PodPeriod[]): readonly [readonly PodPer
 };
 
 /** Returns null if no pod is new any more. */
-export const measureNewPods = ({ podAges, podHistory }: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
+export const measureNewPods = ({
+  podAges,
+  podHistory,
+}: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
   const newPods: (readonly PodPeriod[])[] = [];
   const latestScrapeAt = Math.max(
     0,

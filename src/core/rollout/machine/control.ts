@@ -114,10 +114,11 @@ const deployControl = (rollout: Rollout, now: Ms): Rollout => {
   return enterStageByName(mapMetrics(deployed, withReplacedPods), 'control-start', now);
 };
 
-/** The first pods' failures no longer count. Their slowness keeps its score, but must show again in the new pods. */
-const withEvidenceForNewPods = ({ rollbackReason, doubt }: Recheck, metric: MetricState): MetricState => {
+/** Failures that a warm-up explains no longer count. Slowness keeps its score, but must show again in the new pods. */
+const withEvidenceForNewPods = ({ rollbackReason, doubt, outcome }: Recheck, metric: MetricState): MetricState => {
   const restarted = withReplacedPods(metric);
   if (metric.name !== rollbackReason.metric) return restarted;
+  if (doubt.signal === 'errors' && outcome !== 'continued') return restarted;
   if (doubt.signal === 'errors') return { ...withoutEvidence(restarted), failuresByPod: {}, traffic: metric.traffic };
   const profiles = restarted.latencyProfiles;
   return {

@@ -156,7 +156,7 @@ const handleStageFailure = (
   failure: Reason,
   now: Ms,
 ): Rollout => {
-  const investigating = startControlOrRecheck(rollout, failure, now);
+  const investigating = startControlOrRecheck(rollout, failure, now) ?? recheckUpdatedStable(rollout, failure, now);
   if (investigating !== null) return investigating;
   const reason = withControlResultInReason(rollout, failure);
   if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
@@ -228,7 +228,8 @@ const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   hasStageFlag(rollout.stage, 'holdsStep') &&
   wereAllMetricsQueriedInStage(rollout, now);
 
-const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
+const enterNextStage = (ended: Rollout, now: Ms): Rollout => {
+  const rollout = withNewConcerns(ended);
   if (hasStageFlag(rollout.stage, 'isControl')) return advanceControl(rollout, now);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return finishRecheck(rollout, now);
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary')) return continueFallbackToCanary(rollout, now);

@@ -6,7 +6,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
-import { formatCount } from '../../../base/util/format.ts';
+import { formatCount, formatRatio } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
 import { POD_NAME_PATTERN } from '../../analysis/figures.ts';
 import { expireBaselines } from '../../analysis/recheck.ts';
@@ -33,6 +33,7 @@ import {
   analyseMatchStep,
   analyseMetrics,
   analyseThresholdMetric,
+  applyHistoryTest,
   applyPresetChecks,
   applyUncountedErrors,
   buildMetricInput,
@@ -97,7 +98,7 @@ export const recordMetricSamples = (
     recordDryRunFailure(updatedRollout, metric, now),
   );
   return withMeasuredServiceProfile(
-    withLargeFailureBurstWarnings(updateRollout(updatedRollout, { analysis: { metrics } })),
+    withSickPodWarning(withLargeFailureBurstWarnings(updateRollout(updatedRollout, { analysis: { metrics } }))),
   );
 };
 
@@ -126,6 +127,15 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
     );
   }
   return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
+};
+
+const withSickPodWarning = (rollout: Rollout): Rollout => {
+  const sickPod = rollout.analysis.metrics.find((metric) => metric.sickPod !== undefined)?.sickPod;
+  if (sickPod === undefined) return rollout;
+  const { name, failureRatio, othersFailureRatio } = sickPod;
+  const subject = POD_NAME_PATTERN.test(name) ? `Stable's pod ${name}` : "One of stable's pods";
+  const text = `${subject} fails ${formatRatio(failureRatio)} of its requests, and the other pods ${formatRatio(othersFailureRatio)}. The canary is compared with the other pods, although stable's figures include this one`;
+  return rollout.record.warnings.includes(text) ? rollout : withWarnings(rollout, text);
 };
 
 const SHORTENED_RANGE_NOTE =
@@ -273,7 +283,7 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
     const spec = findMetricSpec(metric);
     const verdict = byName.get(metric.name);
     if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
-    const withErrors = applyUncountedErrors(rollout, spec, metric, verdict);
+    const withErrors = applyUncountedErrors(rollout, spec, metric, applyHistoryTest(rollout, spec, metric, verdict));
     return { ...metric, verdict: applyPresetChecks(rollout, spec, metric, withErrors) };
   });
 };

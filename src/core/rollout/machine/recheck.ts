@@ -5,9 +5,10 @@ import { type Doubt, isControlDeployed, MAX_OVERLOAD_RETURN_MS, type Recheck } f
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { updateRollout } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { canRecheck } from '../../analysis/recheck.ts';
+import { canRecheck, hasStableRecoveredToo } from '../../analysis/recheck.ts';
 import { resetMetricForNewStep, withoutEvidence } from '../../analysis/samples.ts';
 import { findFinishedRecheck } from './phases/recheck.ts';
 import { enterStageByName } from './stage.ts';
@@ -88,8 +89,13 @@ export const finishRecheck = (rollout: Rollout, now: Ms): Rollout => {
     const text = `${recheck.rollbackReason.text}. A recheck at weight 0 got no data, so another cause is possible`;
     return rollBackOrHalt(finished, { ...recheck.rollbackReason, text }, now);
   }
-  if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1)))
-    return rollBackOrHalt(finished, { ...recheck.rollbackReason, text: describeConfirmedFinding(recheck) }, now);
+  if (isNewVersionAtFault(rollout, recheck, earlierRechecks.at(-1))) {
+    const reason = { ...recheck.rollbackReason, text: describeConfirmedFinding(recheck) };
+    const areVersionsMixed =
+      !hasStickySessions(rollout.plan.target) &&
+      hasStableRecoveredToo(rollout, recheck, rollout.stage.verifiedAt ?? now);
+    return rollBackOrHalt(finished, areVersionsMixed ? { ...reason, areVersionsMixed } : reason, now);
+  }
 
   // At full load, the problem counted against the canary alone. Only new evidence can show that it has returned.
   const isEvidenceStale = recheck.outcome === 'recovered' && rollout.phase === 'promoting';

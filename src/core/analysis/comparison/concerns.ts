@@ -1,0 +1,102 @@
+// Finds what a person must know about a release although it is no reason for a rollback. The headline names each.
+
+import type { Concern } from '../../../base/model/concern.ts';
+import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
+import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
+import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
+import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
+import { formatCount, formatRate, formatRatio, formatWeight } from '../../../base/util/format.ts';
+import { countAllRequests } from '../recheck/symptom.ts';
+import { sumRequestCounts } from '../service/overdispersion-estimate.ts';
+import { computeFailureRatio } from './evidence.ts';
+import { getCurrentDispersion } from './metric-input.ts';
+import { type EventRate, scoreHigherRate } from './poisson.ts';
+import { quoteRouteLabel } from './verdict-text.ts';
+
+/** A rate has changed if it is `factor` times another, with a log-likelihood ratio of `logOdds`. */
+const CLEAR_CHANGE = { factor: 2, logOdds: Math.log(1000) } as const;
+
+const isClearlyHigher = (a: EventRate, b: EventRate, dispersion = 1): boolean =>
+  scoreHigherRate(a, b, CLEAR_CHANGE.factor) / dispersion >= CLEAR_CHANGE.logOdds;
+
+const toFailureRate = ({ requests, failures }: RequestCounts): EventRate => ({ events: failures, exposure: requests });
+
+/** Reports a stable whose error rate was clearly higher in each of the last two steps than in the steps before them. */
+const findStableDegradation = (rollout: Rollout, metric: MetricState): Concern | null => {
+  const countStable = ({ metrics }: StepRecord): RequestCounts => {
+    const { requests, failures } = metrics.find(({ name }) => name === metric.name) ?? {};
+    return { requests: requests?.stable ?? 0, failures: failures?.stable ?? 0 };
+  };
+  const steps = rollout.record.steps.filter((step) => step.weight > 0 && countStable(step).requests > 0);
+  const split = Math.max(1, steps.length - 2);
+  const [earlier, later] = [steps.slice(0, split), steps.slice(split)];
+  const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
+  const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
+  const canary = metric.step.canary;
+  // An incident raises the canary's rate as much.
+  const isOnlyStable = computeFailureRatio(canary) < computeFailureRatio(after) / CLEAR_CHANGE.factor;
+  const dispersion = getCurrentDispersion(rollout, metric);
+  if (!staysHigh || !isOnlyStable || !isClearlyHigher(toFailureRate(after), toFailureRate(before), dispersion))
+    return null;
+  const rates = `${formatRate(before.failures, before.requests)} to ${formatRate(after.failures, after.requests)}`;
+  return {
+    kind: 'stable-degrades',
+    text: `Stable's error rate rose with the canary's weight, from ${rates} at ${formatWeight(later[0]?.weight ?? 0)} and above. The new version may write data that the old one cannot read. Check that before you roll back`,
+  };
+};
+
+/** Reports a route that had a clear share of stable's first requests, and has lost most of it on the canary. */
+const findVanishedRoute = (steps: readonly StepResponses[]): Concern | null => {
+  const half = Math.ceil(steps.length / 2);
+  const before = addRouteCounts(steps.slice(0, half).map(({ stable }) => stable));
+  const after = steps.at(-1)?.canary ?? {};
+  const toShare = (counts: RouteCounts, route: string): EventRate => ({
+    events: getRouteCount(counts, REQUESTS_KEY, route),
+    exposure: countAllRequests(counts),
+  });
+  const newRoutes = listCountedRoutes(after).filter((route) => getRouteCount(before, REQUESTS_KEY, route) === 0);
+  const newShare = newRoutes.reduce((sum, route) => sum + toShare(after, route).events, 0) / countAllRequests(after);
+  for (const route of listCountedRoutes(before)) {
+    const [was, is] = [toShare(before, route), toShare(after, route)];
+    // The route may have been renamed.
+    if (!isClearlyHigher(was, is) || newShare > was.events / was.exposure / CLEAR_CHANGE.factor) continue;
+    return {
+      kind: 'route-vanished',
+      text: `Route ${quoteRouteLabel(route)} has lost its traffic: canary ${formatRate(is.events, is.exposure)} of requests, stable ${formatRate(was.events, was.exposure)} at the start. Check that users can still reach it`,
+    };
+  }
+  return null;
+};
+
+/** A pass says little if the canary may still fail this share of its requests more than stable. */
+const MAX_UNEXCLUDED_ERROR_RATE = 0.05;
+
+/** Reports an error rate whose 95% upper bound is far above stable's. The bound is Wilson's. */
+const findWeakEvidence = ({ total: { canary, stable } }: MetricState): Concern | null => {
+  const { requests, failures } = canary;
+  if (requests < 1) return null;
+  const z = 1.645;
+  const spread = z * Math.sqrt((failures * Math.max(0, requests - failures)) / requests + z ** 2 / 4);
+  const upperBound = Math.min(1, (failures + z ** 2 / 2 + spread) / (requests + z ** 2));
+  if (upperBound - computeFailureRatio(stable) <= MAX_UNEXCLUDED_ERROR_RATE) return null;
+  return {
+    kind: 'weak-evidence',
+    text: `The canary's ${formatCount(requests)} requests do not rule out an error rate of ${formatRatio(Number(upperBound.toPrecision(2)))}. Lengthen \`interval\` or add \`load\` to detect more`,
+  };
+};
+
+/** Lists the concerns that the steps have raised. `isFinal` is set once the canary's analysis is over. */
+export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Concern[] => {
+  const errorMetrics = rollout.analysis.metrics.filter(({ name }) =>
+    rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun),
+  );
+  const concerns = errorMetrics.flatMap((metric) => [
+    findStableDegradation(rollout, metric),
+    findVanishedRoute(metric.responsesByStep ?? []),
+  ]);
+  const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
+  if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)
+    concerns.push(findWeakEvidence(busiest));
+  return concerns.filter((concern) => concern !== null);
+};
