@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { Ms } from '../util/units.ts';
 import { reasonSchema } from './reason.ts';
-import { basisPointsSchema, countSchema, type Infer, instantSchema, textSchema } from './schema.ts';
+import { basisPointsSchema, countSchema, type Infer, instantSchema, ratioSchema, textSchema } from './schema.ts';
 import { warmUpSchema } from './warm-up.ts';
 
 const symptomSchema = z.object({
@@ -31,25 +31,34 @@ export const doubtSchema = symptomSchema.extend({
 /** A symptom that may have another cause than the new version, with the two levels that a recheck can find. */
 export type Doubt = Infer<typeof doubtSchema>;
 
+const symptomLevelSchema = z.object({ level: countSchema, requests: countSchema });
+/**
+ * How much of a symptom some pods had, and in how many requests. The level is their latency as a multiple of stable's,
+ * each pod's failures at its start, or their responses as a share of those that their weight should yield.
+ */
+export type SymptomLevel = Infer<typeof symptomLevelSchema>;
+
 const controlSchema = z.object({
+  symptom: z.enum(['slowness', 'first-failures', 'missing-responses']),
   /** The canary's pods and weight when the control began. The old version gets the same. */
   pods: countSchema,
   weight: basisPointsSchema,
-  /** The number of requests that each pod should serve. */
-  requests: countSchema,
-  /** The canary's symptom: its latency as a multiple of stable's, or the number of failures at a pod's start. */
-  canaryLevel: countSchema,
+  canary: symptomLevelSchema,
   /** The node of all the canary's pods, which their successors avoid. Unset if they were on several nodes. */
   node: textSchema.exactOptional(),
   /** When the canary Deployment began to change to the old version. */
   deployedAt: instantSchema.exactOptional(),
-  /** When it began to change back, and when it ran the new version again. */
+  /** When the old version was given the weight. Until then, any request was the canary's. */
+  servedSince: instantSchema.exactOptional(),
+  /** When the Deployment began to change back, and when it ran the new version again. */
   replacedAt: instantSchema.exactOptional(),
   endedAt: instantSchema.exactOptional(),
-  /** The control's symptom, in the unit of `canaryLevel`, and the requests that showed it. */
-  measured: z.object({ level: countSchema, requests: countSchema }).exactOptional(),
-  /** Set if the control had the canary's symptom too. */
+  /** The control's own level of the symptom. */
+  measured: symptomLevelSchema.exactOptional(),
+  /** Set if the control was as slow as the canary, or failed as often. */
   warmUp: warmUpSchema.exactOptional(),
+  /** Set if the control had as few responses as the canary. The other requests then bypass the route. */
+  routedShare: ratioSchema.exactOptional(),
   /** Why the control could not be measured. */
   problem: textSchema.exactOptional(),
 });

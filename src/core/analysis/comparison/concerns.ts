@@ -14,11 +14,12 @@ import { getCurrentDispersion } from './metric-input.ts';
 import { type EventRate, scoreHigherRate } from './poisson.ts';
 import { quoteRouteLabel } from './verdict-text.ts';
 
-/** A rate has changed if it is `factor` times another, with a log-likelihood ratio of `logOdds`. */
-const CLEAR_CHANGE = { factor: 2, logOdds: Math.log(1000) } as const;
+/** A rate has changed if it is `factor` times another, and chance is ruled out by a log-likelihood ratio of `logOdds`. */
+const CLEAR_CHANGE = { factor: 3, logOdds: Math.log(100_000) } as const;
 
 const isClearlyHigher = (a: EventRate, b: EventRate, dispersion = 1): boolean =>
-  scoreHigherRate(a, b, CLEAR_CHANGE.factor) / dispersion >= CLEAR_CHANGE.logOdds;
+  a.events / a.exposure >= (CLEAR_CHANGE.factor * b.events) / b.exposure &&
+  scoreHigherRate(a, b, 1) / dispersion >= CLEAR_CHANGE.logOdds;
 
 const toFailureRate = ({ requests, failures }: RequestCounts): EventRate => ({ events: failures, exposure: requests });
 

@@ -42,7 +42,12 @@ const compareWithHistory = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
 
   const rates = `${formatFailureRates(stream.total)}. In the ${formatDuration(history.durationMs)} before the rollout, stable failed ${formatRate(past.failures, past.requests)}`;
   const explanation = `${rates}. Evidence score ${formatEvidenceScore(evidenceScore)} with that history; rollback threshold ${HISTORY_TEST.thresholdFactor * analysis.rollbackOdds}`;
+  // The usual test needs no recheck, so it has until the end of the step.
+  const isStepOver =
+    rollout.phase !== 'progressing' ||
+    (rollout.record.steps.at(-1)?.heldMs ?? 0) >= (rollout.record.steps.at(-1)?.intervalMs ?? 0);
   if (
+    isStepOver &&
     score >= analysis.rollbackOdds &&
     usualScore >= HISTORY_TEST.minUsualScore &&
     subject.failures >= analysis.minFailures

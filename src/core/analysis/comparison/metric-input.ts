@@ -9,7 +9,7 @@ import { isLowTrafficStep } from '../counting/low-traffic.ts';
 import { assessSymptom } from '../recheck/doubt.ts';
 import { countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { withLearnedDispersion } from '../service/dispersion-learning.ts';
-import { assessNewPods } from '../warm-up/control.ts';
+import { assessNewPods } from '../warm-up/new-pods.ts';
 import { findClientErrorEvidence } from './client-errors.ts';
 import { scoreHigherRate } from './poisson.ts';
 import { findRouteErrorEvidence } from './route-errors.ts';

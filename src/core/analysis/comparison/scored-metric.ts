@@ -4,15 +4,24 @@ import type { EvidenceStart, EvidenceStream } from '../../../base/model/evidence
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration, PlannedAnalysis } from '../../../base/model/plan.ts';
-import type { Symptom } from '../../../base/model/recheck.ts';
+import type { Symptom, SymptomLevel } from '../../../base/model/recheck.ts';
 import type { VersionRole } from '../../../base/util/units.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
-import type { NewPodAssessment } from '../warm-up/control.ts';
 import type { EvidenceSettings } from './evidence.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
 import type { SlowdownState } from './slowdown.ts';
 
 export type EvidenceSpec = CountedSpec | LatencySpec;
+
+/** What the latency of the newest pods means for a slowdown. */
+export interface NewPodAssessment {
+  /** True if a slowdown may only hold the weight for now. */
+  readonly mayWarmUp: boolean;
+  /** True if the pods were slow throughout, so that a slowdown counts at any evidence score. A control then checks it. */
+  readonly areSlow: boolean;
+  /** Set if the pods that followed a control are slow like the first ones. That is enough for a rollback. */
+  readonly repeatedSlowdown?: SymptomLevel;
+}
 
 /** The spec and state of one metric, as input to the analysis. */
 export interface MetricInput {

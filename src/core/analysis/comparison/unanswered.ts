@@ -84,17 +84,14 @@ export const findCanaryIdlePeriod = (
 };
 
 /**
- * True if the canary's requests are counted completely, and follow its weight. Counter drops, unmonitored periods and
- * `ignore-first` leave served requests uncounted. With `sticky`, the canary's share lags behind its weight.
+ * True if the canary's requests are counted completely. Counter drops, unmonitored periods and
+ * `ignore-first` leave served requests uncounted.
  */
 const areRequestCountsReliable = ({ plan, analysis }: Rollout, { hasCounterDrop }: MetricState): boolean =>
-  hasCounterDrop !== true &&
-  analysis.unanalysedPeriods.length === 0 &&
-  plan.analysis.ignoreFirstMs === 0 &&
-  plan.target.sticky === undefined;
+  hasCounterDrop !== true && analysis.unanalysedPeriods.length === 0 && plan.analysis.ignoreFirstMs === 0;
 
 /** With this many expected canary requests, the routed share has a standard error of about 5%. */
-const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;
+export const MIN_REQUESTS_FOR_ROUTED_SHARE = 400;
 
 /** Returns the share of the service's requests that followed the weight, or null if it cannot be measured yet. */
 export const measureRoutedShare = (rollout: Rollout, metric: MetricState): number | null => {
@@ -125,6 +122,23 @@ interface ServiceTotal {
 }
 
 /**
+ * Lists the service's totals without the canary and in each step. Each response of the canary stands for at most
+ * `hangsPerResponse` requests that hang.
+ */
+const listServiceTotals = (
+  steps: readonly WeightedStepTraffic[],
+  withoutCanary: Pick<ServiceTotal, 'durationMs' | 'requests'> | undefined,
+  hangsPerResponse: number,
+): readonly ServiceTotal[] => {
+  const totals = steps.map((step): ServiceTotal => {
+    const { ms, canary, stable } = step;
+    const hangs = Math.min(estimateCanaryRequests(step) - canary, hangsPerResponse * Math.max(1, canary));
+    return { durationMs: ms, responses: canary + stable, requests: canary + stable + Math.max(0, hangs) };
+  });
+  return withoutCanary === undefined ? totals : [{ ...withoutCanary, responses: withoutCanary.requests }, ...totals];
+};
+
+/**
  * Returns the log-likelihood ratio that the requests which the canary lacks are missing from the service's total. The
  * null hypothesis is a constant rate of responses. Under the alternative, the rate of requests is constant instead.
  */
@@ -139,6 +153,32 @@ const scoreRequestsMissingFromTotal = (periods: readonly ServiceTotal[]): number
     0,
   );
 };
+
+/**
+ * Returns the log-likelihood ratio that the canary's shortfall hangs rather than bypasses the route, whatever the
+ * service's request rate does. A request that bypasses the route is stable's, and one that hangs is nobody's. At a high
+ * weight, that gives the canary very different shares of the responses.
+ */
+const scoreShareOfResponses = (steps: readonly WeightedStepTraffic[]): number => {
+  const fitModel = (getShare: (weight: number, remaining: number) => number): number => {
+    let best = Number.NEGATIVE_INFINITY;
+    for (let percent = 1; percent <= 100; percent += 1) {
+      const logLikelihood = sumOverSteps(steps, ({ weight, canary, stable }) => {
+        const share = getShare(weight, percent / 100);
+        return canary * Math.log(share) + stable * Math.log(1 - share);
+      });
+      best = Math.max(best, logLikelihood);
+    }
+    return best;
+  };
+  const withHangs = fitModel((weight, answered) => (weight * answered) / (weight * answered + 1 - weight));
+  return withHangs - fitModel((weight, routed) => weight * routed);
+};
+
+/** Returns the share of the requests that take the route, if a control or the last release has measured it. */
+const findKnownRoutedShare = ({ plan, analysis: { rechecks = [] } }: Rollout): number | undefined =>
+  rechecks.findLast(({ control }) => control?.routedShare !== undefined)?.control?.routedShare ??
+  plan.serviceProfile?.routedShare;
 
 /**
  * Direct scrapes see a new pod before its first probes, so up to two of its users are subtracted for each probe, and
@@ -158,7 +198,8 @@ export const findUnansweredEvidence = (
 ): (SignalEvidence & { readonly symptom: Doubt }) | null => {
   const { plan } = rollout;
   if (metric.traffic === undefined || !areRequestCountsReliable(rollout, metric)) return null;
-  const routedShare = plan.serviceProfile?.routedShare ?? 1;
+  const knownRoutedShare = findKnownRoutedShare(rollout);
+  const routedShare = knownRoutedShare ?? 1;
   // A recheck in which the total stayed low has measured the request rate anew, so earlier steps no longer count.
   const recheck = findExplainingRecheck(rollout, metric.name, 'unanswered');
   const steps = attachStepWeights(metric.traffic.countsByStep, plan)
@@ -174,44 +215,46 @@ export const findUnansweredEvidence = (
     recheck?.baseline == null
       ? history
       : { requests: countAllRequests(recheck.baseline.counts), durationMs: recheck.baseline.ms };
-  const totals = steps.map((step): ServiceTotal => {
-    const { ms, canary, stable } = step;
-    return {
-      durationMs: ms,
-      responses: canary + stable,
-      requests: Math.max(canary, estimateCanaryRequests(step)) + stable,
-    };
-  });
+  // With sticky sessions, every canary has a shortfall, and a recheck would end its sessions. Only a fall of the total
+  // counts then, and only a part of the shortfall may hang.
+  const isSticky = hasStickySessions(plan.target);
+  const [totals = []] = (isSticky ? [0.25, 0.5, 1, 2, 4, Infinity] : [Infinity])
+    .map((hangsPerResponse) => listServiceTotals(steps, withoutCanary, hangsPerResponse))
+    .sort((a, b) => scoreRequestsMissingFromTotal(b) - scoreRequestsMissingFromTotal(a));
   const latest = totals.at(-1);
   // Without a shortfall at the current weight, a recheck has nothing to observe.
   if (latest === undefined || latest.responses === 0 || latest.requests === latest.responses) return null;
-  if (withoutCanary !== undefined) totals.push({ ...withoutCanary, responses: withoutCanary.requests });
   const dispersion = history?.dispersion ?? 1;
   const totalLogOdds = scoreRequestsMissingFromTotal(totals) / dispersion;
-  // With a route's own cookie, every canary has a shortfall, and a recheck would end its sessions. Only a fall of the
-  // total counts then.
-  const isShortfallExpected = hasStickySessions(plan.target);
-  // If the last release measured how many requests bypass the route, a further shortfall is evidence in itself.
-  const isRoutedShareKnown =
-    plan.serviceProfile?.routedShare !== undefined && recheck === undefined && !isShortfallExpected;
-  const logOdds = totalLogOdds + (isRoutedShareKnown ? MIN_LOG_ODDS_OF_SHORTFALL : 0);
+  const shareLogOdds = isSticky ? 0 : scoreShareOfResponses(steps);
+  const isShareDecisive = shareLogOdds >= Math.max(totalLogOdds, MIN_LOG_ODDS_OF_SHORTFALL);
+  // If it is known how many requests bypass the route, a further shortfall is evidence in itself.
+  const isRoutedShareKnown = knownRoutedShare !== undefined && recheck === undefined && !isSticky;
+  const logOdds =
+    (isShareDecisive ? shareLogOdds : totalLogOdds) + (isRoutedShareKnown ? MIN_LOG_ODDS_OF_SHORTFALL : 0);
   const requestsPerMinute = (60_000 * latest.requests) / latest.durationMs;
-  const missingShare = (rollout.traffic.desired.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
+  const missingShare = isSticky
+    ? 1 - latest.responses / latest.requests
+    : (rollout.traffic.desired.canary / ALL_TRAFFIC) * routedShare * (1 - answered / due);
   const logOddsPerMinute =
     scorePoissonShortfall((1 - missingShare) * requestsPerMinute, requestsPerMinute) / dispersion;
-  if (missingShare < MIN_MISSING_SHARE || logOddsPerMinute < MIN_LOG_ODDS_PER_MINUTE) return null;
-  // A scrape that spans two weights is split as if no request bypassed the route, which understates the total at the
-  // higher weight. A recheck needs that total, so the finding only holds the weight until a whole scrape has shown it.
-  const isTotalMeasured =
-    steps.at(-1)?.step === rollout.record.steps.length - 1 && latest.durationMs >= plan.timings.counterIntervalMs;
-  const cause =
-    totalLogOdds < MIN_LOG_ODDS_OF_BYPASS
-      ? 'The others may get no response'
-      : `The service's total fell too, so about ${formatRatio(Number((1 - answered / due).toFixed(2)))} seem to get no response`;
+  if (missingShare < MIN_MISSING_SHARE || (logOddsPerMinute < MIN_LOG_ODDS_PER_MINUTE && !isShareDecisive)) return null;
+  // A scrape that spans two weights is split as if no request bypassed the route, which understates stable's count at
+  // the higher weight. So the finding only holds the weight until whole scrapes have shown it.
+  const isMeasured =
+    steps.at(-1)?.step === rollout.record.steps.length - 1 &&
+    latest.durationMs >=
+      (totalLogOdds < MIN_LOG_ODDS_OF_SHORTFALL && isShareDecisive ? 2 : 1) * plan.timings.counterIntervalMs;
+  let cause = 'The others may get no response';
+  if (totalLogOdds >= MIN_LOG_ODDS_OF_BYPASS) {
+    const share = formatRatio(Number((isSticky ? missingShare : 1 - answered / due).toFixed(2)));
+    cause = `The service's total fell too, so about ${share} ${isSticky ? 'of all requests ' : ''}seem to get no response`;
+  }
+  const minLogOddsToHold = isSticky ? MIN_LOG_ODDS_OF_BYPASS : -MIN_LOG_ODDS_OF_BYPASS;
   return {
     signal: 'unanswered',
-    evidenceScore: Math.exp(Math.min(isTotalMeasured ? MAX_LOG_ODDS : 0, logOdds)),
-    needsMoreTime: rollout.phase === 'progressing' && !isShortfallExpected && logOdds > -MIN_LOG_ODDS_OF_BYPASS,
+    evidenceScore: Math.exp(Math.min(isMeasured ? MAX_LOG_ODDS : 0, logOdds)),
+    needsMoreTime: rollout.phase === 'progressing' && logOdds > minLogOddsToHold,
     failures: due - answered,
     explanation: `the canary served ${formatCount(answered)} of about ${formatCount(due)} requests. ${cause}`,
     symptom: {

@@ -213,7 +213,7 @@ export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisCont
   const explanation =
     repeated === undefined
       ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
-      : `the canary is slow on new pods too, with ${repeated.factor.toFixed(1)}x stable's latency in ${formatCount(repeated.requests)} requests`;
+      : `the canary is slow on new pods too, with ${repeated.level.toFixed(1)}x stable's latency in ${formatCount(repeated.requests)} requests`;
   return { kind: 'failed', evidenceScore: metric.evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 

@@ -1,7 +1,7 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
-import { isControlDeployed } from '../../../base/model/recheck.ts';
+import { findRunningControl } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -260,7 +260,7 @@ const updateVersionCounts = (
   // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
   const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
   let keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysedReadings: [] } : pollCounts;
-  const isControl = version === 'canary' && isControlDeployed(rollout.analysis);
+  const isControl = version === 'canary' && findRunningControl(rollout.analysis)?.servedSince !== undefined;
   if (isControl) keptCounts = { ...pollCounts, ...NO_CANARY_COUNTS };
   const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
   const samples = [poll.getSample('canary'), poll.getSample('stable')];

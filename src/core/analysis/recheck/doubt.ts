@@ -192,9 +192,9 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
     if (incident !== 'lasts-longer') return { kind: incident === 'may-end' ? 'unmeasured' : 'explained' };
   }
   if (!isCanaryTested) return { kind: 'certain' };
-  if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const isSticky = hasStickySessions(plan.target);
   if (symptom.signal === 'errors' && !isSticky && traffic.desired.canary < ALL_TRAFFIC) return { kind: 'certain' };
+  if (isSymptomExplained(rollout, metric, symptom)) return { kind: 'explained' };
   const lastRecheck = rollout.analysis.rechecks?.at(-1);
   if (lastRecheck !== undefined && !wasScrapedSinceRecheck(rollout, metric)) {
     // A control has not changed the service, so the levels from before it still apply.

@@ -60,11 +60,12 @@ const sumScrapedMs = (scrapes: readonly ScrapeReading[]): Ms =>
   scrapes.reduce((sum, { from, to }) => sum + to - from, 0);
 
 /**
- * Sums the selected scrapes of both versions. Each target is scaled to the targets' mean time, because the scrapes are
+ * Sums the selected scrapes of both versions, except a sick pod's. Each target is scaled to the targets' mean time, because the scrapes are
  * not simultaneous. A pod with one more scrape than the others would otherwise weigh too much.
  */
 export const sumServiceCounts = (metric: MetricState, isSelected: (scrape: ScrapeReading) => boolean): RouteCounts => {
-  const targets = listScrapesByTarget(metric, isSelected).filter((scrapes) => sumScrapedMs(scrapes) > 0);
+  const isCounted = (scrape: ScrapeReading): boolean => isSelected(scrape) && scrape.pod !== metric.sickPod?.name;
+  const targets = listScrapesByTarget(metric, isCounted).filter((scrapes) => sumScrapedMs(scrapes) > 0);
   const meanMs = sumScrapedMs(targets.flat()) / targets.length;
   return addRouteCounts(
     targets.map((scrapes) => scaleRouteCounts(sumScrapeReadings(scrapes), meanMs / sumScrapedMs(scrapes))),

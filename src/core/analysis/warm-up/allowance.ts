@@ -79,7 +79,7 @@ const measureExtraLatency = (periods: readonly PodPeriod[]): readonly number[] =
 };
 
 /** Measures the warm-up of the pods in a metric's history. Returns null if the history lacks their first requests. */
-export const measureWarmUp = (spec: EvidenceSpec, metric: MetricState): WarmUp | null => {
+export const measureWarmUp = (kind: EvidenceSpec['kind'], metric: MetricState): WarmUp | null => {
   const histories = Object.entries(metric.podHistory?.periodsByPod ?? {}).filter(([, [first]]) => first?.age === 0);
   // A router's counts cannot tell an old pod from one that was added later, so they count only until then.
   const startTimes = histories.flatMap(([name, [first]]) => (isUnnamedPod(name) && first ? [first.to] : []));
@@ -88,7 +88,7 @@ export const measureWarmUp = (spec: EvidenceSpec, metric: MetricState): WarmUp |
     .map(([, periods]) => periods.filter(({ to }) => to < mixedFrom))
     .filter((periods) => periods.length > 0);
   if (pods.length === 0) return null;
-  if (spec.kind === 'latency') return { ...NO_WARM_UP, extraLatency: measureExtraLatency(pods.flat()) };
+  if (kind === 'latency') return { ...NO_WARM_UP, extraLatency: measureExtraLatency(pods.flat()) };
   const failures = pods.reduce((sum, periods) => sum + countFirstFailures(periods), 0) / pods.length;
   return { ...NO_WARM_UP, failures: Math.min(FIRST_REQUESTS, Number(failures.toFixed(2))) };
 };
@@ -104,7 +104,7 @@ export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
   for (const spec of rollout.plan.metrics) {
     const metric = rollout.analysis.metrics.find(({ name }) => name === spec.name);
     if (spec.kind === 'measured' || spec.dryRun || metric === undefined) continue;
-    const warmUp = measureWarmUp(spec, metric);
+    const warmUp = measureWarmUp(spec.kind, metric);
     if (warmUp !== null) measured[spec.kind] = combineWarmUps(measured[spec.kind] ?? NO_WARM_UP, warmUp, Math.max);
   }
   const own = {

@@ -9,12 +9,11 @@ import { isUnnamedPod, sumPeriods } from './pod-history.ts';
 /** A pod that is getting faster may hold the weight for this long. So may any new pod if no control is possible. */
 const MAX_WARM_UP_WAIT_MS: Ms = 120_000;
 /**
- * A trend compares the two halves of the pods' requests. With this much data, a pod whose extra latency halves in 30s is
- * told from one that stays slow in about 19 of 20 cases.
+ * A trend compares the two halves of the pods' requests, once they cover `ms` and `requests`. The pods are getting faster
+ * if the second half's latency is below `factor` of the first's. That factor applies once for each `ms`, so that an
+ * early difference by chance does not last.
  */
-const MIN_TREND = { ms: 45_000, requests: 100 } as const;
-/** Pods are getting faster if their latency in the second half is below this share of that in the first. */
-const MAX_REMAINING_LATENCY = 0.88;
+const TREND = { ms: 40_000, requests: 100, factor: 0.88 } as const;
 
 /** The latency of the pods that are still new. */
 export interface NewPodLatency {
@@ -34,58 +33,77 @@ const splitInHalves = (periods: readonly PodPeriod[]): readonly [readonly PodPer
   return index === -1 ? [periods, []] : [periods.slice(0, index), periods.slice(index)];
 };
 
-/** Returns null if no pod is new any more. */
-export const measureNewPods = ({
-  podAges,
+/** Lists the history of each pod that still gets scrapes. */
+const listLivePods = ({
   podHistory,
-}: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
-  const newPods: (readonly PodPeriod[])[] = [];
-  const latestScrapeAt = Math.max(
-    0,
-    ...Object.values(podHistory?.periodsByPod ?? {}).map((periods) => periods.at(-1)?.to ?? 0),
-  );
-  for (const [name, { since }] of Object.entries(podAges?.progressByPod ?? {})) {
-    const periods = podHistory?.periodsByPod[name] ?? [];
-    const last = periods.at(-1);
-    const isNew = last === undefined || last.age < 2 * FIRST_REQUESTS || last.from - since < MAX_WARM_UP_WAIT_MS;
-    // A pod that was deleted while it was new gets no more scrapes.
-    if (isNew && latestScrapeAt - (last?.to ?? since) < MAX_WARM_UP_WAIT_MS) newPods.push(periods);
-  }
-  if (newPods.length === 0) return null;
-
-  const halves = newPods.map(splitInHalves);
-  const [earlier, later] = [halves.flatMap(([first]) => first), halves.flatMap(([, second]) => second)];
-  const smallerHalf = Math.min(sumPeriods(earlier, 'requests'), sumPeriods(later, 'requests'));
-  const observedMs = Math.max(...newPods.map((periods) => (periods.at(-1)?.to ?? 0) - (periods[0]?.from ?? 0)));
-  const factor = Math.min(...[earlier, later].filter((half) => half.length > 0).map(computeRelativeLatency));
-  if (observedMs < MIN_TREND.ms || smallerHalf < FIRST_REQUESTS) return { trend: 'unknown', factor };
-  if (computeRelativeLatency(later) < MAX_REMAINING_LATENCY * computeRelativeLatency(earlier))
-    return { trend: 'improving', factor };
-  const hasEnoughRequests =
-    sumPeriods([...earlier, ...later], 'requests') >= MIN_TREND.requests && smallerHalf >= MIN_TREND.requests / 4;
-  return { trend: hasEnoughRequests || factor >= RELEVANT_SLOWDOWN.gross ? 'flat' : 'unknown', factor };
+}: Pick<MetricState, 'podHistory'>): readonly (readonly [string, readonly PodPeriod[]])[] => {
+  const pods = Object.entries(podHistory?.periodsByPod ?? {});
+  const newestAt = Math.max(...pods.map(([, periods]) => periods.at(-1)?.to ?? 0));
+  return pods.filter(([, periods]) => newestAt - (periods.at(-1)?.to ?? 0) < MAX_WARM_UP_WAIT_MS);
 };
+
+interface PodTrend {
+  readonly requests: number;
+  readonly factor: number;
+  /** The logarithm of the second half's latency over the highest that counts as faster. Null with too little data. */
+  readonly logChange: number | null;
+}
+
+const measurePodTrend = (periods: readonly PodPeriod[]): PodTrend => {
+  const halves = splitInHalves(periods).filter((half) => half.length > 0);
+  const [earlier = 1, later = earlier] = halves.map(computeRelativeLatency);
+  const requests = sumPeriods(periods, 'requests');
+  const observedMs = Math.min(MAX_WARM_UP_WAIT_MS, (periods.at(-1)?.to ?? 0) - (periods[0]?.from ?? 0));
+  const hasTwoHalves =
+    halves.filter((half) => sumPeriods(half, 'requests') >= Math.max(FIRST_REQUESTS, requests / 5)).length === 2;
+  const logChange = Math.log(later / earlier) - (Math.log(TREND.factor) * observedMs) / TREND.ms;
+  const isMeasured = hasTwoHalves && observedMs >= TREND.ms && Number.isFinite(logChange);
+  return { requests, factor: Math.min(earlier, later), logChange: isMeasured ? logChange : null };
+};
+
+/** Returns null if no pod is new any more. */
+export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory'>): NewPodLatency | null => {
+  const newPods = listLivePods(metric).filter(([name, periods]) => {
+    const { age = 0, from = 0 } = periods.at(-1) ?? {};
+    return age < 2 * FIRST_REQUESTS || from - (metric.podAges?.progressByPod?.[name]?.since ?? 0) < MAX_WARM_UP_WAIT_MS;
+  });
+  if (newPods.length === 0)
+    return (metric.podHistory?.unrated.length ?? 0) > 0 ? { trend: 'unknown', factor: 1 } : null;
+
+  const trends = newPods.map(([, periods]) => measurePodTrend(periods));
+  const measured = trends.filter(({ logChange }) => logChange !== null);
+  const sumRequests = (pods: readonly PodTrend[], getValue = (_: PodTrend): number => 1): number =>
+    pods.reduce((sum, pod) => sum + pod.requests * getValue(pod), 0);
+  const computeFactor = (pods: readonly PodTrend[]): number =>
+    sumRequests(pods, ({ factor }) => factor) / sumRequests(pods);
+  if (sumRequests(measured, ({ logChange }) => logChange ?? 0) < 0)
+    return { trend: 'improving', factor: computeFactor(trends) };
+  const factor = computeFactor(measured);
+  // Pods that are fast say nothing about younger ones that are slow.
+  const speaksForAll = measured.length === trends.length || factor >= RELEVANT_SLOWDOWN.factor;
+  // Warm-ups tend to be larger than lasting slowdowns, so above twice stable's latency a flat trend needs more proof.
+  const hasEnoughRequests = sumRequests(measured) >= TREND.requests * Math.max(1, (factor / 2) ** 2);
+  const isFlat = speaksForAll && (hasEnoughRequests || factor >= RELEVANT_SLOWDOWN.gross);
+  return isFlat ? { trend: 'flat', factor } : { trend: 'unknown', factor: computeFactor(trends) };
+};
+
+const isAboutAsFastAsStable = (periods: readonly PodPeriod[]): boolean =>
+  sumPeriods(periods, 'requests') >= TREND.requests / 2 && computeRelativeLatency(periods) * TREND.factor < 1;
+
+/** True if a pod is about as fast as stable in the second half of its requests. */
+export const hasPodBecomeFast = (metric: Pick<MetricState, 'podHistory'>): boolean =>
+  listLivePods(metric).some(([, periods]) => isAboutAsFastAsStable(splitInHalves(periods)[1]));
 
 /**
  * True if a pod that was about as fast as stable has become slow, beside other slow pods. That is neither a warm-up nor
  * one slow node. A router's counts show it only if no pod was added in between.
  */
-export const haveFastPodsSlowedDown = ({ podHistory }: Pick<MetricState, 'podHistory'>): boolean => {
-  const entries = Object.entries(podHistory?.periodsByPod ?? {});
-  const newestAt = Math.max(...entries.map(([, periods]) => periods.at(-1)?.to ?? 0));
-  const isSlow = (periods: readonly PodPeriod[]): boolean =>
-    computeRelativeLatency(periods.slice(-1)) >= RELEVANT_SLOWDOWN.factor &&
-    newestAt - (periods.at(-1)?.to ?? 0) < MAX_WARM_UP_WAIT_MS;
-  const wasFast = (periods: readonly PodPeriod[]): boolean => {
-    const [earlier] = splitInHalves(periods);
-    return (
-      sumPeriods(earlier, 'requests') >= MIN_TREND.requests / 2 &&
-      computeRelativeLatency(earlier) * MAX_REMAINING_LATENCY < 1
-    );
-  };
-  const slowPods = entries.filter(([, periods]) => isSlow(periods));
+export const haveFastPodsSlowedDown = (metric: Pick<MetricState, 'podHistory'>): boolean => {
+  const slowPods = listLivePods(metric).filter(
+    ([, periods]) => computeRelativeLatency(periods.slice(-1)) >= RELEVANT_SLOWDOWN.factor,
+  );
+  const wasFast = ([, periods]: (typeof slowPods)[number]): boolean =>
+    periods.some((_, count) => isAboutAsFastAsStable(periods.slice(0, count)));
   if (slowPods.length < 2) return false;
-  return slowPods.some(([name]) => isUnnamedPod(name))
-    ? slowPods.every(([, periods]) => wasFast(periods))
-    : slowPods.some(([, periods]) => wasFast(periods));
+  return slowPods.some(([name]) => isUnnamedPod(name)) ? slowPods.every(wasFast) : slowPods.some(wasFast);
 };

@@ -5,14 +5,14 @@
 import { isSameImageId } from '../../../base/kube/image-id.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Reason } from '../../../base/model/reason.ts';
-import { type Control, findRunningControl, isControlDeployed, type Recheck } from '../../../base/model/recheck.ts';
+import { type Control, findRunningControl, type Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
-import { formatCount, formatNumber } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { CONTROL_TESTS, findFailuresAtStart, planControl } from '../../analysis/control.ts';
 import { withoutEvidence, withReplacedPods } from '../../analysis/samples.ts';
-import { findFailuresAtStart, planControl, withControlResult } from '../../analysis/warm-up.ts';
-import { findControlledMetric } from './phases/control.ts';
+import { describeControlResult, describeFinishedControl } from './describe-control.ts';
+import { type ControlledMetric, findControlledMetric } from './phases/control.ts';
 import { findFreshObservation } from './phases/waits.ts';
 import { findDoubtToRecheck, restoreWeight, startRecheck } from './recheck.ts';
 import { enterStageByName } from './stage.ts';
@@ -80,81 +80,85 @@ export const findControlProblem = (rollout: Rollout, failure: Reason | null): st
   return hasNewImage && !isAmong(stable?.imageIds) ? "stable's image tag now points to the new version" : null;
 };
 
-const describeControlResult = ({ doubt, control }: Recheck): string => {
-  if (control?.measured === undefined) return '';
-  const { canaryLevel, measured, pods } = control;
-  const subject = pods === 1 ? 'A fresh pod of the old version' : `${pods} fresh pods of the old version`;
-  const requests = `${pods === 1 ? 'its' : 'their'} first ${formatCount(measured.requests)} requests`;
-  if (doubt.signal === 'errors') return `${subject} failed ${formatCount(measured.level * pods)} of ${requests}`;
-  const formatFactor = (factor: number): string => `${formatNumber(Number(factor.toFixed(1)), '')}x`;
-  return `${subject} had ${formatFactor(measured.level)} stable's latency in ${requests}, and the canary ${formatFactor(canaryLevel)}`;
-};
-
-const describeFinishedControl = (recheck: Recheck): string => {
-  const { control, rollbackReason, outcome } = recheck;
-  if (control?.problem !== undefined)
-    return `The canary could not be compared with a fresh pod of the old version, so a warm-up may count against it. Cause: ${control.problem}`;
-  const conclusion =
-    outcome === 'continued'
-      ? 'New pods of this service warm up, so the step is repeated with that allowance'
-      : 'The step is repeated with new canary pods, in case a pod or its node was the cause';
-  return `${describeControlResult(recheck)}. ${conclusion} (${rollbackReason.metric})`;
-};
-
 /** Adds what the last control showed to the reason of a rollback for the same metric. */
 export const withControlResultInReason = ({ analysis }: Rollout, reason: Reason): Reason => {
-  const recheck = analysis.rechecks?.findLast(({ control }) => control?.measured !== undefined);
-  if (recheck?.rollbackReason.metric !== reason.metric || reason.code !== 'metric-failed') return reason;
-  return { ...reason, text: `${reason.text}. ${describeControlResult(recheck)}` };
+  const { control, rollbackReason } = analysis.rechecks?.findLast((recheck) => recheck.control !== undefined) ?? {};
+  const isSameFinding = rollbackReason?.metric === reason.metric && rollbackReason?.cause === reason.cause;
+  const result = control !== undefined && isSameFinding ? describeControlResult(control) : null;
+  return result === null || reason.code !== 'metric-failed' ? reason : { ...reason, text: `${reason.text}. ${result}` };
 };
 
 const deployControl = (rollout: Rollout, now: Ms): Rollout => {
   const node = rollout.observation?.canary?.nodeName;
   const deployed = updateControl(rollout, { deployedAt: now, ...(node !== undefined && { node }) });
-  return enterStageByName(mapMetrics(deployed, withReplacedPods), 'control-start', now);
+  return enterStageByName(deployed, 'control-start', now);
 };
 
 /** Failures that a warm-up explains no longer count. Slowness keeps its score, but must show again in the new pods. */
-const withEvidenceForNewPods = ({ rollbackReason, doubt, outcome }: Recheck, metric: MetricState): MetricState => {
-  const restarted = withReplacedPods(metric);
-  if (metric.name !== rollbackReason.metric) return restarted;
-  if (doubt.signal === 'errors' && outcome !== 'continued') return restarted;
-  if (doubt.signal === 'errors') return { ...withoutEvidence(restarted), failuresByPod: {}, traffic: metric.traffic };
-  const profiles = restarted.latencyProfiles;
+const withEvidenceForNewPods = ({ symptom, warmUp }: Control, metric: MetricState): MetricState => {
+  if (symptom === 'first-failures' && warmUp !== undefined)
+    return { ...withoutEvidence(metric), failuresByPod: {}, traffic: metric.traffic };
+  if (symptom !== 'slowness' || metric.latencyProfiles === undefined) return metric;
   return {
-    ...restarted,
-    latencyProfiles: profiles && { ...profiles, decayedCounts: {}, allCounts: {}, settledCounts: {} },
+    ...metric,
+    latencyProfiles: { ...metric.latencyProfiles, decayedCounts: {}, allCounts: {}, settledCounts: {} },
   };
+};
+
+/** Records the control's result when it loses its weight. */
+const measureControl = (rollout: Rollout, { recheck, control, metric }: ControlledMetric, now: Ms): Rollout => {
+  const reading = CONTROL_TESTS[control.symptom].measureControl(control, metric, rollout.stage.verifiedAt ?? now);
+  if (reading === null) return abandonControl(rollout, 'none of its requests was counted', now);
+  const { measured, explanation } = reading;
+  const outcome = explanation === undefined ? 'stopped' : 'continued';
+  const finished = withLastRecheck(rollout, { ...recheck, outcome, control: { ...control, measured, ...explanation } });
+  return enterStageByName(finished, 'control-drain', now);
+};
+
+/**
+ * True if a finding needs no further test once the control has not explained it. A slowdown gets a second pod, because
+ * the node may be slow. Failures that came with a doubt are still rechecked at weight 0.
+ */
+const isDecidedByControl = ({ recheck, control }: ControlledMetric): boolean => {
+  if (control.symptom === 'missing-responses') return recheck.outcome === 'stopped';
+  return control.symptom === 'first-failures' && recheck.doubt.degradedLevel === 0 && recheck.outcome !== 'continued';
 };
 
 /** Moves a control on from a stage that has ended. */
 export const advanceControl = (rollout: Rollout, now: Ms): Rollout => {
   const running = findControlledMetric(rollout);
   if (running === null) return restoreWeight(rollout, now);
-  const { recheck, control, spec, metric } = running;
-  const isCertainWithoutWarmUp = spec.kind === 'counted' && recheck.doubt.degradedLevel === 0;
-  if (rollout.stage.name === 'control-start') return enterStageByName(rollout, 'control', now);
-  if (rollout.stage.name === 'control') return enterStageByName(rollout, 'control-drain', now);
+  const { recheck, control, metric } = running;
+  if (rollout.stage.name === 'control-start')
+    return enterStageByName(mapMetrics(updateControl(rollout, { servedSince: now }), withReplacedPods), 'control', now);
+  if (rollout.stage.name === 'control') return measureControl(rollout, running, now);
   if (rollout.stage.name === 'control-end') {
-    const ended = mapMetrics(updateControl(rollout, { endedAt: now }), (each) => withEvidenceForNewPods(recheck, each));
-    return restoreWeight(ended, now);
+    const restart = (each: MetricState): MetricState =>
+      withReplacedPods(each === metric ? withEvidenceForNewPods(control, each) : each);
+    const ended = updateControl(rollout, { endedAt: now });
+    // If the old version never started, the canary still has its pods and their history.
+    return restoreWeight(control.servedSince === undefined ? ended : mapMetrics(ended, restart), now);
   }
 
-  if (!isControlDeployed(rollout.analysis)) {
+  if (control.deployedAt === undefined) {
     // The last scrape may show that the failures went on after the pods' first requests.
-    if (!isCertainWithoutWarmUp || metric.podHistory === undefined || findFailuresAtStart(metric) !== null)
-      return deployControl(rollout, now);
+    const haveFailuresGoneOn = metric.podHistory !== undefined && findFailuresAtStart(metric) === null;
+    if (!isDecidedByControl(running) || !haveFailuresGoneOn) return deployControl(rollout, now);
     return rollBackOrHalt(withLastRecheck(rollout, { ...recheck, outcome: 'stopped' }), recheck.rollbackReason, now);
   }
-  const result = recheck.outcome === null ? withControlResult(spec, metric, recheck, control) : recheck;
-  const measured = withLastRecheck(rollout, result);
-  // Failures do not depend on the node, so they need no second attempt.
-  if (isCertainWithoutWarmUp && result.outcome !== 'continued') {
-    const warned = result.outcome === 'no-data' ? withWarnings(measured, describeFinishedControl(result)) : measured;
-    return rollBackOrHalt(warned, withControlResultInReason(measured, recheck.rollbackReason), now);
-  }
-  const ending = result.outcome === 'no-data' ? measured : updateControl(measured, { replacedAt: now });
-  return enterStageByName(withWarnings(ending, describeFinishedControl(result)), 'control-end', now);
+  const hasProblem = control.problem !== undefined;
+  const warned = withWarnings(rollout, describeFinishedControl(control));
+  if (isDecidedByControl(running))
+    return rollBackOrHalt(
+      hasProblem ? warned : rollout,
+      withControlResultInReason(rollout, recheck.rollbackReason),
+      now,
+    );
+  return enterStageByName(
+    control.servedSince === undefined ? warned : updateControl(warned, { replacedAt: now }),
+    'control-end',
+    now,
+  );
 };
 
 /** A control that a lost job left behind has served unobserved requests, so its pods are no longer fresh. */

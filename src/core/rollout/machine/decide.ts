@@ -10,6 +10,7 @@ import { updateRollout, withWarnings } from '../../../base/model/update-rollout.
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
+import { withNewConcerns } from './concerns.ts';
 import {
   abandonControl,
   advanceControl,
@@ -32,6 +33,7 @@ import { findFailureAfterPromotion } from './phases/verify-stable.ts';
 import { findFreshObservation } from './phases/waits.ts';
 import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
 import { findBlockedRecheckReason, finishRecheck } from './recheck.ts';
+import { recheckUpdatedStable } from './recheck-stable.ts';
 import { recordRolloutEvent } from './record.ts';
 import { enterPhase, enterStage, enterStageByName, findNextStageDefinition, findStageDefinition } from './stage.ts';
 import { advanceStepClock, isBlockedBySuspectMetric, listActiveWaits } from './step-clock.ts';

@@ -8,6 +8,7 @@ import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatCount, formatRatio } from '../../../base/util/format.ts';
 import { getOtherVersion, type Ms, type VersionRole } from '../../../base/util/units.ts';
+import { findControlBeforePods } from '../../analysis/control.ts';
 import { POD_NAME_PATTERN } from '../../analysis/figures.ts';
 import { expireBaselines } from '../../analysis/recheck.ts';
 import {
@@ -222,7 +223,11 @@ const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => 
   const { counterIntervalMs } = rollout.plan.timings;
   const sampleMs = Math.min(rollout.plan.timings.queryIntervalMs, MAX_QUERY_INTERVAL_MS);
   const isNew = isWeightRecentlySet(rollout, now);
-  if (hasStageFlag(rollout.stage, 'awaitsScrape'))
+  // The next scrape may end a canary's traffic if it looks worse, or if its first pods were slow.
+  const isSuspect =
+    rollout.analysis.metrics.some(({ verdict }) => verdict.kind === 'held') ||
+    findControlBeforePods(rollout, 'slowness') !== null;
+  if (hasStageFlag(rollout.stage, 'awaitsScrape') || isSuspect)
     return Math.min(sampleMs, MAX_QUERY_INTERVAL_FOR_SCRAPE_MS, Math.max(500, counterIntervalMs / 2));
   return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterIntervalMs));
 };

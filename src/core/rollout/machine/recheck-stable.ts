@@ -6,8 +6,8 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { findFailuresAtStart } from '../../analysis/control.ts';
 import { withoutEvidence } from '../../analysis/samples.ts';
-import { findFailuresAtStart } from '../../analysis/warm-up.ts';
 import { enterStageByName } from './stage.ts';
 import { dropCancellableEffects } from './transitions.ts';
 

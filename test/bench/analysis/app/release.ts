@@ -105,7 +105,7 @@ const pollMetricsOnce = async (
     Math.min(...rollout.analysis.metrics.map(({ sampledAt }) => sampledAt ?? stage.since)) - plan.timings.minWindowMs;
   const samples = await cluster.source.sample(queries, from, now, BENCH_SIGNAL);
   const names = plan.metrics.map(({ name }) => name);
-  const traced = updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now); (globalThis as any).TRACE?.(traced, cluster); return traced; // TRACE
+  return updateStepRecord(recordMetricSamples(advancedRollout, names, samples, now), now);
 };
 
 /** Runs a recheck or a control. Returns the rollout as it is rolling back, or with its step started again. */

@@ -1,23 +1,28 @@
 // The stages of a control: the canary loses its traffic, fresh pods of the old version take its place at the same
 // weight, and then new canary pods return. machine/control.ts moves from one to the next.
 
-import { findRunningControl } from '../../../../base/model/recheck.ts';
+import type { MetricState } from '../../../../base/model/metric.ts';
+import { type Control, findRunningControl, type Recheck } from '../../../../base/model/recheck.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../../base/model/serving.ts';
 import type { Ms } from '../../../../base/util/units.ts';
+import { CONTROL_TESTS } from '../../../analysis/control.ts';
 import { MAX_RECHECK_MS } from '../../../analysis/recheck.ts';
-import { hasControlEnoughRequests } from '../../../analysis/warm-up.ts';
 import { buildDesiredTraffic, defineStage, type StageDefinition } from './stage-definition.ts';
 import { describeWeightWait, describeWriteOrWorkloadWait, findFreshObservation } from './waits.ts';
 
-/** Returns the running control with the metric whose finding it tests, or null. */
-export const findControlledMetric = (rollout: Rollout) => {
+/** The running control, with the metric whose finding it tests. */
+export interface ControlledMetric {
+  readonly recheck: Recheck;
+  readonly control: Control;
+  readonly metric: MetricState;
+}
+
+export const findControlledMetric = (rollout: Rollout): ControlledMetric | null => {
   const recheck = rollout.analysis.rechecks?.at(-1);
   const control = findRunningControl(rollout.analysis);
-  const spec = rollout.plan.metrics.find(({ name }) => name === recheck?.rollbackReason.metric);
-  const metric = rollout.analysis.metrics.find(({ name }) => name === spec?.name);
-  if (recheck === undefined || control === null || spec === undefined || spec.kind === 'measured') return null;
-  return metric === undefined ? null : { recheck, control, spec, metric };
+  const metric = rollout.analysis.metrics.find(({ name }) => name === recheck?.rollbackReason.metric);
+  return recheck === undefined || control === null || metric === undefined ? null : { recheck, control, metric };
 };
 
 /** If the control could not run, the canary gets its template back unchanged, so that its pods can stay. */
@@ -57,7 +62,7 @@ const describeControlWait = (rollout: Rollout, now: Ms): string | null => {
   const isOver =
     running === null ||
     now - verifiedAt >= getMaxControlMs(rollout.plan) ||
-    hasControlEnoughRequests(running.spec, running.metric, running.control);
+    CONTROL_TESTS[running.control.symptom].measureControl(running.control, running.metric, verifiedAt)?.isComplete;
   return isOver ? null : 'the metrics of the old version';
 };
 

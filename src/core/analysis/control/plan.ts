@@ -1,0 +1,62 @@
+// Decides whether a finding needs a control. A control is a fresh pod of the old version that takes the canary's place,
+// at the same weight.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { Control } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import type { EvidenceSpec } from '../comparison/verdict.ts';
+import { canRecheck } from '../recheck/doubt.ts';
+import { CONTROL_TESTS } from './tests.ts';
+
+/** A warm-up can differ with the load, so a later step may have a second control. */
+const MAX_CONTROLS = 2;
+
+const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Control[] =>
+  rechecks.flatMap(({ control }) => control ?? []);
+
+/** Returns the control for a symptom if the canary's pods have replaced it, and none has been added since. */
+export const findControlBeforePods = (rollout: Rollout, symptom: Control['symptom']): Control | null => {
+  const control = listControls(rollout).findLast((candidate) => candidate.symptom === symptom);
+  if (control === undefined || control.problem !== undefined || rollout.promotion.committedAt !== null) return null;
+  return (rollout.observation?.canary?.ready ?? 0) <= control.pods ? control : null;
+};
+
+/**
+ * True if the old version can take the canary's place. The canary Deployment must be the rollout's own, and its Service
+ * must have the old version's ports. A running check would test the wrong version.
+ */
+export const canRunControl = (rollout: Rollout, spec: EvidenceSpec, symptom: Control['symptom']): boolean => {
+  const { target } = rollout.plan;
+  const controls = listControls(rollout);
+  return (
+    canRecheck(rollout) &&
+    spec.provider === undefined &&
+    !spec.dryRun &&
+    getWorkloadKind(target).canarySource === 'created' &&
+    (target.wholeRelease?.portChanges ?? []).length === 0 &&
+    (rollout.checks.workflows ?? []).every(({ state }) => state === 'passed') &&
+    controls.every(({ problem }) => problem === undefined) &&
+    controls.filter((control) => control.symptom === symptom).length < MAX_CONTROLS &&
+    findControlBeforePods(rollout, symptom) === null
+  );
+};
+
+const findControlledSymptom = (
+  { kind }: EvidenceSpec,
+  { verdict: { cause } }: MetricState,
+): Control['symptom'] | null => {
+  if (cause === 'unanswered') return 'missing-responses';
+  if (cause !== undefined && cause !== 'per-route') return null;
+  return kind === 'latency' ? 'slowness' : 'first-failures';
+};
+
+/** Returns the control for a metric's failed verdict, or null if a control cannot show another cause. */
+export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): Control | null => {
+  const symptom = findControlledSymptom(spec, metric);
+  if (symptom === null || !canRunControl(rollout, spec, symptom)) return null;
+  const canary = CONTROL_TESTS[symptom].measureCanary(rollout, metric);
+  if (canary === null) return null;
+  const pods = Math.max(1, rollout.observation?.canary?.replicas ?? 1);
+  return { symptom, pods, weight: rollout.traffic.desired.canary, canary };
+};

@@ -1,0 +1,137 @@
+// For each symptom that a control can explain: how it is measured in the canary and in the control.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
+import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
+import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { scoreHigherRate } from '../comparison/poisson.ts';
+import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
+import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../comparison/unanswered.ts';
+import { findFailuresAtStart, measureWarmUp } from '../warm-up/allowance.ts';
+import { listPodHistories, sumPeriods } from '../warm-up/pod-history.ts';
+import { haveFastPodsSlowedDown } from '../warm-up/trend.ts';
+
+interface ControlReading {
+  readonly measured: SymptomLevel;
+  /** False while more requests could change the result. */
+  readonly isComplete: boolean;
+  /** What the service does with any version. Unset if the control lacks the canary's symptom. */
+  readonly explanation?: Pick<Control, 'warmUp' | 'routedShare'>;
+}
+
+interface ControlTest {
+  /** Returns the canary's level and the requests to match, or null if a control cannot explain this finding. */
+  readonly measureCanary: (rollout: Rollout, metric: MetricState) => SymptomLevel | null;
+  /** The control has had its weight since `since`. Returns null if none of its requests has been counted. */
+  readonly measureControl: (control: Control, metric: MetricState, since: Ms) => ControlReading | null;
+}
+
+const countRequestsOfNewestPod = (metric: MetricState, pods = 1): number => {
+  const requests = listPodHistories(metric).map((periods) => sumPeriods(periods, 'requests'));
+  return requests.length < pods ? 0 : Math.round(Math.min(...requests));
+};
+
+const countRequests = (metric: MetricState): number =>
+  Math.round(sumPeriods(listPodHistories(metric).flat(), 'requests'));
+
+const measureLatency = (metric: MetricState): number => {
+  const periods = listPodHistories(metric).flat();
+  return 1 + sumPeriods(periods, 'extraLatency') / Math.max(1, sumPeriods(periods, 'requests'));
+};
+
+const slownessTest: ControlTest = {
+  measureCanary: (_, metric) =>
+    haveFastPodsSlowedDown(metric)
+      ? null
+      : { level: measureLatency(metric), requests: countRequestsOfNewestPod(metric) },
+  measureControl: ({ canary, pods }, metric) => {
+    const warmUp = measureWarmUp('latency', metric);
+    if (warmUp === null) return null;
+    const measured = { level: measureLatency(metric), requests: countRequests(metric) };
+    const requestsPerPod = countRequestsOfNewestPod(metric, pods);
+    if (measured.level < Math.min(RELEVANT_SLOWDOWN.factor, 1 + Math.abs(canary.level - 1) / 2))
+      return { measured, isComplete: requestsPerPod >= 4 * FIRST_REQUESTS };
+    // A second scrape shows how the latency falls.
+    const isComplete =
+      requestsPerPod >= Math.max(2 * FIRST_REQUESTS, canary.requests) &&
+      listPodHistories(metric).every((periods) => periods.length > 1);
+    return { measured, isComplete, explanation: { warmUp } };
+  },
+};
+
+const firstFailuresTest: ControlTest = {
+  measureCanary: (_, metric) => {
+    const level = findFailuresAtStart(metric);
+    return level === null ? null : { level, requests: countRequestsOfNewestPod(metric) };
+  },
+  measureControl: ({ canary, pods }, metric) => {
+    const warmUp = measureWarmUp('counted', metric);
+    if (warmUp === null) return null;
+    const measured = { level: warmUp.failures, requests: countRequests(metric) };
+    const hasSymptom = measured.level >= canary.level / 2;
+    // A control that fails must also show when that ends.
+    const minRequests = hasSymptom ? FIRST_REQUESTS : Math.min(FIRST_REQUESTS, canary.requests);
+    const isComplete = countRequestsOfNewestPod(metric, pods) >= minRequests;
+    return { measured, isComplete, ...(hasSymptom && { explanation: { warmUp } }) };
+  },
+};
+
+/** Counts each version's responses in the time for which all pods have whole scrapes since `since`. */
+const countConcurrentResponses = ({ recentScrapes }: MetricState, since: Ms) => {
+  const { canary = [], stable = [] } = recentScrapes?.readings ?? {};
+  const wholeScrapes = [canary, stable].flatMap((readings) =>
+    [...Map.groupBy(readings, ({ pod }) => pod).values()].map((scrapes) => scrapes.filter(({ from }) => from >= since)),
+  );
+  const from = Math.max(...wholeScrapes.map((scrapes) => scrapes[0]?.from ?? 0));
+  const to = Math.min(...wholeScrapes.map((scrapes) => scrapes.at(-1)?.to ?? 0));
+  const count = (readings: readonly ScrapeReading[]): number =>
+    readings.reduce((sum, reading) => {
+      const overlapMs = Math.max(0, Math.min(to, reading.to) - Math.max(from, reading.from));
+      return sum + (reading.requests * overlapMs) / Math.max(1, reading.to - reading.from);
+    }, 0);
+  return { canary: count(canary), stable: count(stable) };
+};
+
+/** The level is the share of the responses that the weight should yield, and `requests` is their number. */
+const toResponseLevel = (
+  counts: { readonly canary: number; readonly stable: number },
+  weight: number,
+): SymptomLevel => {
+  const requests = (counts.stable * weight) / (ALL_TRAFFIC - weight);
+  return { level: counts.canary / requests, requests };
+};
+
+/** The control's responses must exceed the canary's by this factor, with this log-likelihood ratio. */
+const MORE_RESPONSES = { factor: 1.1, logOdds: Math.log(20) } as const;
+
+const missingResponsesTest: ControlTest = {
+  measureCanary: ({ plan, traffic, record }, metric) => {
+    const step = metric.traffic?.countsByStep.find((entry) => entry.step === record.steps.length - 1);
+    // With sticky sessions, the share of the responses does not follow from the weight.
+    const canCompare = !hasStickySessions(plan.target) && traffic.desired.canary < ALL_TRAFFIC;
+    const hasFinding = metric.verdict.recheckCause !== undefined && step !== undefined && step.stable > 0;
+    return canCompare && hasFinding ? toResponseLevel(step, traffic.desired.canary) : null;
+  },
+  measureControl: ({ canary, weight, pods }, metric, since) => {
+    const counts = countConcurrentResponses(metric, since);
+    if (counts.stable === 0 || listPodHistories(metric).length < pods) return null;
+    const measured = toResponseLevel(counts, weight);
+    const toRate = ({ level, requests }: SymptomLevel) => ({ events: level * requests, exposure: requests });
+    // Stable's count is the smaller one at a high weight, and then limits the precision.
+    const logOdds =
+      scoreHigherRate(toRate(measured), toRate(canary), MORE_RESPONSES.factor) * (1 - weight / ALL_TRAFFIC);
+    if (logOdds >= MORE_RESPONSES.logOdds) return { measured, isComplete: true };
+    const routedShare = Math.min(1, ((counts.canary / (counts.canary + counts.stable)) * ALL_TRAFFIC) / weight);
+    const isComplete = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
+    return { measured, isComplete, explanation: { routedShare } };
+  },
+};
+
+export const CONTROL_TESTS: Readonly<Record<Control['symptom'], ControlTest>> = {
+  slowness: slownessTest,
+  'first-failures': firstFailuresTest,
+  'missing-responses': missingResponsesTest,
+};

@@ -1,0 +1,52 @@
+// Decides what the latency of the newest pods means for a slowdown.
+
+import type { MetricState } from '../../../base/model/metric.ts';
+import type { LatencySpec } from '../../../base/model/metric-spec.ts';
+import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
+import type { NewPodAssessment } from '../comparison/scored-metric.ts';
+import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
+import { canRunControl, findControlBeforePods } from '../control/plan.ts';
+import { computeLatencyAllowance, getKnownWarmUp } from './allowance.ts';
+import { listPodHistories, sumPeriods } from './pod-history.ts';
+import { computeRelativeLatency, hasPodBecomeFast, haveFastPodsSlowedDown, measureNewPods } from './trend.ts';
+
+/**
+ * The latency of the pods after a control must be this many standard errors above the allowed one. `spread` is the
+ * assumed standard deviation of one route's latency, as a share of its mean.
+ */
+const CONFIRMATION = { standardErrors: 2.5, spread: 2 / 3 } as const;
+
+const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, { canary }: Control): SymptomLevel | null => {
+  const periods = listPodHistories(metric).flat();
+  const requests = sumPeriods(periods, 'requests');
+  if (requests < FIRST_REQUESTS) return null;
+  const warmUp = getKnownWarmUp(rollout);
+  const allowed = 1 + periods.reduce((sum, period) => sum + computeLatencyAllowance(warmUp, period), 0) / requests;
+  const significantFactor = Math.exp((CONFIRMATION.standardErrors * CONFIRMATION.spread) / Math.sqrt(requests));
+  // The pods must also be nearer to the first ones than to the allowed latency.
+  const minLevel = allowed * Math.max(significantFactor, RELEVANT_SLOWDOWN.factor, Math.sqrt(canary.level / allowed));
+  const level = computeRelativeLatency(periods);
+  return level >= minLevel ? { level, requests } : null;
+};
+
+export const assessNewPods = (rollout: Rollout, spec: LatencySpec, metric: MetricState): NewPodAssessment => {
+  const control = findControlBeforePods(rollout, 'slowness');
+  if (control !== null) {
+    // A higher mean does not count below the user's `bound`, nor if the first pods were only slow on a few requests.
+    const isMeanAtIssue = spec.bound === null && control.canary.level >= RELEVANT_SLOWDOWN.factor;
+    const repeatedSlowdown = isMeanAtIssue ? findRepeatedSlowdown(rollout, metric, control) : null;
+    return { mayWarmUp: false, areSlow: false, ...(repeatedSlowdown && { repeatedSlowdown }) };
+  }
+  const pods = measureNewPods(metric);
+  // The updated stable runs the canary's image, so its new pods always get the whole time.
+  if (pods === null || metric.versionUnderTest === 'stable') return { mayWarmUp: pods !== null, areSlow: false };
+  if (haveFastPodsSlowedDown(metric)) return { mayWarmUp: false, areSlow: false };
+  const hasControl = canRunControl(rollout, spec, 'slowness');
+  const staysSlow = pods.trend === 'flat' && (hasControl || pods.factor >= RELEVANT_SLOWDOWN.gross);
+  // Once the weight cannot be held any longer, only a pod that has become fast speaks for the others.
+  const isTimeUp =
+    rollout.analysis.stepExtensionMs >= rollout.plan.timings.noDataTimeoutMs && !hasPodBecomeFast(metric);
+  return { mayWarmUp: !staysSlow && !isTimeUp, areSlow: hasControl && pods.factor >= RELEVANT_SLOWDOWN.factor };
+};

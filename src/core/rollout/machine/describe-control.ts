@@ -1,0 +1,31 @@
+// Says what a control has shown.
+
+import type { Control } from '../../../base/model/recheck.ts';
+import { formatCount, formatRatio } from '../../../base/util/format.ts';
+
+/** Returns a sentence that compares the control with the canary, or null if it was not measured. */
+export const describeControlResult = ({ symptom, pods, canary, measured }: Control): string | null => {
+  if (measured === undefined) return null;
+  const subject = pods === 1 ? 'A fresh pod of the old version' : `${pods} fresh pods of the old version`;
+  const requests = `${pods === 1 ? 'its' : 'their'} first ${formatCount(measured.requests)} requests`;
+  const formatShare = (share: number): string => formatRatio(Number(Math.min(1, share).toFixed(2)));
+  switch (symptom) {
+    case 'slowness':
+      return `${subject} had ${measured.level.toFixed(1)}x stable's latency in ${requests}, and the canary ${canary.level.toFixed(1)}x`;
+    case 'first-failures':
+      return `${subject} failed ${formatCount(measured.level * pods)} of ${requests}`;
+    case 'missing-responses':
+      return `${subject} served ${formatShare(measured.level)} of the requests that the weight should send, and the canary ${formatShare(canary.level)}`;
+  }
+};
+
+/** Returns the warning for a control after which the rollout goes on, or that could not be measured. */
+export const describeFinishedControl = (control: Control): string => {
+  if (control.problem !== undefined)
+    return `The canary could not be compared with a fresh pod of the old version, so a warm-up may count against it. Cause: ${control.problem}`;
+  let conclusion = 'The step is repeated with new canary pods';
+  if (control.symptom === 'slowness') conclusion += ', in case a pod or its node was the cause';
+  if (control.warmUp !== undefined) conclusion = 'New pods of this service warm up, so the canary may do the same';
+  if (control.routedShare !== undefined) conclusion = 'The other requests bypass the route';
+  return `${describeControlResult(control)}. ${conclusion}`;
+};
