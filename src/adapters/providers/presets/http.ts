@@ -48,6 +48,8 @@ export const httpPreset: Preset = {
     'Prometheus must scrape the pods and add the labels `namespace` and `pod`. For other metric names, set `requests` and `failures`.',
 };
 
+const DJANGO_DURATION_METRIC = 'django_http_requests_latency_seconds_by_view_method';
+
 export const frameworksPreset: Preset = {
   name: 'frameworks',
   title: 'application metrics from libraries for Rails, Django, Flask, Starlette, Echo, Gin, Axum, Ktor and Plug',
@@ -58,11 +60,10 @@ export const frameworksPreset: Preset = {
     buildHttpPresetQueries('ruby_http_requests_total', 'ruby_http_request_duration_seconds'),
     // The metric names of yabeda-rails (lib/yabeda/rails.rb).
     buildHttpPresetQueries('rails_requests_total', 'rails_request_duration_seconds'),
-    // The metric names of django-prometheus (django_prometheus/middleware.py).
-    buildHttpPresetQueries(
-      'django_http_responses_total_by_status_total',
-      'django_http_requests_latency_seconds_by_view_method',
-    ),
+    // The metric names of django-prometheus (django_prometheus/middleware.py). Only the first counter has the view.
+    // The metrics view stays selected, because pre-flight finds out from these series whether scrapes are counted.
+    buildHttpPresetQueries('django_http_responses_total_by_status_view_method_total', DJANGO_DURATION_METRIC),
+    buildHttpPresetQueries('django_http_responses_total_by_status_total', DJANGO_DURATION_METRIC),
     // The metric names of prometheus_flask_exporter (README.md, "Default metrics").
     buildHttpPresetQueries('flask_http_request_total', 'flask_http_request_duration_seconds'),
     // The metric names of starlette_exporter with its default `prefix` (starlette_exporter/middleware.py).

@@ -51,6 +51,15 @@ export const otelPreset: Preset = {
       'ms',
       `rpc_grpc_status_code=~"${GRPC_ERROR_PATTERNS.numbers}"`,
     ),
+    // The JavaScript SDK's exporter does not append the unit to a name (@opentelemetry/exporter-prometheus 0.302.0 and
+    // 0.203.0, as recorded in test/unit/adapters/providers/recorded-series.test.ts).
+    ...buildOtelPresetQueries(
+      'http',
+      'http_server_request_duration',
+      's',
+      `http_response_status_code=~"${HTTP_ERROR_PATTERN}"`,
+    ),
+    ...buildOtelPresetQueries('http', 'http_server_duration', 'ms', `http_status_code=~"${HTTP_ERROR_PATTERN}"`),
   ],
   bothVersionsSeries: null,
   advice:

@@ -121,6 +121,7 @@ export const POD_SERIES_BY_PRESET: Readonly<Record<string, readonly PresetSeries
     }),
     ...buildPodSeriesCases('rails_request_duration_seconds_bucket', { action: 'index', status: '200', le: '0.1' }),
     ...buildPodSeriesCases('django_http_responses_total_by_status_total', { status: '200' }),
+    ...buildPodSeriesCases('django_http_responses_total_by_status_view_method_total', { status: '200', view: 'home' }),
     ...buildPodSeriesCases('django_http_requests_latency_seconds_by_view_method_bucket', {
       view: 'home',
       method: 'GET',
@@ -172,6 +173,8 @@ export const POD_SERIES_BY_PRESET: Readonly<Record<string, readonly PresetSeries
     ...buildPodSeriesCases('http_server_request_duration_seconds_count'),
     ...buildPodSeriesCases('http_server_request_duration_seconds_bucket', {}, 'k8s_namespace_name', 'k8s_pod_name'),
     ...buildPodSeriesCases('http_server_duration_milliseconds_count', {}, 'k8s_namespace_name', 'k8s_pod_name'),
+    ...buildPodSeriesCases('http_server_request_duration_count'),
+    ...buildPodSeriesCases('http_server_duration_bucket'),
     ...buildPodSeriesCases('rpc_server_duration_milliseconds_count'),
   ],
 };
