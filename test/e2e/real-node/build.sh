@@ -117,9 +117,15 @@ step_express() {
   layer express
 }
 
-step_fastapi() { # Uses the distribution's Python.
+step_otel() {
+  cp -r "$HERE/apps/otel" app
+  (cd app && npm ci --silent --no-audit --no-fund --ignore-scripts)
+  layer otel
+}
+
+python_app() { # python_app NAME. Uses the distribution's Python.
   require /usr/bin/python3 python3
-  cp -r "$HERE/apps/fastapi" app
+  cp -r "$HERE/apps/$1" app
   local version
   version=$(/usr/bin/python3 -c 'import sys; print("%d.%d" % sys.version_info[:2])')
   cp -rL --parents "/usr/bin/python$version" "/usr/lib/python$version" .
@@ -129,8 +135,12 @@ step_fastapi() { # Uses the distribution's Python.
   venv/bin/pip install --quiet --disable-pip-version-check --python-version "$version" --only-binary=:all: --target app \
     --requirement app/requirements.txt
   rm -r venv
-  layer fastapi
+  layer "$1"
 }
+
+step_fastapi() { python_app fastapi; }
+
+step_django() { python_app django; }
 
 step_spring() {
   require jlink default-jdk-headless
@@ -163,6 +173,7 @@ stamp_of() {
       helm) echo "$HELM3 $HELM4" ;;
       prometheus) echo "$PROMETHEUS" ;;
       podinfo) echo "$PODINFO" ;;
+      fastapi | django) declare -f python_app ;;
       nodejs) node --version ;;
       kubectl) cat "$BIN/.stamps/kubernetes" ;;
       traefik) cat "$BIN/.stamps/traefik" ;;
@@ -171,7 +182,7 @@ stamp_of() {
   } | sha256sum | cut -d' ' -f1
 }
 
-(($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express fastapi spring podinfo
+(($#)) || set -- runtime helm base kubectl traefik prometheus nodejs client express otel fastapi django spring podinfo
 "$HERE/../stack/build.sh" kubernetes gatewayapi traefik traefikcrds
 [[ " $* " != *" runtime "* ]] || "$HERE/../stack/build.sh" etcd
 mkdir -p "$CACHE"/{bin,layers,stamps}

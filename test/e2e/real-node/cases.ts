@@ -15,6 +15,7 @@ import { renderManifestFile } from './cluster.ts';
 import { GROUP_CASE } from './group.ts';
 import { HANDOVER_CASES } from './handover.ts';
 import { HELM_EXAMPLE_CASE } from './helm-example.ts';
+import { LIBRARY_CASES } from './libraries.ts';
 import { LOAD_CASES } from './load.ts';
 import { LOGS_CASES } from './logs.ts';
 import { PODINFO_CASE } from './podinfo.ts';
@@ -176,6 +177,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   ...LOAD_CASES,
   ...LOGS_CASES,
   ...POD_CASES,
+  ...LIBRARY_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: runGoodReleaseCase },
   {
     name: 'keep-alive',

@@ -33,7 +33,16 @@ const waitForDeployments = (namespace: string): Promise<string> =>
 
 const deployApp = async (namespace: string, image: string): Promise<void> => {
   const probe = '{ httpGet: { path: /healthz, port: http } }';
-  const values = { namespace, image, replicas: 2, workers: 1, cpu: '2', metricsPath: '/metrics', probe };
+  const values = {
+    namespace,
+    image,
+    replicas: 2,
+    workers: 1,
+    cpu: '2',
+    metricsPath: '/metrics',
+    metricsPort: 8080,
+    probe,
+  };
   await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('app.yaml', values));
   await waitForDeployments(namespace);
 };

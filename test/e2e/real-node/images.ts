@@ -43,6 +43,11 @@ const IMAGES = {
       'caught',
     ],
   },
+  otel: {
+    layers: ['nodejs', 'otel'],
+    command: ['node', 'server.js'],
+    tags: ['v1', 'v2', 'fail-every-3', 'fail-every-200', 'fail-every-200-v2'],
+  },
   queue: {
     layers: [],
     command: ['sh', '-c', 'trap exit TERM; sleep 2147483647 & wait'],
@@ -53,7 +58,17 @@ const IMAGES = {
     command: ['python3', '-m', 'uvicorn', 'main:app', '--host', '0.0.0.0', '--port', '8080'],
     tags: ['v1', 'v2', 'hang', 'fail-pay', 'job-errors'],
   },
+  django: {
+    layers: ['django'],
+    command: ['python3', '-m', 'gunicorn', '--bind', '0.0.0.0:8080', 'shop'],
+    tags: ['v1', 'v2', 'fail-pay'],
+  },
   spring: { layers: ['spring'], command: ['/opt/java/bin/java', '-jar', 'app.jar'], tags: ['v1', 'v2'] },
+  invoices: {
+    layers: ['spring'],
+    command: ['/opt/java/bin/java', '-Dshop.invoices=true', '-jar', 'app.jar'],
+    tags: ['v1', 'v2', 'slow'],
+  },
   podinfo: {
     path: 'stefanprodan/podinfo',
     layers: ['podinfo'],

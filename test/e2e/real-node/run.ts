@@ -40,7 +40,7 @@ const parseCommandLine = (): Options => {
   };
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   if (values.list) {
-    for (const { name, app, title } of REAL_NODE_CASES) console.log(`${name.padEnd(16)} ${app.padEnd(8)} ${title}`);
+    for (const { name, app, title } of REAL_NODE_CASES) console.log(`${name.padEnd(20)} ${app.padEnd(8)} ${title}`);
     process.exit(0);
   }
   const { kubeconfig = process.env['CANARY_E2E_KUBECONFIG'], registry = process.env['CANARY_E2E_REGISTRY'] } = values;

@@ -10,15 +10,27 @@ import type { ClientLoad, RequestSample } from './apps/client/client.ts';
 import { PLATFORM_NAMESPACE, pollUntilTrue, renderManifestFile, runClusterKubectl } from './cluster.ts';
 import type { PushedImages } from './images.ts';
 
+interface AppEndpoints {
+  readonly metricsPath: string;
+  /** The default is the app's own port. */
+  readonly metricsPort?: number;
+  readonly probePath: string;
+}
+
 const APPS = {
+  django: { metricsPath: '/metrics', probePath: '/healthz' },
   express: { metricsPath: '/metrics', probePath: '/healthz' },
   fastapi: { metricsPath: '/metrics', probePath: '/healthz' },
+  invoices: { metricsPath: '/actuator/prometheus', probePath: '/actuator/health' },
+  otel: { metricsPath: '/metrics', metricsPort: 9464, probePath: '/healthz' },
   podinfo: { metricsPath: '/metrics', probePath: '/readyz' },
   spring: { metricsPath: '/actuator/prometheus', probePath: '/actuator/health' },
-} as const;
+} as const satisfies Readonly<Record<string, AppEndpoints>>;
 
 export interface RealNodeSetup {
   readonly app: keyof typeof APPS;
+  /** The image tag that is deployed first. The default is `v1`. */
+  readonly stableTag?: string;
   readonly replicas?: number;
   /** The number of uvicorn worker processes. */
   readonly workers?: number;
@@ -116,9 +128,10 @@ const createQuickStartAccount = async (namespace: string): Promise<string> => {
 
 const deployApp = async (images: PushedImages, namespace: string, setup: RealNodeSetup): Promise<void> => {
   const { app, replicas = 2, workers = 1, cpuLimit = '2', hasProbe = true } = setup;
-  const { metricsPath, probePath } = APPS[app];
+  const { metricsPath, metricsPort = 8080, probePath }: AppEndpoints = APPS[app];
   const probe = hasProbe ? JSON.stringify(setup.probe ?? { httpGet: { path: probePath, port: 'http' } }) : 'null';
-  const values = { namespace, image: images.byTag(app, 'v1'), replicas, workers, cpu: cpuLimit, metricsPath, probe };
+  const image = images.byTag(app, setup.stableTag ?? 'v1');
+  const values = { namespace, image, replicas, workers, cpu: cpuLimit, metricsPath, metricsPort, probe };
   await runClusterKubectl(['-n', namespace, 'apply', '-f', '-'], renderManifestFile('app.yaml', values));
   await runClusterKubectl(['-n', namespace, 'rollout', 'status', 'deployment/checkout', '--timeout=5m']);
 };

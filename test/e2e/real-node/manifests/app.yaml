@@ -8,7 +8,7 @@ spec:
   template:
     metadata:
       labels: { app: checkout }
-      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080", prometheus.io/path: "${metricsPath}" }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "${metricsPort}", prometheus.io/path: "${metricsPath}" }
     spec:
       containers:
         - name: app

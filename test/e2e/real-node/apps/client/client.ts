@@ -26,6 +26,8 @@ export interface RequestSample {
   readonly result: string;
   /** The response header `x-version`. */
   readonly version: string;
+  /** The time until the response ended. Unset if there was no complete response. */
+  readonly durationMs?: number;
   /** Identifies the client's cookie jar. Unset if the client keeps no cookies. */
   readonly client?: string;
 }
@@ -56,7 +58,8 @@ const sendRequest = (load: ClientLoad, { agent, jar }: Client): Promise<RequestS
           jar.set(pair.split('=')[0] ?? '', pair);
         }
         const version = String(response.headers['x-version'] ?? '');
-        response.on('error', onError).on('end', () => resolve({ at, result: String(response.statusCode), version }));
+        const result = String(response.statusCode);
+        response.on('error', onError).on('end', () => resolve({ at, result, version, durationMs: Date.now() - at }));
         response.resume();
       })
       .on('error', onError);

@@ -6,14 +6,15 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.*;
 
-/** Defaults of Spring Boot and Micrometer. The image sets VERSION. */
+/** Defaults of Spring Boot and Micrometer. The image sets VERSION, FAULT and `shop.invoices`. */
 @SpringBootApplication
 @RestController
 public class App {
   @GetMapping("/api/{what}")
-  ResponseEntity<Map<String, Object>> api(@PathVariable String what) throws InterruptedException {
-    Thread.sleep(20);
-    return ResponseEntity.ok().header("x-version", System.getenv("VERSION")).body(Map.of("ok", true));
+  ResponseEntity<Map<String, Object>> api(@PathVariable String what) throws Exception {
+    Thread.sleep("slow".equals(System.getenv("FAULT")) ? 220 : 20);
+    String invoice = Boolean.getBoolean("shop.invoices") ? Invoice.render() : "";
+    return ResponseEntity.ok().header("x-version", System.getenv("VERSION")).body(Map.of("invoice", invoice));
   }
 
   public static void main(String[] args) {
