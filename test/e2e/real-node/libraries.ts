@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActionInputs } from '../harness/action.ts';
 import type { RequestSample } from './apps/client/client.ts';
-import { expectReleaseOutcome, expectReportMatches, expectRolledBackByStep } from './assertions.ts';
+import { expectReleaseOutcome, expectReportMatches, expectRolledBackByStep, getReportedHarm } from './assertions.ts';
 import type { RealNodeCase } from './cases.ts';
 import type { CaseNamespace, ObservedRelease } from './scene.ts';
 
@@ -54,6 +54,9 @@ const runWithoutUsersCase = async (scene: CaseNamespace, preset: string): Promis
   const inputs = { ...REPLICAS_ROUTE, metrics: `- preset: ${preset}`, 'no-data-timeout': '60s' };
   const release = await scene.release('v2', inputs);
   expectRolledBackByStep(scene, release, 1, 'metric-no-data');
+  // Scrapes that count as users could end the same way, if they stay below `min-requests` until the timeout.
+  const requests = getReportedHarm(release, 'canaryRequests');
+  scene.claim('no scrape or probe counts as a user request', requests === 0, `${requests} requests`);
 };
 
 const JVM_SETUP = { app: 'invoices', cpuLimit: '1', replicas: 1, runsAlone: true } as const;
