@@ -5,6 +5,7 @@ import {
   areRouteLabelsPaths,
   detectRouteLabels,
   hasMetricsPathLabel,
+  isHealthRoute,
   isProbeRoute,
   OTHER_ROUTES,
   readRouteFromLabels,
@@ -72,7 +73,7 @@ const selectProbesCountedAsRequests = (
     return podProbes
       .filter(({ path }) => path !== null && !isProbeRoute(path))
       .map(({ path, intervalMs, isStartup }) => ({ route: path, intervalMs, isStartup }));
-  return routes.some(isProbeRoute)
+  return routes.some(isHealthRoute)
     ? []
     : podProbes.map(({ intervalMs, isStartup }) => ({ route: null, intervalMs, isStartup }));
 };
@@ -117,13 +118,14 @@ export const withDetectedLabelsAndProbes = (
   );
   const hiddenProbes = inferHiddenProbes(usableHistory, { ...signals, probes }, routes, podProbes.filter(isHidden));
   const signalsWithProbes = { ...signals, probes: [...probes, ...hiddenProbes] };
-  const areProbesSeparable = areRouteLabelsPaths(routeLabels) || routes.some(isProbeRoute);
-  return {
-    ...metric,
-    signals: areProbesSeparable
-      ? signalsWithProbes
-      : { ...signalsWithProbes, ...detectWhetherScrapesAreCounted(usableHistory, signalsWithProbes) },
-  };
+  const hasPaths = areRouteLabelsPaths(routeLabels);
+  // OpenTelemetry's JavaScript SDK counts the scrapes of its exporter without a route.
+  const areScrapesSeparable = hasPaths
+    ? !routes.includes('') || labels.some(hasMetricsPathLabel)
+    : routes.some(isProbeRoute);
+  if (areScrapesSeparable) return { ...metric, signals: signalsWithProbes };
+  const scrapes = detectWhetherScrapesAreCounted(usableHistory, signalsWithProbes, hasPaths ? '' : null);
+  return { ...metric, signals: { ...signalsWithProbes, ...scrapes } };
 };
 
 /** Takes the shortest of the series' last intervals, because a longer one may span a failed scrape. */

@@ -48,6 +48,11 @@ export const readRouteFromLabels = (labels: Labels, routeLabels: readonly string
 const HEALTH_ROUTE_PATTERN =
   /^(?:\/(?:api|v\d+|q|-))*\/_{0,2}(?:health(?:z|y|[-_]?check)?|livez|liveness|readyz|readiness)(?:\/(?:live(?:ness)?|ready|readiness|started|startup))?\/?$/i;
 const MANAGEMENT_ROUTE_PATTERN = /^(?:\/q)?\/metrics\/?$|^\/actuator(?:\/|$)|^\/-\/ready$|^grpc\.health\.v1\.Health\//;
+/** Django names a view after its URL pattern or its function, with a namespace or a module as the prefix. */
+const HEALTH_VIEW_PATTERN =
+  /^(?:(?:[\w.:-]+[.:])?(?:healthz|health[-_]?check|livez|liveness|readyz|readiness)|health)$/;
+/** This is the view of django-prometheus's metrics endpoint (django_prometheus/urls.py). */
+const METRICS_VIEW_PATTERN = /(?:^|:)prometheus-django-metrics$/;
 
 /** True for routes that exist only for health probes. */
 export const isHealthRoute = (route: string): boolean => isProbeRoute(route) && !/metrics|prometheus/.test(route);
@@ -57,4 +62,6 @@ export const isHealthRoute = (route: string): boolean => isProbeRoute(route) && 
  * users, and are handled in probes.ts.
  */
 export const isProbeRoute = (route: string): boolean =>
-  HEALTH_ROUTE_PATTERN.test(route) || MANAGEMENT_ROUTE_PATTERN.test(route);
+  [HEALTH_ROUTE_PATTERN, MANAGEMENT_ROUTE_PATTERN, HEALTH_VIEW_PATTERN, METRICS_VIEW_PATTERN].some((pattern) =>
+    pattern.test(route),
+  );

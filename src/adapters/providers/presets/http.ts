@@ -61,7 +61,7 @@ export const frameworksPreset: Preset = {
     // The metric names of yabeda-rails (lib/yabeda/rails.rb).
     buildHttpPresetQueries('rails_requests_total', 'rails_request_duration_seconds'),
     // The metric names of django-prometheus (django_prometheus/middleware.py). Only the first counter has the view.
-    // The metrics view stays selected, because pre-flight finds out from these series whether scrapes are counted.
+    // The metrics view stays selected, because its series show pre-flight that no scrapes need to be subtracted.
     buildHttpPresetQueries('django_http_responses_total_by_status_view_method_total', DJANGO_DURATION_METRIC),
     buildHttpPresetQueries('django_http_responses_total_by_status_total', DJANGO_DURATION_METRIC),
     // The metric names of prometheus_flask_exporter (README.md, "Default metrics").

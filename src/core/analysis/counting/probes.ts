@@ -32,7 +32,7 @@ const NOT_READY_STATUS = '503';
 
 /**
  * Removes up to `maxRequests` requests from the counts of one scrape interval. A null `expectedStatus` means successes.
- * A null `route` means any route, starting with the busiest.
+ * A null `route` means any route: first the requests without one, and then the busiest.
  */
 const subtractRequests = (
   reading: ScrapeReading,
@@ -49,7 +49,9 @@ const subtractRequests = (
   };
   const counts = { ...reading.counts };
   let [remaining, removedFailures] = [maxRequests, 0];
-  for (const [key, count] of Object.entries(counts).sort(([, a], [, b]) => b - a)) {
+  const hasRoute = (key: string): number => Number(parseCountKey(key)[1] !== '');
+  const entries = Object.entries(counts).sort(([keyA, a], [keyB, b]) => hasRoute(keyA) - hasRoute(keyB) || b - a);
+  for (const [key, count] of entries) {
     const [countName, countRoute] = parseCountKey(key);
     if (!matchesStatus(countName) || (route !== null && countRoute !== route)) continue;
     // Without statuses, the request count includes the failed requests, which must not be removed.

@@ -114,16 +114,24 @@ export const selectProbesCountedByApp = (
 /**
  * Detects whether an app without route labels counts its metrics scrapes as requests. With only a few user requests per
  * scrape, the history cannot show this. Scrapes are then assumed not to be counted, because subtracting them could
- * remove real user requests.
+ * remove real user requests. With a `route`, only that route's requests are examined.
  */
 export const detectWhetherScrapesAreCounted = (
   history: Sample | null,
   signals: Signals,
+  route: string | null = null,
 ): Pick<Signals, 'scrapeCounting' | 'areScrapesAssumed'> => {
-  const intervals = history === null ? [] : listScrapeIntervalsForRoute(history, signals, null);
+  // Other routes are dropped, not zeroed. A scrape is counted after its response, so its series begins one scrape late.
+  const routeHistory =
+    history &&
+    mapSampleSeries(history, (series) =>
+      route === null || getSeriesRoute(series, signals) === route ? series : { ...series, points: [] },
+    );
+  const intervals = routeHistory === null ? [] : listScrapeIntervalsForRoute(routeHistory, signals, null);
+  const probes = signals.probes.filter((probe) => route === null || probe.route === route);
   if (intervals.length === 0) return { scrapeCounting: 'maybe' };
   const estimateProbeCount = (ms: Ms): number =>
-    withoutStartupProbes(signals.probes).reduce((sum, { intervalMs }) => sum + ms / intervalMs, 0);
+    withoutStartupProbes(probes).reduce((sum, { intervalMs }) => sum + ms / intervalMs, 0);
   const nonProbeRequestsPerScrape =
     intervals.reduce((sum, { from, to, requests }) => sum + requests - estimateProbeCount(to - from), 0) /
     intervals.length;
@@ -133,7 +141,7 @@ export const detectWhetherScrapesAreCounted = (
   const idleWindows = windows.filter(
     ({ durationMs, scrapeCount, requests }) => Math.abs(requests - estimateProbeCount(durationMs) - scrapeCount) < 1,
   );
-  if (!doRequestsAlwaysCoverProbes(intervals, signals.probes, 1)) return { scrapeCounting: 'not-counted' };
+  if (!doRequestsAlwaysCoverProbes(intervals, probes, 1)) return { scrapeCounting: 'not-counted' };
   if (idleWindows.length > MIN_IDLE_WINDOW_SHARE * windows.length || Math.abs(nonProbeRequestsPerScrape - 1) < 0.1)
     return { scrapeCounting: 'counted' };
   const isBusy = nonProbeRequestsPerScrape >= BUSY_REQUESTS_PER_SCRAPE && areScrapesInfrequent;

@@ -61,7 +61,8 @@ const STEP_SHARE_OF_SCRAPE_INTERVAL = 0.8;
 /** Prometheus's work grows with the number of steps, and the calibration needs only one scrape a minute. */
 const HISTORY_STEP_MS: Ms = 60_000;
 /** Matches at least the routes of `isProbeRoute`, which the analysis can exclude only if they keep their names. */
-const PROBE_ROUTES_PATTERN = '.*/_*([hH]ealth|[lL]ive|[rR]ead[yi]|metrics)[-_a-zA-Z]*(/[sS]tart[a-z]+)?/?|/actuator.*';
+const PROBE_ROUTES_PATTERN =
+  '.*/_*([hH]ealth|[lL]ive|[rR]ead[yi]|metrics)[-_a-zA-Z]*(/[sS]tart[a-z]+)?/?|/actuator.*|(.*[.:])?((health|live|read[yi])[-_a-z]*|prometheus-django-metrics)';
 /**
  * The routes appear twice in a query's URL, and a proxy such as nginx rejects a request line above 8 KiB by default:
  * https://nginx.org/en/docs/http/ngx_http_core_module.html#large_client_header_buffers
