@@ -126,6 +126,16 @@ const formatCeiling = ({ spec }: ScoredMetric): string => {
   return `${ceiling} (${spec.slo.burnRate}x burn rate of the ${objective} SLO)`;
 };
 
+/** Returns a sentence to append if the shown rate breaks the SLO, although the comparison with stable decided. */
+const describeBrokenSlo = (metric: ScoredMetric, start: EvidenceStart | null, context: AnalysisContext): string => {
+  const { slo, ceiling } = metric.spec;
+  const { failures, requests } = selectShownCounts(metric.strongestStream, start, context).counts[
+    context.versionUnderTest
+  ];
+  if (slo === null || failures <= (ceiling ?? 1) * requests) return '';
+  return `. The rate also exceeds the ceiling of ${formatCeiling(metric)}`;
+};
+
 const describeFailureBurstAllowance = (metric: ScoredMetric): string => {
   const { calibration, strongestStream } = metric;
   const { dispersion } = withLearnedDispersion(calibration, strongestStream);
@@ -190,7 +200,9 @@ export const buildFailedVerdict = (
       cause: signal.signal,
       ...pickDoubt(signal.assessment),
     };
-  const explanation = `${finding}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`;
+  const start = findStepWithStrongestEvidence(metric.strongestStream.evidence, context.stepCount, 'reference');
+  const sloText = isEvidenceMainlyFromCeiling(metric) ? '' : describeBrokenSlo(metric, start, context);
+  const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`;
   return { kind: 'failed', evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 
@@ -204,7 +216,7 @@ export const buildObviousFailureVerdict = (
 ): MetricVerdict => ({
   kind: 'failed',
   evidenceScore: metric.evidenceScore,
-  explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeSinglePodFailures(metric, context)}`,
+  explanation: `${formatRateComparison(metric, metric.strongestStream, start, context)}. A difference this large fails the analysis at any evidence score${describeBrokenSlo(metric, start, context)}${describeSinglePodFailures(metric, context)}`,
   ...pickDoubt(metric.assessment),
 });
 

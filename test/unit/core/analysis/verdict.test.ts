@@ -124,6 +124,10 @@ const VERDICT_CASES: readonly VerdictCase[] = [
   ],
   ['failed by the ceiling, and worse', buildSinglePollMetric([60, 1_500], [40, 28_500], { spec: METRIC_WITH_CEILING })],
   ['failed by the ceiling of an objective', buildSinglePollMetric([53, 2_000], [82, 6_000], { spec: METRIC_WITH_SLO })],
+  [
+    'failed by the comparison, and above the ceiling of an objective',
+    buildSinglePollMetric([33, 100], [2, 400], { spec: METRIC_WITH_SLO }),
+  ],
   ['both above the ceiling', buildSinglePollMetric([60, 1_500], [1_200, 28_500], { spec: METRIC_WITH_CEILING })],
   [
     'both above the ceiling of an objective',
