@@ -85,7 +85,9 @@ export const withControlResultInReason = ({ analysis }: Rollout, reason: Reason)
   const { control, rollbackReason } = analysis.rechecks?.findLast((recheck) => recheck.control !== undefined) ?? {};
   const isSameFinding = rollbackReason?.metric === reason.metric && rollbackReason?.cause === reason.cause;
   const result = control !== undefined && isSameFinding ? describeControlResult(control) : null;
-  return result === null || reason.code !== 'metric-failed' ? reason : { ...reason, text: `${reason.text}. ${result}` };
+  if (result === null || reason.code !== 'metric-failed') return reason;
+  const hint = control?.symptom === 'slowness' ? '. If only the new version has to warm up, set `ignore-first`' : '';
+  return { ...reason, text: `${reason.text}. ${result}${hint}` };
 };
 
 const deployControl = (rollout: Rollout, now: Ms): Rollout => {
