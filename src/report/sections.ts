@@ -4,6 +4,7 @@ import { isSameImage } from '../base/kube/image-name.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { ContainerImage } from '../base/model/plan.ts';
+import { findRunningControl } from '../base/model/recheck.ts';
 import type { Rollout, UnanalysedPeriod, Wait } from '../base/model/rollout.ts';
 import { findStableRequirement } from '../base/model/serving.ts';
 import { formatCount, formatDuration, formatTime, formatWeight } from '../base/util/format.ts';
@@ -115,8 +116,12 @@ const describePausedRollout = (rollout: Rollout, now: Ms): readonly InlineText[]
       : inlineText`The job ended as planned`;
   const notAnalysedNote = inlineText`${endText}. ${boldText(inlineText`The canary is not being analysed`)} since ${formatUtcTimeToSecond(rollout.record.finishedAt ?? since, now)}, until a command, a sweep or the next run picks up the rollout.`;
   const recheck = rollout.analysis.rechecks?.at(-1);
-  if (recheck?.outcome === null) {
-    const recheckNote = inlineText`The weight is 0 because a recheck has not finished: ${inlineMessage(recheck.rollbackReason.text)}.`;
+  const isControlRunning = findRunningControl(rollout.analysis) !== null;
+  if (recheck !== undefined && (recheck.outcome === null || isControlRunning)) {
+    const state = isControlRunning
+      ? 'All users are on the old version, because its comparison with the canary'
+      : 'The weight is 0 because a recheck';
+    const recheckNote = inlineText`${state} has not finished: ${inlineMessage(recheck.rollbackReason.text)}.`;
     return [notAnalysedNote, recheckNote, describePauseExpiry(rollout, since, now)];
   }
   return rollout.promotion.committedAt === null

@@ -1,25 +1,18 @@
 // Tests the recheck, in which the weight goes to 0 to see whether a finding follows it.
 import { describe, expect, test } from 'vitest';
-import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
+import { runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
-import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
+import {
+  getCanaryWeight,
+  getScenario,
+  parseResultWithLastWeight,
+  signalAfterLogLine,
+} from '../harness/realistic-scenarios.ts';
 
 const RECHECK_LINE = /Rechecking at weight 0/;
 const countRechecks = (log: string): number => log.split('\n').filter((line) => RECHECK_LINE.test(line)).length;
 
-const getCanaryWeight = ({ sandbox }: AppSandbox): number =>
-  sandbox.cluster.dataPlane.rules
-    .get('httproute/shop/checkout')?.[0]
-    ?.backends.find(({ service }) => service === 'shop/checkout-canary')?.weight ?? 0;
-
-/** Returns a signal that fires five seconds into the first recheck, and the log listener that triggers it. */
-const signalDuringRecheck = () => {
-  const controller = new AbortController();
-  const onLine = (line: string): void => {
-    if (RECHECK_LINE.test(line)) setTimeout(() => controller.abort(), 5_000);
-  };
-  return { signal: controller.signal, onLine };
-};
+const signalDuringRecheck = () => signalAfterLogLine(RECHECK_LINE, 5_000);
 
 describe('a finding that may have another cause', () => {
   test.each([

@@ -1,7 +1,7 @@
 // Tests what a promotion measures about the service, and what the next release makes of it.
 import { expect, test } from 'vitest';
-import { runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
-import { getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
+import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
+import { CONTROL_START_LINE, getScenario, parseResultWithLastWeight } from '../harness/realistic-scenarios.ts';
 
 const measureProfile = (name: string) =>
   runWithRealisticApp(getScenario(name), 1, async ({ sandbox, release }) => {
@@ -11,22 +11,28 @@ const measureProfile = (name: string) =>
   });
 
 test('a promotion stores the share of requests that took the route', async () => {
-  const { routedShare, warmUpMs } = await measureProfile('equal-bypass-50%');
-
-  expect(routedShare).toBeCloseTo(0.5, 1);
-  expect(warmUpMs).toBe(0);
+  expect(await measureProfile('equal-bypass-50%')).toEqual({ routedShare: expect.closeTo(0.5, 1) });
 });
 
-test('a promotion stores how long the pods were slow', async () => {
-  expect((await measureProfile('traefik/cold-90s')).warmUpMs).toBeGreaterThan(30_000);
+test('a promotion stores the warm-up that a control has measured', async () => {
+  const { warmUp } = await measureProfile('jit-warm-up');
+
+  // The scenario's first requests take three times as long.
+  expect(warmUp.extraLatency[0]).toBeCloseTo(2, 0);
 });
 
-test('a slow version harms fewer requests once the service is known to need no warm-up', async () => {
-  const first = await runAppScenario(getScenario('2x-slower'), 1);
-  const second = await runAppScenario(getScenario('2x-slower-second-release'), 1);
+test('the next release needs no control for the same warm-up', async () => {
+  const outcome = await runAppScenario(getScenario('jit-warm-up-second-release'), 1);
 
-  expect(parseResultWithLastWeight(second).status).toBe('rolled-back');
-  expect(second.harmed).toBeLessThan(first.harmed / 2);
+  expect(parseResultWithLastWeight(outcome).status).toBe('promoted');
+  expect(outcome.run.stdout).not.toMatch(CONTROL_START_LINE);
+});
+
+test('rolls back a slow version although version 1.0.0 stored a long warm-up', () => {
+  const annotations = { 'canary-rollout.github.io/last-release': JSON.stringify({ profile: { warmUpMs: 240_000 } }) };
+  const release = async (app: AppSandbox) =>
+    expect(parseResultWithLastWeight(await app.release()).status).toBe('rolled-back');
+  return runWithRealisticApp(getScenario('2x-slower'), 1, release, annotations);
 });
 
 test('promotes a version that is the first to need a warm-up', async () => {

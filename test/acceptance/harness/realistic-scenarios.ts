@@ -1,5 +1,5 @@
 // Helpers for tests that release the realistic application.
-import type { AppReleaseResult } from '../../sandbox/app/release.ts';
+import type { AppReleaseResult, AppSandbox } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 import { APP_SCENARIOS, EXPORTER_SCENARIOS } from '../../sandbox/app/scenarios.ts';
 
@@ -12,4 +12,21 @@ export const getScenario = (name: string, overrides: Partial<Scenario> = {}): Sc
 export const parseResultWithLastWeight = ({ run }: AppReleaseResult) => {
   const result = JSON.parse(run.outputs['result'] ?? 'null');
   return { ...result, weight: result.steps.at(-1)?.weight };
+};
+
+export const CONTROL_START_LINE = /Starting the old version in Deployment/;
+
+/** Returns the weight that the router gives the canary's Service. */
+export const getCanaryWeight = ({ sandbox }: AppSandbox): number =>
+  sandbox.cluster.dataPlane.rules
+    .get('httproute/shop/checkout')?.[0]
+    ?.backends.find(({ service }) => service === 'shop/checkout-canary')?.weight ?? 0;
+
+/** Returns a signal that fires some time after the first matching log line, and the log listener that triggers it. */
+export const signalAfterLogLine = (pattern: RegExp, delayMs: number) => {
+  const controller = new AbortController();
+  const onLine = (line: string): void => {
+    if (pattern.test(line)) setTimeout(() => controller.abort(), delayMs);
+  };
+  return { signal: controller.signal, onLine };
 };

@@ -5,7 +5,8 @@ import { runAnalysedRelease } from '../analysis/app/release.ts';
 test.each([1, 4])('a stray failure on a quiet stable is no incident on both versions (seed %i)', async (seed) => {
   const outcome = await runAnalysedRelease(getScenario('500-for-10%-2rps'), seed);
 
-  expect(outcome).toMatchObject({ rechecks: 0, reason: { code: 'metric-failed' } });
+  expect(outcome.reason?.code).toBe('metric-failed');
+  expect(outcome.recheckedSymptoms).not.toContain('overload');
 });
 
 test('rolls back an overload that returns at full load, even if an idle stable pod is scraped last', async () => {

@@ -17,7 +17,7 @@ test('holds the weight while a small fix might explain a slowdown', async () => 
   expect(outcome).toMatchObject({ weight: 10, reason: { metric: 'traefik: latency' } });
 });
 
-test("advises `ignore-first` if the last release's warm-up cut this one short", async () => {
+test("advises `ignore-first` if the old version's fresh pods were not slow", async () => {
   const { reason } = await runAnalysedRelease(getScenario('2x-slower-second-release'), 1);
 
   expect(reason?.text).toContain('`ignore-first`');

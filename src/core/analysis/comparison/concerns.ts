@@ -89,6 +89,7 @@ const findWeakEvidence = ({ total: { canary, stable } }: MetricState): Concern |
 
 /** Lists the concerns that the steps have raised. `isFinal` is set once the canary's analysis is over. */
 export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Concern[] => {
+  if (rollout.plan.analysis.mode === 'dry-run') return [];
   const errorMetrics = rollout.analysis.metrics.filter(({ name }) =>
     rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun),
   );

@@ -3,6 +3,7 @@ import type { RolloutCommand } from '../../../base/model/command.ts';
 import { isWaitingForGroup } from '../../../base/model/group.ts';
 import type { JournalEntry } from '../../../base/model/journal.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import { isTerminalPhase, type Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -82,7 +83,8 @@ const describeConfirmedWeight = ({ traffic: { desired, verified } }: Rollout): s
 
 /** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
 export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
-  const weight = `Canary ${describeConfirmedWeight(rollout)}`;
+  const subject = isControlDeployed(rollout.analysis) ? "Old version in the canary's place" : 'Canary';
+  const weight = `${subject} ${describeConfirmedWeight(rollout)}`;
   const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
   return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
 };
@@ -135,7 +137,8 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, dryRunFailure, nam
     return `Dry run, would have rolled back. ${name}: ${dryRunFailure.explanation}`;
   const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
   if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'omitsHoldWarning')) return null;
-  return `Holding the weight. ${name}: ${verdict.explanation}`;
+  const isStableAlone = hasStageFlag(before.stage, 'isTrafficReturn') && before.traffic.desired.canary === 0;
+  return `${isStableAlone ? 'Keeping the canary running' : 'Holding the weight'}. ${name}: ${verdict.explanation}`;
 };
 
 /** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */

@@ -51,6 +51,8 @@ export interface AnalysedReleaseResult {
   /** The burst size that pre-flight estimated for the error rate. */
   readonly phi: number;
   readonly rechecks: number;
+  /** The symptom that each recheck or control tested. */
+  readonly recheckedSymptoms: readonly string[];
   readonly profile: Rollout['analysis']['serviceProfile'];
 }
 
@@ -201,6 +203,7 @@ export const runAnalysedRelease = async (scenario: Scenario, seed: number): Prom
     phi: getMetricCalibration(plan.analysis, plan.metrics.find(({ kind }) => kind === 'counted')?.name ?? '')
       .dispersion,
     rechecks: rollout.analysis.rechecks?.length ?? 0,
+    recheckedSymptoms: (rollout.analysis.rechecks ?? []).map(({ control, doubt }) => control?.symptom ?? doubt.signal),
     profile: rollout.analysis.serviceProfile,
   };
 };

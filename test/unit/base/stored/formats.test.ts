@@ -1,5 +1,6 @@
 // Pins the JSON of everything that one version of the action stores and another reads. The compiler does not notice if
-// a renamed field changes a stored key. A file in keys/ may gain an optional key, but must never lose or change one.
+// a renamed field changes a stored key. A file in keys/ may gain an optional key, but must never change one. It may lose
+// only an optional key that nothing reads any more, which is then listed in RETIRED_KEYS.
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -77,8 +78,8 @@ const listAnnotated = (key: string) =>
     return text === undefined ? [] : [{ ...entry, stored: JSON.parse(text) }];
   });
 
-/** Commit bbafa646 saved this key, and no later version reads it. */
-const RETIRED_KEYS = /,"msByPod":\{[^}]*\}/g;
+/** Released versions saved these keys to guess when a warm-up had ended. A control now measures that. */
+const RETIRED_KEYS = /,"(msByPod|cold|overdue)":\{[^}]*\}/g;
 
 const parseMembers = (state: string) => {
   const { members } = JSON.parse(state);

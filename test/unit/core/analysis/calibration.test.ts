@@ -182,8 +182,18 @@ describe('calibration of the tolerance', () => {
     expect(withOnePod?.dispersion).toBe(1);
   });
 
-  test('caps the tolerance at 2 if one stable pod is broken', () => {
+  test('leaves out one broken stable pod, which would widen the tolerance', () => {
     const factors = [1, 1, 1, 40, 1, 1, 1, 1];
+    const history = generateCounterHistory({ seed: 1, pods: 8, rate: 400, base: 0.01, factors });
+
+    expect(calibrateMetric(ERRORS, history, 1)).toMatchObject({
+      tolerance: 1.1,
+      sickPod: { name: expect.any(String) },
+    });
+  });
+
+  test('caps the tolerance at 2 if several stable pods are broken', () => {
+    const factors = [1, 40, 1, 40, 1, 40, 1, 1];
     const history = generateCounterHistory({ seed: 1, pods: 8, rate: 400, base: 0.01, factors });
 
     expect(calibrateMetric(ERRORS, history, 1).tolerance).toBe(2);

@@ -246,6 +246,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
   { file: 'held-then-rolled-back', trouble: { errors: 0.01, canaryErrors: 0.04 } },
   { file: 'slow-latency', plan: latencyPlan, trouble: { slowRequests: 0.01, canarySlow: 0.2 } },
+  { file: 'new-pods-fail-at-first', trouble: { firstFailures: 5 } },
   { file: 'fast-enough', plan: latencyPlan, trouble: { slowRequests: 0.01 } },
   {
     file: 'incident-hits-both',

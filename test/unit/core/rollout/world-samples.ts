@@ -2,6 +2,7 @@ import type { Plan } from '../../../../src/base/model/plan.ts';
 import type { Sample } from '../../../../src/base/model/sample.ts';
 import type { Ms, VersionRole } from '../../../../src/base/util/units.ts';
 import {
+  getSimulatedPodName,
   hasReachedOffset,
   SIMULATION_START,
   type SimulatedCounters,
@@ -28,8 +29,8 @@ export const querySimulatedMetric = (
   }
   const points = listScrapedPoints(world, version, from, faults);
   const buildSeries = (value: (point: SimulatedCounters['points'][number]) => number) => ({
-    id: version,
-    pod: version,
+    id: getSimulatedPodName(world, version),
+    pod: getSimulatedPodName(world, version),
     points: points.map((point) => [point.at, value(point)] as const),
   });
   const requests = buildSeries((point) => point.requests);

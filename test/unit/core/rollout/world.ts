@@ -26,6 +26,8 @@ export interface SimulatedFaults {
   /** The canary's extra error rate, at a weight of at least `errorsFrom`. */
   readonly canaryErrors: number;
   readonly errorsFrom: BasisPoints;
+  /** The number of first requests that fail after the canary Deployment's pods start, with either version. */
+  readonly firstFailures: number;
   /** The extra error rate of the updated stable. */
   readonly stableErrors: number;
   readonly latency: number;
@@ -79,6 +81,7 @@ export const NO_SIMULATED_FAULTS: SimulatedFaults = {
   saves: 'work',
   canaryErrors: 0,
   errorsFrom: 0,
+  firstFailures: 0,
   stableErrors: 0,
   latency: 0.1,
   canaryStarts: true,
@@ -123,6 +126,10 @@ export interface SimulatedWorld {
   weight: BasisPoints;
   hasEntry: boolean;
   canary: { replicas: number; ready: number; readyAt: Ms } | null;
+  /** The canary Deployment has the old version during a control. */
+  canaryImage: 'old' | 'new';
+  /** How often the canary Deployment's pods were replaced. New pods have another name, and new counters. */
+  podReplacements: number;
   startMs: Ms;
   updateMs: Ms;
   hasService: boolean;
@@ -163,6 +170,8 @@ export const createSimulatedWorld = (faults: SimulatedFaults): SimulatedWorld =>
   weight: 0,
   hasEntry: false,
   canary: null,
+  canaryImage: 'new',
+  podReplacements: 0,
   startMs: faults.startMs,
   updateMs: faults.updateMs,
   hasService: false,
@@ -185,6 +194,9 @@ export const createSimulatedWorld = (faults: SimulatedFaults): SimulatedWorld =>
 
 export const hasReachedOffset = (offsetMs: Ms | null, world: SimulatedWorld): boolean =>
   offsetMs !== null && world.now - SIMULATION_START >= offsetMs;
+export const getSimulatedPodName = ({ podReplacements }: SimulatedWorld, version: VersionRole): string =>
+  version === 'canary' && podReplacements > 0 ? `canary-${podReplacements}` : version;
+
 const DONE: WriteOutcome = { kind: 'done', notes: [] };
 const CONFLICT: WriteOutcome = {
   kind: 'refused',
@@ -291,6 +303,15 @@ const scaleCanary = (world: SimulatedWorld, replicas: number): void => {
   if (world.canary?.replicas !== replicas) world.canary = { replicas, ready, readyAt: world.now + world.startMs };
 };
 
+const replaceCanaryPods = (world: SimulatedWorld, version: 'old' | 'new', hasTraffic: boolean): void => {
+  if (world.canary === null || world.canaryImage === version) return;
+  if (hasTraffic) world.harm.push("the canary's pods were replaced while they had traffic");
+  world.canaryImage = version;
+  world.podReplacements += 1;
+  world.counters.canary = createEmptyCounters();
+  world.canary = { ...world.canary, ready: 0, readyAt: world.now + world.startMs };
+};
+
 const applyWorkloadWrite = (
   world: SimulatedWorld,
   plan: Plan,
@@ -305,6 +326,7 @@ const applyWorkloadWrite = (
     if (hasCanaryTraffic) world.harm.push('the canary was withdrawn while it had traffic');
     world.canary = null;
   }
+  if (stage.kind === 'replace-canary-pods') replaceCanaryPods(world, stage.version, hasCanaryTraffic);
   if (stage.kind === 'copies') world.hasCopy = true;
   if (stage.kind === 'remove-copies') world.hasCopy = false;
   if (stage.kind === 'hold-autoscaler') world.isHeld = true;
@@ -331,6 +353,7 @@ const applyWorkloadWrite = (
   if (stage.kind === 'update-stable' && world.stableImage === 'old') {
     if (hasCanaryTraffic && world.weight < 10_000 && !isStableUpdatedInPlace(plan))
       world.harm.push('stable was updated while it had traffic');
+    if (world.canaryImage === 'old') world.harm.push('stable was updated after a control passed for the canary');
     world.stableImage = 'new';
     world.stableReadyAt = world.now + world.updateMs;
   }
@@ -357,6 +380,19 @@ const buildVersionStatus = (
   restartFingerprints,
 });
 
+const getSimulatedProgress = (
+  world: SimulatedWorld,
+  stage: Extract<Effect, { kind: 'observe' }>['stage'],
+  isStableReady: boolean,
+): Observation['progress'] => {
+  if (stage?.kind === 'update-stable' && (!isStableReady || world.stableImage === 'old'))
+    return { kind: 'pending', waitingFor: '0 of 3 pods of stable ready' };
+  const arePodsReady = world.canary?.ready === world.canary?.replicas;
+  if (stage?.kind === 'replace-canary-pods' && (world.canaryImage !== stage.version || !arePodsReady))
+    return { kind: 'pending', waitingFor: 'the pods of checkout-canary to be replaced' };
+  return stage && { kind: 'done' };
+};
+
 export const observeSimulatedWorld = (
   world: SimulatedWorld,
   effect: Extract<Effect, { kind: 'observe' }>,
@@ -376,8 +412,8 @@ export const observeSimulatedWorld = (
   const arePodsUp = plan.capabilities.splitUnit === 'requests' || canary === null || canary.ready === canary.replicas;
   const isConfirmed = isWeightInEffect && arePodsUp && (faults.confirms || desiredWeight === 0);
   const isChangedByOthers = hasReachedOffset(faults.foreignAt, world) && desiredWeight > 0;
-  const getContainerInstances = (pod: VersionRole, restarts: number) =>
-    effect.pollDepth === 'pods' ? { [pod]: `uid/${restarts}/` } : null;
+  const getContainerInstances = (version: VersionRole, restarts: number) =>
+    effect.pollDepth === 'pods' ? { [getSimulatedPodName(world, version)]: `uid/${restarts}/` } : null;
   const template = hasReachedOffset(faults.stableChangedAt, world) ? 'template-9' : 'template-1';
   return {
     polledAt: world.now,
@@ -389,10 +425,7 @@ export const observeSimulatedWorld = (
     verification: isConfirmed
       ? { kind: 'reached', level: plan.capabilities.verificationLevel }
       : { kind: 'pending', waitingFor: 'the router to accept the weights' },
-    progress:
-      effect.stage?.kind === 'update-stable' && (!isStableReady || world.stableImage === 'old')
-        ? { kind: 'pending', waitingFor: '0 of 3 pods of stable ready' }
-        : effect.stage && { kind: 'done' },
+    progress: getSimulatedProgress(world, effect.stage, isStableReady),
     isRouteRestored: !world.hasEntry && !world.isPinned,
     stable: {
       ...buildVersionStatus(
@@ -414,6 +447,7 @@ export const observeSimulatedWorld = (
               getContainerInstances('canary', world.restarts),
             ),
             ...(plan.target.revisions !== undefined && { hasNewVersion: true }),
+            ...(world.canaryImage === 'old' && { isControl: true }),
             images: world.pair === 'found' ? [] : plan.target.images,
           },
   };
@@ -449,14 +483,18 @@ const serveRequests = (world: SimulatedWorld, seconds: number, faults: Simulated
   const isDuringIncident =
     incident !== null && hasReachedOffset(incident.from, world) && !hasReachedOffset(incident.to, world);
   const sharedErrorRate = isDuringIncident ? incident.errors : faults.errors;
+  const isNewVersion = world.canaryImage === 'new';
   const isFaulty =
+    isNewVersion &&
     world.weight >= faults.errorsFrom &&
     hasReachedOffset(faults.errorsSince, world) &&
     !hasReachedOffset(faults.errorsUntil, world);
   const onStable = requests - onCanary + seconds * faults.outside;
+  const firstFailures = Math.min(onCanary, Math.max(0, faults.firstFailures - canary.requests));
   canary.requests += onCanary;
-  canary.failures += onCanary * Math.min(1, sharedErrorRate + (isFaulty ? faults.canaryErrors : 0));
-  canary.slow += onCanary * Math.min(1, faults.slowRequests + faults.canarySlow);
+  canary.failures += firstFailures;
+  canary.failures += (onCanary - firstFailures) * Math.min(1, sharedErrorRate + (isFaulty ? faults.canaryErrors : 0));
+  canary.slow += onCanary * Math.min(1, faults.slowRequests + (isNewVersion ? faults.canarySlow : 0));
   stable.requests += onStable;
   stable.failures += onStable * Math.min(1, sharedErrorRate + (world.stableImage === 'new' ? faults.stableErrors : 0));
   stable.slow += onStable * faults.slowRequests;

@@ -46,6 +46,7 @@ describe('evidence in the saved state', () => {
       ...getFirstMetricState(before),
       streams: [{ ...getFirstMetricState(before).streams[0], pending: stream?.pending }],
       recentScrapes: undefined,
+      podHistory: undefined,
       cursors: {},
       restartFingerprints: {},
       suspectedResets: [],

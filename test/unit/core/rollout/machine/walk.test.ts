@@ -101,6 +101,7 @@ const buildRandomFaults = (random: () => number): SimulatedFaults => {
     deploys: (['nothing', 'stable', 'stable and route'] as const)[Math.floor(random() * 3)] ?? 'nothing',
     dataFrom: pickWithChance(0.1, random() * 60_000, 0),
     traffic: pickWithChance(0.1, 2, 100),
+    firstFailures: pickWithChance(0.3, 5, 0),
   };
 };
 
@@ -144,7 +145,7 @@ const runSeededWalk = (
     crashAfter,
     commands,
     resumes,
-    opened: random() < 0.9 ? opened : null,
+    opened: random() < 0.7 ? opened : null,
     jitterMs: random() < 0.5 ? 6 : 0,
     each: (trace) => {
       deepFreeze(trace.event);

@@ -1,0 +1,136 @@
+// Tests the control: fresh pods of the old version take the canary's place, to show what any new pod does.
+import { describe, expect, test } from 'vitest';
+import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
+import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
+import {
+  CONTROL_START_LINE,
+  getCanaryWeight,
+  getScenario,
+  parseResultWithLastWeight,
+  signalAfterLogLine,
+} from '../harness/realistic-scenarios.ts';
+
+const OLD_IMAGE = 'registry.example/checkout:1.4.1';
+const NEW_IMAGE = 'registry.example/checkout:1.4.2';
+const CONTROL_TRAFFIC_LINE = /of traffic to the fresh pods of the old version/;
+const CONTROL_END_LINE = /Starting the new version in Deployment/;
+const REPLICAS_ROUTE = { replicas: 4, inputs: { route: 'replicas', weights: '20, 33, 50' } };
+
+const countControls = (log: string): number => log.split('\n').filter((line) => CONTROL_START_LINE.test(line)).length;
+
+const getPodSpec = ({ sandbox }: AppSandbox, name: string) => {
+  const deployment = sandbox.cluster.get('apps/v1', 'Deployment', 'shop', name);
+  return deployment && viewSpec<{ template: PodTemplate }>(deployment).template.spec;
+};
+
+describe('a symptom that any new pod may have', () => {
+  test.each([
+    ['jit-warm-up', 'promoted'],
+    ['cache-warm-up', 'promoted'],
+    ['fails-first-3-requests', 'promoted'],
+    ['jit-warm-up-and-3x-slower', 'rolled-back'],
+    ['fails-first-3-requests-and-5%', 'rolled-back'],
+    ['2x-slower', 'rolled-back'],
+  ])('%s ends as %s after a control', async (name, status) => {
+    const outcome = await runAppScenario(getScenario(name), 1);
+
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
+    expect(countControls(outcome.run.stdout)).toBeGreaterThan(0);
+  });
+
+  test.each([
+    ['jit-warm-up', 'promoted'],
+    ['2x-slower', 'rolled-back'],
+  ])('with `route: replicas`, %s ends as %s after a control', async (name, status) => {
+    const outcome = await runAppScenario(getScenario(name, REPLICAS_ROUTE), 1);
+
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
+    expect(countControls(outcome.run.stdout)).toBeGreaterThan(0);
+  });
+
+  test("repeats the step on another node, and keeps that preference out of stable's template", () =>
+    runWithRealisticApp(getScenario('slow-node-2x'), 1, async (app) => {
+      const before = getPodSpec(app, 'checkout');
+      const outcome = await app.release();
+
+      expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
+      expect(countControls(outcome.run.stdout)).toBeGreaterThan(0);
+      expect(getPodSpec(app, 'checkout')).toEqual(JSON.parse(JSON.stringify(before).replace(OLD_IMAGE, NEW_IMAGE)));
+    }));
+
+  test.each(['equal', '500-for-5%'])('%s needs no control', async (name) => {
+    expect(countControls((await runAppScenario(getScenario(name), 1)).run.stdout)).toBe(0);
+  });
+});
+
+describe('a control that cannot run the old version', () => {
+  test.each([
+    ['cold-first-10-requests', 'promoted'],
+    ['2x-slower', 'rolled-back'],
+  ])('%s ends as %s if the registry has lost the old image', (name, status) =>
+    runWithRealisticApp(getScenario(name), 1, async ({ sandbox, release }) => {
+      sandbox.cluster.goneImages.add(OLD_IMAGE);
+      const outcome = await release();
+
+      expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
+      expect(outcome.run.stdout).not.toMatch(CONTROL_TRAFFIC_LINE);
+      if (status === 'rolled-back')
+        expect(outcome.run.summary).toMatch(/could not be compared.*ImagePull|ErrImagePull/);
+    }),
+  );
+
+  test("gives no traffic to a pod that has pulled the new version under stable's tag", () =>
+    runWithRealisticApp(getScenario('2x-slower'), 1, async ({ sandbox, release }) => {
+      sandbox.cluster.movedImages.set(OLD_IMAGE, NEW_IMAGE);
+      const outcome = await release();
+
+      expect(parseResultWithLastWeight(outcome).status).toBe('rolled-back');
+      expect(countControls(outcome.run.stdout)).toBe(1);
+      expect(outcome.run.stdout).not.toMatch(CONTROL_TRAFFIC_LINE);
+    }));
+});
+
+describe.each([
+  ['starts', CONTROL_START_LINE],
+  ['has traffic', CONTROL_TRAFFIC_LINE],
+  ['is replaced', CONTROL_END_LINE],
+])('while the control %s', (_, line) => {
+  test('a cancellation rolls back', () =>
+    runWithRealisticApp(getScenario('jit-warm-up'), 1, async (app) => {
+      const { signal, onLine } = signalAfterLogLine(line, 3_000);
+      const { run } = await app.release({ drain: '1s' }, { onLine, cancel: signal });
+
+      expect([run.outputs['reason-code'], getCanaryWeight(app)]).toEqual(['cancelled', 0]);
+    }));
+
+  test.each([
+    ['jit-warm-up', 'promoted', NEW_IMAGE],
+    ['2x-slower', 'rolled-back', OLD_IMAGE],
+  ])('a re-run after a killed runner ends %s as %s', (name, status, image) =>
+    runWithRealisticApp(getScenario(name), 1, async (app) => {
+      const { signal, onLine } = signalAfterLogLine(line, 3_000);
+      expect((await app.release({}, { onLine, die: signal })).run.signal).toBe('SIGKILL');
+      const outcome = await app.release();
+
+      expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe(status);
+      expect(getPodSpec(app, 'checkout')?.containers[0]?.image).toBe(image);
+    }),
+  );
+});
+
+test('with `on-cancel: keep`, the report says that the users are on the old version', () =>
+  runWithRealisticApp(getScenario('2x-slower'), 1, async (app) => {
+    const { signal, onLine } = signalAfterLogLine(CONTROL_TRAFFIC_LINE, 3_000);
+    const { run } = await app.release({ 'on-cancel': 'keep' }, { onLine, cancel: signal });
+
+    expect(run.outputs['status']).toBe('paused');
+    expect(run.summary).toContain('All users are on the old version');
+  }));
+
+test('`on-failure: hold` keeps the new version for inspection, and not its control', () =>
+  runWithRealisticApp(getScenario('hangs-50%'), 1, async (app) => {
+    const { run } = await app.release({ 'on-failure': 'hold' });
+
+    expect([run.outputs['status'], countControls(run.stdout)]).toEqual(['rolled-back', 1]);
+    expect(getPodSpec(app, 'checkout-canary')?.containers[0]?.image).toBe(NEW_IMAGE);
+  }));
