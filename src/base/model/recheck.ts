@@ -59,6 +59,8 @@ const controlSchema = z.object({
   warmUp: warmUpSchema.exactOptional(),
   /** Set if the control had as few responses as the canary. The other requests then bypass the route. */
   routedShare: ratioSchema.exactOptional(),
+  /** Set if the job ended while the control had traffic. The finding may then have another control. */
+  wasInterrupted: z.literal(true).exactOptional(),
   /** Why the control could not be measured. */
   problem: textSchema.exactOptional(),
 });

@@ -231,7 +231,6 @@ const STAGES = {
   'control-start': {
     ...CONTROL_STAGE,
     readsPods: true,
-    resumesAt: 'control-drain',
     describe: ({ plan }) => `Starting the old version in Deployment ${plan.target.canaryDeployment}`,
   },
   control: {

@@ -28,6 +28,7 @@ describe('a symptom that any new pod may have', () => {
     ['jit-warm-up', 'promoted'],
     ['cache-warm-up', 'promoted'],
     ['fails-first-3-requests', 'promoted'],
+    ['heavy-tenant-sticks', 'promoted'],
     ['jit-warm-up-and-3x-slower', 'rolled-back'],
     ['fails-first-3-requests-and-5%', 'rolled-back'],
     ['2x-slower', 'rolled-back'],

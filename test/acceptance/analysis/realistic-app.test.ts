@@ -27,7 +27,7 @@ describe('a bad release of the realistic application', () => {
     ['10x-slower-without-buckets', 2, 'metric-failed', 5],
     ['3x-slower-beside-long-polls', 1, 'metric-failed', 50],
     ['hangs-50%', 1, 'metric-failed', 20],
-    ['500-for-all-0.05rps', 2, 'metric-no-data', 80],
+    ['500-for-all-0.05rps', 2, 'metric-failed', 80],
   ])('rolls back %s (seed %i) with %s, at %i %% at the latest', async (name, seed, reasonCode, weight) => {
     const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), seed));
 

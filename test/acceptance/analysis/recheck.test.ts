@@ -19,7 +19,6 @@ describe('a finding that may have another cause', () => {
     ['404-for-all', 'rolled-back', 1],
     ['traefik/overloads-errors', 'rolled-back', 2],
     ['bot-404-sticks', 'promoted', 1],
-    ['heavy-tenant-sticks', 'promoted', 1],
     ['both-slow-down', 'promoted', 1],
   ])('%s ends as %s after %i rechecks', async (name, status, rechecks) => {
     const outcome = await runAppScenario(getScenario(name), 1);

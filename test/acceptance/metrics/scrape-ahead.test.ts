@@ -2,14 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS_METRIC } from '../../sandbox/shop.ts';
 import { HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import { expectStatus, runCommandJob } from '../harness/rollout-control.ts';
-import {
-  BAD_IMAGE,
-  inShop,
-  onFirstMatchingLine,
-  type ReleaseRun,
-  type Shop,
-  type StepInputs,
-} from '../harness/shop.ts';
+import { BAD_IMAGE, inShop, onFirstMatchingLine, type Shop, type StepInputs } from '../harness/shop.ts';
 
 const INPUTS: StepInputs = { metrics: ERRORS_METRIC, weights: '20', interval: '10s' };
 const app = { replicas: 2, templateAnnotations: { 'prometheus.io/port': '9102' } };
@@ -48,8 +41,11 @@ const buildInputsWithoutPodProxy = ({ cluster }: Shop): StepInputs => {
 const countPodFailures = ({ traffic }: Shop): number =>
   [...traffic.counters.values()].reduce((sum, { byCode }) => sum + (byCode.get(500)?.count ?? 0), 0);
 
-const getFirstStepDurationMs = ({ result: { steps } }: ReleaseRun): number =>
-  Date.parse(steps[0]?.endedAt ?? '') - Date.parse(steps[0]?.startedAt ?? '');
+/** Returns the time from the first failed user request to the last. */
+const measureFailurePeriodMs = ({ traffic }: Shop): number => {
+  const times = traffic.records.filter(({ code }) => code === 500).map(({ at }) => at);
+  return Math.max(...times) - Math.min(...times);
+};
 
 describe('direct scraping of annotated pods, ahead of Prometheus', () => {
   test(
@@ -58,7 +54,7 @@ describe('direct scraping of annotated pods, ahead of Prometheus', () => {
       const release = await shop.release({ ...INPUTS, image: BAD_IMAGE, drain: '10s' });
 
       expectStatus(release, 'rolled-back', 'metric-failed', 1);
-      expect(getFirstStepDurationMs(release)).toBeLessThan(3_000);
+      expect(measureFailurePeriodMs(shop)).toBeLessThan(3_000);
       expect(release.result.harm.canaryFailures).toBe(countPodFailures(shop));
     }),
   );

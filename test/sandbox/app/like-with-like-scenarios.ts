@@ -61,6 +61,7 @@ export const LIKE_WITH_LIKE_SCENARIOS: readonly Scenario[] = [
     change: warmUpByRequests(500),
     earlierRelease: { change: warmUpByRequests(500) },
   }),
+  buildGoodRelease('jit-warm-up-uneven-pods', { ...JVM, podSpeedSpread: 0.2, change: warmUpByRequests(500) }),
   buildGoodRelease('cache-warm-up', { ...SERVICE, change: fillLocalCache }),
   buildGoodRelease('fails-first-3-requests', { ...SERVICE, change: failFirstRequests }),
   buildBadRelease(

@@ -7,6 +7,7 @@ import { formatDuration, formatRate } from '../../../base/util/format.ts';
 import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
 import { toStreamCountName } from '../recheck/symptom.ts';
 import { countAnalysedSteps } from './comparing.ts';
+import { describePartOfStep } from './counted-requests.ts';
 import { addRequestCounts, computeEvidenceScore, computeFailureRatio, scoreTotals } from './evidence.ts';
 import { getCurrentDispersion } from './metric-input.ts';
 import { hasFailureRatioRisen } from './poisson.ts';
@@ -40,7 +41,9 @@ const compareWithHistory = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   const usualScore = computeEvidenceScore(stream.evidence, settings);
   if (score < analysis.holdOdds || usualScore < 1) return null;
 
-  const rates = `${formatFailureRates(stream.total)}. In the ${formatDuration(history.durationMs)} before the rollout, stable failed ${formatRate(past.failures, past.requests)}`;
+  const step = rollout.record.steps.length - 1;
+  const period = step > 0 ? ' over all steps' : describePartOfStep(stream.total, metric.step, step);
+  const rates = `${formatFailureRates(stream.total)}${period}. In the ${formatDuration(history.durationMs)} before the rollout, stable failed ${formatRate(past.failures, past.requests)}`;
   const explanation = `${rates}. Evidence score ${formatEvidenceScore(evidenceScore)} with that history; rollback threshold ${HISTORY_TEST.thresholdFactor * analysis.rollbackOdds}`;
   // The usual test needs no recheck, so it has until the end of the step.
   const isStepOver =

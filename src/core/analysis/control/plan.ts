@@ -13,7 +13,7 @@ import { CONTROL_TESTS } from './tests.ts';
 const MAX_CONTROLS = 2;
 
 const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Control[] =>
-  rechecks.flatMap(({ control }) => control ?? []);
+  rechecks.flatMap(({ control }) => (control === undefined || control.wasInterrupted ? [] : control));
 
 /** Returns the control for a symptom if the canary's pods have replaced it, and none has been added since. */
 export const findControlBeforePods = (rollout: Rollout, symptom: Control['symptom']): Control | null => {

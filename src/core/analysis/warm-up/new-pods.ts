@@ -10,7 +10,7 @@ import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { canRunControl, findControlBeforePods } from '../control/plan.ts';
 import { computeLatencyAllowance, getKnownWarmUp } from './allowance.ts';
 import { listPodHistories, sumPeriods } from './pod-history.ts';
-import { computeRelativeLatency, hasPodBecomeFast, haveFastPodsSlowedDown, measureNewPods } from './trend.ts';
+import { computeRelativeLatency, hasPodWarmedUp, haveFastPodsSlowedDown, measureNewPods } from './trend.ts';
 
 /**
  * The latency of the pods after a control must be this many standard errors above the allowed one. `spread` is the
@@ -43,10 +43,10 @@ export const assessNewPods = (rollout: Rollout, spec: LatencySpec, metric: Metri
   // The updated stable runs the canary's image, so its new pods always get the whole time.
   if (pods === null || metric.versionUnderTest === 'stable') return { mayWarmUp: pods !== null, areSlow: false };
   if (haveFastPodsSlowedDown(metric)) return { mayWarmUp: false, areSlow: false };
+  // A pod that has warmed up speaks for those that follow it, whose own trend a router's counts would hide.
+  if (hasPodWarmedUp(metric)) return { mayWarmUp: true, areSlow: false };
   const hasControl = canRunControl(rollout, spec, 'slowness');
   const staysSlow = pods.trend === 'flat' && (hasControl || pods.factor >= RELEVANT_SLOWDOWN.gross);
-  // Once the weight cannot be held any longer, only a pod that has become fast speaks for the others.
-  const isTimeUp =
-    rollout.analysis.stepExtensionMs >= rollout.plan.timings.noDataTimeoutMs && !hasPodBecomeFast(metric);
+  const isTimeUp = rollout.analysis.stepExtensionMs >= rollout.plan.timings.noDataTimeoutMs;
   return { mayWarmUp: !staysSlow && !isTimeUp, areSlow: hasControl && pods.factor >= RELEVANT_SLOWDOWN.factor };
 };

@@ -90,9 +90,19 @@ export const measureNewPods = (metric: Pick<MetricState, 'podAges' | 'podHistory
 const isAboutAsFastAsStable = (periods: readonly PodPeriod[]): boolean =>
   sumPeriods(periods, 'requests') >= TREND.requests / 2 && computeRelativeLatency(periods) * TREND.factor < 1;
 
-/** True if a pod is about as fast as stable in the second half of its requests. */
-export const hasPodBecomeFast = (metric: Pick<MetricState, 'podHistory'>): boolean =>
-  listLivePods(metric).some(([, periods]) => isAboutAsFastAsStable(splitInHalves(periods)[1]));
+/** Returns the latency of the first periods that hold this many requests, or Infinity if all together hold fewer. */
+const measureFirstRequests = (periods: readonly PodPeriod[], requests: number): number => {
+  const last = periods.findIndex((period) => period.age + period.requests - (periods[0]?.age ?? 0) >= requests);
+  return last === -1 ? Number.POSITIVE_INFINITY : computeRelativeLatency(periods.slice(0, last + 1));
+};
+
+/** True if a pod was slow at first, and has since been no slower than a release may be. */
+export const hasPodWarmedUp = (metric: Pick<MetricState, 'podHistory'>): boolean =>
+  listLivePods(metric).some(([, periods]) => {
+    const lowest = Math.min(...periods.map((_, index) => measureFirstRequests(periods.slice(index), TREND.requests)));
+    const first = measureFirstRequests(periods, 2 * FIRST_REQUESTS);
+    return lowest < RELEVANT_SLOWDOWN.factor && first >= RELEVANT_SLOWDOWN.factor * lowest;
+  });
 
 /**
  * True if a pod that was about as fast as stable has become slow, beside other slow pods. That is neither a warm-up nor

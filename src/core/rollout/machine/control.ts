@@ -96,9 +96,12 @@ const deployControl = (rollout: Rollout, now: Ms): Rollout => {
   return enterStageByName(deployed, 'control-start', now);
 };
 
-/** Failures that a warm-up explains no longer count. Slowness keeps its score, but must show again in the new pods. */
-const withEvidenceForNewPods = ({ symptom, warmUp }: Control, metric: MetricState): MetricState => {
-  if (symptom === 'first-failures' && warmUp !== undefined)
+/**
+ * Failures that a warm-up explains no longer count, and neither does a finding whose control was interrupted. Slowness
+ * keeps its score, but must show again in the new pods.
+ */
+const withEvidenceForNewPods = ({ symptom, warmUp, wasInterrupted }: Control, metric: MetricState): MetricState => {
+  if (wasInterrupted || (symptom === 'first-failures' && warmUp !== undefined))
     return { ...withoutEvidence(metric), failuresByPod: {}, traffic: metric.traffic };
   if (symptom !== 'slowness' || metric.latencyProfiles === undefined) return metric;
   return {
@@ -122,6 +125,7 @@ const measureControl = (rollout: Rollout, { recheck, control, metric }: Controll
  * the node may be slow. Failures that came with a doubt are still rechecked at weight 0.
  */
 const isDecidedByControl = ({ recheck, control }: ControlledMetric): boolean => {
+  if (control.wasInterrupted) return false;
   if (control.symptom === 'missing-responses') return recheck.outcome === 'stopped';
   return control.symptom === 'first-failures' && recheck.doubt.degradedLevel === 0 && recheck.outcome !== 'continued';
 };
@@ -167,10 +171,6 @@ export const advanceControl = (rollout: Rollout, now: Ms): Rollout => {
 export const withInterruptedControl = (rollout: Rollout): Rollout => {
   const recheck = rollout.analysis.rechecks?.at(-1);
   const control = findRunningControl(rollout.analysis);
-  if (recheck?.outcome !== null || control?.deployedAt === undefined) return rollout;
-  return withLastRecheck(rollout, {
-    ...recheck,
-    outcome: 'no-data',
-    control: { ...control, problem: 'the job was interrupted' },
-  });
+  if (recheck?.outcome !== null || control?.servedSince === undefined) return rollout;
+  return withLastRecheck(rollout, { ...recheck, outcome: 'no-data', control: { ...control, wasInterrupted: true } });
 };

@@ -21,6 +21,8 @@ export const describeControlResult = ({ symptom, pods, canary, measured }: Contr
 
 /** Returns the warning for a control after which the rollout goes on, or that could not be measured. */
 export const describeFinishedControl = (control: Control): string => {
+  if (control.wasInterrupted)
+    return 'The comparison with a fresh pod of the old version was interrupted. The step is repeated with new canary pods';
   if (control.problem !== undefined)
     return `The canary could not be compared with a fresh pod of the old version, so a warm-up may count against it. Cause: ${control.problem}`;
   let conclusion = 'The step is repeated with new canary pods';

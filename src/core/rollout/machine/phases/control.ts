@@ -39,9 +39,11 @@ export const buildPodReplacement = (rollout: Rollout, version: 'old' | 'new'): W
 const describeLastScrapeWait = (rollout: Rollout, now: Ms): string | null => {
   const { verifiedAt } = rollout.stage;
   if (verifiedAt === null) return describeWeightWait(rollout, now) ?? 'the router';
-  const isScraped = (findControlledMetric(rollout)?.metric.scrapedUntil ?? 0) >= verifiedAt;
+  const { settleMs, counterIntervalMs } = rollout.plan.timings;
+  const settledAt = verifiedAt + settleMs;
+  const isScraped = (findControlledMetric(rollout)?.metric.scrapedUntil ?? 0) >= settledAt;
   // With `route: replicas`, the pods are already gone.
-  const isTimeUp = !isSplitByRouter(rollout) || now - verifiedAt >= 2 * rollout.plan.timings.counterIntervalMs;
+  const isTimeUp = !isSplitByRouter(rollout) || now - settledAt >= 2 * counterIntervalMs;
   return isScraped || isTimeUp ? null : 'the last scrape of the pods';
 };
 
