@@ -36,7 +36,7 @@ export const MIN_FAILURES_FOR_ROLLBACK = 3;
 
 /**
  * For each value of the `odds` input, the evidence scores at which the canary is rolled back and at which the next step
- * is delayed. `strict` guarantees at most 1 false rollback in 100, and `fast` 1 in 20.
+ * is delayed. docs/concepts/canary-analysis.md says what that proves about false positives, and what is only measured.
  */
 export const ODDS_THRESHOLDS = {
   strict: { rollbackOdds: 100, holdOdds: 10 },

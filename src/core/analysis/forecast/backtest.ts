@@ -17,8 +17,8 @@ import type { PodInterval } from '../service/history.ts';
 // The A/A backtest replays the canary analysis on stable's history.
 
 /**
- * The false positive rate that `odds: balanced` guarantees. A higher rate indicates that failures are not split between
- * pods in proportion to their requests.
+ * The bound on the error test's false positives with `odds: balanced`. A higher rate indicates that failures are not
+ * split between pods in proportion to their requests.
  */
 export const MAX_FALSE_POSITIVE_RATE = 1 / 30;
 
