@@ -9,12 +9,12 @@ import type { Ms } from '../base/util/units.ts';
 import { buildChartSection } from './chart/section.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { countCanaryRequestsAndFailures } from './harm.ts';
-import { formatNotAnalysedSuffix } from './headline.ts';
+import { formatConcernsSuffix, formatNotAnalysedSuffix } from './headline.ts';
 import { type InlineText, inlineCode, inlineMessage, inlineText, joinInline, MAX_MESSAGE_LENGTH } from './inline.ts';
 import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { renderPreviewInstructions } from './preview.ts';
 import { renderDryRunResults } from './sections.ts';
-import { findMostUrgentWait, getLastKnownWeight, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
+import { findMostUrgentWait, getNewVersionWeight, listRouteDisplayNames, wasRolloutAborted } from './subject.ts';
 import { renderStepTable } from './table.ts';
 import { formatOldAndNewVersion } from './versions.ts';
 
@@ -55,8 +55,9 @@ const describeEndedMember = (member: Rollout, verb: string, members: readonly Ro
 
 const describeMemberStatus = (member: Rollout, members: readonly Rollout[]): InlineText => {
   const { phase, promotion, control } = member;
-  const weight = `canary at ${formatWeight(getLastKnownWeight(member) ?? 0)}`;
-  if (phase === 'promoted') return inlineText`🟢 promoted${formatNotAnalysedSuffix(member)}`;
+  const weight = `canary at ${formatWeight(getNewVersionWeight(member) ?? 0)}`;
+  if (phase === 'promoted')
+    return inlineText`🟢 promoted${formatNotAnalysedSuffix(member)}${formatConcernsSuffix([member])}`;
   if (phase === 'rolled-back') return describeEndedMember(member, 'rolled back', members);
   if (phase === 'halted') return describeEndedMember(member, `halted with the ${weight}`, members);
   if (phase === 'rolling-back' || promotion.isUndoing) return describeEndedMember(member, 'rolling back', members);

@@ -1,5 +1,6 @@
 import { hasConfigPosition } from '../base/findings/position.ts';
 import type { Concern } from '../base/model/concern.ts';
+import { listMembers } from '../base/model/group.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
@@ -40,6 +41,7 @@ import {
   getApprovalDeadline,
   getLastKnownWeight,
   getLatestStepRecord,
+  getNewVersionWeight,
   getPauseDeadline,
   getRolloutElapsedMs,
   isTrafficConfirmedOnStable,
@@ -202,7 +204,7 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
   if (desiredWeight !== weight) {
     return inlineText`🟡 ${deployment}: shifting ${newVersion} from ${formatWeight(weight)} to ${formatWeight(desiredWeight)} of traffic · ${formatStepPosition(rollout)}`;
   }
-  return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, ${describeCanaryHealth(rollout)}${formatConcernsSuffix(rollout)} · ${formatStepPosition(rollout)}`;
+  return inlineText`🟡 ${deployment}: ${formatWeight(weight)} of traffic on ${newVersion}, ${describeCanaryHealth(rollout)}${formatConcernsSuffix(listMembers(rollout))} · ${formatStepPosition(rollout)}`;
 };
 
 const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
@@ -297,7 +299,7 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
   switch (rollout.phase) {
     case 'promoted':
-      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout) || formatConcernsSuffix(rollout)}`;
+      return inlineText`🟢 ${deployment}: ${newVersion} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}${formatConcernsSuffix(listMembers(rollout))}`;
     case 'rolled-back':
       return buildRolledBackHeadline(rollout, describeWeightAndTimeAtRollback(rollout, durationText), now);
     case 'left':
@@ -332,8 +334,14 @@ const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'weak-evidence': 'too little evidence to rule out errors',
 };
 
-const formatConcernsSuffix = ({ analysis: { concerns = [] } }: Rollout): string =>
-  concerns.length === 0 ? '' : ` · ⚠️ ${concerns.map(({ kind }) => CONCERN_TEXTS[kind]).join(', ')}`;
+export const formatConcernsSuffix = (members: readonly Rollout[]): string => {
+  const texts = members.flatMap((member) =>
+    (member.analysis.concerns ?? [])
+      .filter(({ kind }) => kind !== 'weak-evidence' || formatNotAnalysedSuffix(member) === '')
+      .map(({ kind }) => CONCERN_TEXTS[kind]),
+  );
+  return texts.length === 0 ? '' : ` · ⚠️ ${[...new Set(texts)].join(', ')}`;
+};
 
 const formatSkippedStepsSuffix = (rollout: Rollout): string => {
   const count = countSkippedSteps(rollout);
@@ -358,14 +366,14 @@ const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
       : inlineText`waiting for your deploy step to update stable${until}`;
     return inlineText`🟠 ${deployment}: ${describeTrafficSplit(rollout)} · ${waitText}`;
   }
-  const weight = getLastKnownWeight(rollout);
+  const weight = getNewVersionWeight(rollout);
   const at = weight === null ? inlineText`` : inlineText` at ${formatWeight(weight)}`;
   const by = paused === null ? formatReasonSuffix(rollout, now) : inlineText` ${formatPausedBy(paused.by)}`;
   const healthText =
     areAllMetricsPassing(rollout) && finishedAt !== null
       ? `, healthy until ${formatUtcTimeToMinute(finishedAt, now)}`
       : '';
-  return inlineText`🟠 ${deployment}: ${newVersion} paused${at}${by}${healthText}${formatConcernsSuffix(rollout)} · ${resume}`;
+  return inlineText`🟠 ${deployment}: ${newVersion} paused${at}${by}${healthText}${formatConcernsSuffix(listMembers(rollout))} · ${resume}`;
 };
 
 /** Describes the traffic split from the last confirmed weight, and never guesses an unknown one. */

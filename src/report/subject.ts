@@ -6,6 +6,7 @@ import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { RunOutcome } from '../base/model/outcome.ts';
 import type { PlannedStep } from '../base/model/plan.ts';
+import { isControlDeployed } from '../base/model/recheck.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../base/model/rollout.ts';
 import { hasStageFlag } from '../base/model/stages.ts';
 import type { Target } from '../base/model/target.ts';
@@ -98,6 +99,10 @@ export const getLastKnownWeight = ({ traffic, observation }: Rollout): BasisPoin
     ? traffic.verified.canary
     : (observation?.observedTraffic?.canary ?? null);
 
+/** During a control, the canary's weight goes to the old version. */
+export const getNewVersionWeight = (rollout: Rollout): BasisPoints | null =>
+  isControlDeployed(rollout.analysis) ? 0 : getLastKnownWeight(rollout);
+
 /**
  * Returns the share of users on the new version, whether the canary or the updated stable serves them. Returns null if
  * it is unknown.
@@ -107,7 +112,7 @@ export const getNewVersionShare = (rollout: Rollout): BasisPoints | null => {
   if (rollout.phase === 'rolled-back') return 0;
   return rollout.promotion.committedAt !== null && isStableOnNewVersion(rollout)
     ? ALL_TRAFFIC
-    : getLastKnownWeight(rollout);
+    : getNewVersionWeight(rollout);
 };
 
 /**

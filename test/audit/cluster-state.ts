@@ -55,6 +55,10 @@ export const listWorkloadImages = (workload: RecordedObject | undefined): readon
 export const findPodDeploymentName = ({ metadata }: RecordedObject): string | undefined =>
   metadata.ownerReferences?.find(({ kind }) => kind === 'ReplicaSet')?.name.replace(/-[^-]+$/, '');
 
+/** A control runs the old version in the canary Deployment. */
+export const isControlPod = ({ metadata }: RecordedObject): boolean =>
+  metadata.annotations?.['canary-rollout.github.io/control'] !== undefined;
+
 /** The name of the Deployment that the product creates as the canary, or of the user's own. */
 export const getCanaryName = ({ runs }: WorldRecord, deployment: string): string =>
   runs.find(({ inputs }) => inputs['canary-deployment'])?.inputs['canary-deployment'] ?? `${deployment}-canary`;

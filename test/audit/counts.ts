@@ -12,8 +12,14 @@ import {
   type Role,
   readClaimedResult,
 } from './claims.ts';
-import { findLastCleanStart, findPodDeploymentName, getCanaryName, listWorkloadImages } from './cluster-state.ts';
-import type { RecordedObject, RecordedRequest, RecordedRun, WorldRecord } from './record.ts';
+import {
+  findLastCleanStart,
+  findPodDeploymentName,
+  getCanaryName,
+  isControlPod,
+  listWorkloadImages,
+} from './cluster-state.ts';
+import type { RecordedRequest, RecordedRun, WorldRecord } from './record.ts';
 import { findWeightPeriod } from './route-weights.ts';
 
 type RequestsByRole = Readonly<Record<Role, readonly RecordedRequest[]>>;
@@ -39,14 +45,11 @@ const isFromUser = ({ isSynthetic }: RecordedRequest): boolean => isSynthetic !=
 const selectBetween = (requests: readonly RecordedRequest[], from: number, to: number): readonly RecordedRequest[] =>
   requests.filter(({ at }) => at >= from && at <= to);
 
-/** A control runs the old version in the canary Deployment. Its requests belong to neither version's figures. */
-const isControlPod = ({ metadata }: RecordedObject): boolean =>
-  metadata.annotations?.['canary-rollout.github.io/control'] !== undefined;
-
 /** Returns null if the record cannot tell the canary's requests from stable's. */
 const splitRequestsByRole = (record: WorldRecord, { rollout }: ClaimedRelease): RequestsByRole | null => {
   const names = { canary: getCanaryName(record, rollout.deployment), stable: rollout.deployment };
   const deploymentsByPod = new Map<string | null, string | undefined>();
+  // A control's requests belong to neither version's figures.
   for (const { object } of record.objects)
     if (object.kind === 'Pod' && object.metadata.namespace === rollout.namespace && !isControlPod(object))
       deploymentsByPod.set(object.metadata.name, findPodDeploymentName(object));

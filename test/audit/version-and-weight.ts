@@ -8,6 +8,7 @@ import {
   findWorkload,
   getPodTemplate,
   hasWriteTo,
+  isControlPod,
   listPodImages,
   listWorkloadImages,
   type RecordedPodSpec,
@@ -139,6 +140,11 @@ const checkRelease = (
   if (status === 'paused' || status === 'halted') {
     const weight = run.outputs['final-weight'] ?? '';
     if (weight === '' || hasAllImages(listWorkloadImages(stable), toImages)) return [];
+    const canaryPods = [...state.values()].filter(
+      (pod) => isServing(pod) && findPodDeploymentName(pod) === `${deployment}-canary`,
+    );
+    if (canaryPods.length > 0 && canaryPods.every(isControlPod))
+      return weight === '0' ? [] : [`final-weight is ${weight}, but only the old version is running`];
     return checkWeight(record, deployment, Number(weight), run.endedAt, MAX_READING_AGE_MS + record.lagMs).map(
       (fault) => `final-weight is ${weight}, but ${fault}`,
     );

@@ -102,5 +102,9 @@ export const findRunningControl = ({ rechecks }: Rechecks): Control | null => {
 export const isControlDeployed = (analysis: Rechecks): boolean =>
   findRunningControl(analysis)?.deployedAt !== undefined;
 
+/** Returns when the canary's pods replaced the last control, or null if there was none. */
+export const findLastControlEnd = ({ rechecks }: Rechecks): Ms | null =>
+  rechecks?.findLast(({ control }) => control?.endedAt !== undefined)?.control?.endedAt ?? null;
+
 /** An overload returns within this time and two scrapes of getting its weight back. A later one is a new finding. */
 export const MAX_OVERLOAD_RETURN_MS: Ms = 2 * 60_000;

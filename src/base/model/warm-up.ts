@@ -10,8 +10,8 @@ export const MAX_AGE_GROUPS = 20;
 
 export const warmUpSchema = z.object({
   /**
-   * How much longer a request takes than on stable, as a multiple of stable's mean, for each age group of a pod. The
-   * last entry also applies to all older pods.
+   * How much longer a request takes than on stable, as a multiple of stable's mean, for each age group of a pod that
+   * was measured.
    */
   extraLatency: z.array(countSchema).max(MAX_AGE_GROUPS),
   /** How many of its first requests a pod fails. */

@@ -1,9 +1,13 @@
 // Tests the control: fresh pods of the old version take the canary's place, to show what any new pod does.
+import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
+import { type Change, chainChanges, injectFault, matchEveryRequest } from '../../sandbox/app/faults.ts';
 import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
+import type { Scenario } from '../../sandbox/app/scenario.ts';
 import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
 import {
   CONTROL_START_LINE,
+  CONTROL_TRAFFIC_LINE,
   getCanaryWeight,
   getScenario,
   parseResultWithLastWeight,
@@ -12,7 +16,6 @@ import {
 
 const OLD_IMAGE = 'registry.example/checkout:1.4.1';
 const NEW_IMAGE = 'registry.example/checkout:1.4.2';
-const CONTROL_TRAFFIC_LINE = /of traffic to the fresh pods of the old version/;
 const CONTROL_END_LINE = /Starting the new version in Deployment/;
 const REPLICAS_ROUTE = { replicas: 4, inputs: { route: 'replicas', weights: '20, 33, 50' } };
 
@@ -64,7 +67,50 @@ describe('a symptom that any new pod may have', () => {
   });
 });
 
+describe('a measured warm-up', () => {
+  const delayFirstRequests: Change = ({ ms }, { isFresh, served }) =>
+    isFresh && served < 40 ? { ms: ms + 300 } : null;
+
+  test('does not excuse a slowdown that outlasts it', async () => {
+    const change = chainChanges(
+      delayFirstRequests,
+      injectFault(matchEveryRequest, ({ ms }) => ({ ms: ms + 120 })),
+    );
+    const outcome = await runAppScenario(getScenario('equal', { rps: 20, change }), 1);
+
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
+  });
+
+  test('does not excuse the next version if it never ended', async () => {
+    const earlierRelease = {
+      change: ({ ms }, { isFresh }) => (isFresh ? { ms: 2 * ms } : null),
+    } satisfies Partial<Scenario>;
+    const outcome = await runAppScenario(getScenario('2x-slower', { rps: 20, earlierRelease }), 1);
+
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
+  });
+});
+
+test('`promote` during a control waits for the pods that decide its finding', () =>
+  runWithRealisticApp(getScenario('2x-slower', { rps: 10 }), 2, async (app) => {
+    const { signal, onLine } = signalAfterLogLine(CONTROL_START_LINE, 0);
+    const command = once(signal, 'abort').then(() => app.release({ command: 'promote', image: '' }));
+    const outcome = await app.release({ 'promote-at': 'last-step' }, { onLine });
+
+    expect((await command).run.code).toBe(0);
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
+  }));
+
 describe('a control that cannot run the old version', () => {
+  test('loses its users, and is no warm-up, if it fails every request', async () => {
+    const change: Change = (_, { isNew, isFresh, served }) =>
+      isFresh && (!isNew || served < 6) ? { code: 500 } : null;
+    const { run } = await runAppScenario(getScenario('equal', { rps: 20, change }), 1);
+
+    expect(run.outputs['status']).toBe('rolled-back');
+    expect(run.summary).toMatch(/could not be compared.*failed 100%/);
+  });
+
   test.each([
     ['cold-first-10-requests', 'promoted'],
     ['2x-slower', 'rolled-back'],
@@ -124,7 +170,7 @@ test('with `on-cancel: keep`, the report says that the users are on the old vers
     const { signal, onLine } = signalAfterLogLine(CONTROL_TRAFFIC_LINE, 3_000);
     const { run } = await app.release({ 'on-cancel': 'keep' }, { onLine, cancel: signal });
 
-    expect(run.outputs['status']).toBe('paused');
+    expect(run.outputs).toMatchObject({ status: 'paused', 'final-weight': '0' });
     expect(run.summary).toContain('All users are on the old version');
   }));
 

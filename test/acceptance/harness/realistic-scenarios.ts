@@ -15,6 +15,7 @@ export const parseResultWithLastWeight = ({ run }: AppReleaseResult) => {
 };
 
 export const CONTROL_START_LINE = /Starting the old version in Deployment/;
+export const CONTROL_TRAFFIC_LINE = /of traffic to the fresh pods of the old version/;
 
 /** Returns the weight that the router gives the canary's Service. */
 export const getCanaryWeight = ({ sandbox }: AppSandbox): number =>

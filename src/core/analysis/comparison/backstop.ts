@@ -8,7 +8,7 @@ import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../
  * To count as an obvious failure, the canary's error rate must exceed stable's by 10 percentage points. Smaller
  * differences are left to the evidence score.
  */
-const MIN_ERROR_RATE_DIFFERENCE = 0.1;
+export const MIN_ERROR_RATE_DIFFERENCE = 0.1;
 /**
  * An obvious failure needs n × d² to reach this value. Here n is the effective sample size, and d is the difference
  * between the error rates. By Hoeffding's inequality, equal versions with independent failures reach it with a

@@ -1,3 +1,4 @@
+import { WARM_UP_KEY } from '../../../base/model/count-keys.ts';
 import type {
   CountsByVersion,
   Evidence,
@@ -8,6 +9,7 @@ import type {
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedAnalysis } from '../../../base/model/plan.ts';
+import { getRouteCount } from '../../../base/model/readings.ts';
 import {
   formatCount,
   formatDuration,
@@ -378,10 +380,12 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
   if (hasEvidence && metric.assessment.kind === 'too-small' && metric.slowdown?.kind !== 'none')
     return "The service's total has not risen enough to blame the new version";
   const repairNote = metric.repairedShares?.size ? ', allowing for the requests that only stable fails' : '';
+  const hasWarmUp = getRouteCount(metric.state.latencyProfiles?.allCounts ?? {}, WARM_UP_KEY, '') > 0;
+  const warmUpNote = hasWarmUp ? " beyond the service's warm-up" : '';
   if (hasOnlyMeanLatency(spec, metric.state) || (metric.slowdown?.kind === 'none' && hasEvidence))
     return spec.kind === 'latency' && spec.bound !== null
       ? 'Requests no longer exceed `bound` more often'
-      : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms${repairNote}`;
+      : `No lasting slowdown of at least ${formatRatio(RELEVANT_SLOWDOWN.factor - 1)} and ${RELEVANT_SLOWDOWN.ms} ms${warmUpNote}${repairNote}`;
   const isBelowFloor =
     evidenceSettings.floor !== null &&
     computeEvidenceScore(strongestStream.evidence, { ...evidenceSettings, floor: null }) >= analysis.holdOdds;

@@ -15,11 +15,19 @@ const MAX_CONTROLS = 2;
 const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Control[] =>
   rechecks.flatMap(({ control }) => (control === undefined || control.wasInterrupted ? [] : control));
 
-/** Returns the control for a symptom if the canary's pods have replaced it, and none has been added since. */
+/** True if a canary pod has served more requests than the control that measured its warm-up. */
+const havePodsOutlivedControl = ({ analysis }: Rollout, { symptom, warmUp, measured, pods }: Control): boolean => {
+  const ages = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
+  const isOlder = ages.some(({ requests }) => requests > (measured?.requests ?? 0) / pods);
+  return symptom === 'slowness' && warmUp !== undefined && isOlder;
+};
+
+/** Returns the control for a symptom if the canary's pods have replaced it, and are still comparable with it. */
 export const findControlBeforePods = (rollout: Rollout, symptom: Control['symptom']): Control | null => {
   const control = listControls(rollout).findLast((candidate) => candidate.symptom === symptom);
   if (control === undefined || control.problem !== undefined || rollout.promotion.committedAt !== null) return null;
-  return (rollout.observation?.canary?.ready ?? 0) <= control.pods ? control : null;
+  const hasMorePods = (rollout.observation?.canary?.ready ?? 0) > control.pods;
+  return hasMorePods || havePodsOutlivedControl(rollout, control) ? null : control;
 };
 
 /**

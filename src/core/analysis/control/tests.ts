@@ -1,5 +1,6 @@
 // For each symptom that a control can explain: how it is measured in the canary and in the control.
 
+import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
@@ -7,7 +8,9 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { scoreHigherRate } from '../comparison/poisson.ts';
+import { MIN_ERROR_RATE_DIFFERENCE } from '../comparison/backstop.ts';
+import { computeFailureRatio } from '../comparison/evidence.ts';
+import { scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../comparison/unanswered.ts';
 import { findFailuresAtStart, measureWarmUp } from '../warm-up/allowance.ts';
@@ -25,7 +28,7 @@ interface ControlReading {
 interface ControlTest {
   /** Returns the canary's level and the requests to match, or null if a control cannot explain this finding. */
   readonly measureCanary: (rollout: Rollout, metric: MetricState) => SymptomLevel | null;
-  /** The control has had its weight since `since`. Returns null if none of its requests has been counted. */
+  /** The control has had its weight since `since`. Returns null if too few of its requests have been counted. */
   readonly measureControl: (control: Control, metric: MetricState, since: Ms) => ControlReading | null;
 }
 
@@ -54,9 +57,9 @@ const slownessTest: ControlTest = {
     const requestsPerPod = countRequestsOfNewestPod(metric, pods);
     if (measured.level < Math.min(RELEVANT_SLOWDOWN.factor, 1 + Math.abs(canary.level - 1) / 2))
       return { measured, isComplete: requestsPerPod >= 4 * FIRST_REQUESTS };
-    // A second scrape shows how the latency falls.
+    // The next pods will get older than the canary's did. A second scrape shows how the latency falls.
     const isComplete =
-      requestsPerPod >= Math.max(2 * FIRST_REQUESTS, canary.requests) &&
+      requestsPerPod >= 2 * Math.max(FIRST_REQUESTS, canary.requests) &&
       listPodHistories(metric).every((periods) => periods.length > 1);
     return { measured, isComplete, explanation: { warmUp } };
   },
@@ -73,7 +76,7 @@ const firstFailuresTest: ControlTest = {
     const measured = { level: warmUp.failures, requests: countRequests(metric) };
     const hasSymptom = measured.level >= canary.level / 2;
     // A control that fails must also show when that ends.
-    const minRequests = hasSymptom ? FIRST_REQUESTS : Math.min(FIRST_REQUESTS, canary.requests);
+    const minRequests = hasSymptom ? FIRST_REQUESTS + measured.level : Math.min(FIRST_REQUESTS, canary.requests);
     const isComplete = countRequestsOfNewestPod(metric, pods) >= minRequests;
     return { measured, isComplete, ...(hasSymptom && { explanation: { warmUp } }) };
   },
@@ -126,8 +129,23 @@ const missingResponsesTest: ControlTest = {
     if (logOdds >= MORE_RESPONSES.logOdds) return { measured, isComplete: true };
     const routedShare = Math.min(1, ((counts.canary / (counts.canary + counts.stable)) * ALL_TRAFFIC) / weight);
     const isComplete = Math.min(measured.requests, counts.stable) >= MIN_REQUESTS_FOR_ROUTED_SHARE;
-    return { measured, isComplete, explanation: { routedShare } };
+    const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MORE_RESPONSES.logOdds;
+    return isComplete || hasShortfall ? { measured, isComplete, explanation: { routedShare } } : null;
   },
+};
+
+/**
+ * Returns the control's counts if it fails too often for a warm-up. The old version may be unable to start afresh, for
+ * example after a migration. It then says nothing about the canary, and must lose its users.
+ */
+export const findFailingControl = ({ pods }: Control, metrics: readonly MetricState[]): RequestCounts | null => {
+  for (const metric of metrics) {
+    const periods = listPodHistories(metric).flat();
+    const counts = { requests: sumPeriods(periods, 'requests'), failures: sumPeriods(periods, 'failures') };
+    const extraRatio = computeFailureRatio(counts) - computeFailureRatio(metric.total.stable);
+    if (counts.failures > pods * FIRST_REQUESTS && extraRatio >= MIN_ERROR_RATE_DIFFERENCE) return counts;
+  }
+  return null;
 };
 
 export const CONTROL_TESTS: Readonly<Record<Control['symptom'], ControlTest>> = {

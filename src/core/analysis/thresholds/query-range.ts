@@ -1,7 +1,8 @@
-// Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary,
-// stable before its update, or an incident from before the canary existed.
+// Shortens fixed query ranges. A range such as `[5m]` can include data that must not be analysed: an earlier canary, a
+// control, stable before its update, or an incident from before the canary existed.
 
 import { hasRelativeThreshold, type MeasuredSpec } from '../../../base/model/metric-spec.ts';
+import { findLastControlEnd } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { Sample, ShortenedQuery } from '../../../base/model/sample.ts';
 import { type Expression, parsePromql } from '../../../base/promql/expression.ts';
@@ -28,7 +29,7 @@ const findEarliestQueryRangeStart = (
   rangeSelectors: readonly RangeSelector[],
 ): Ms | null => {
   if (comparesDifferentRanges(expression)) return null;
-  if (version === 'canary') return rollout.record.startedAt;
+  if (version === 'canary') return findLastControlEnd(rollout.analysis) ?? rollout.record.startedAt;
   if (getVersionUnderTest(rollout) === 'stable')
     return rangeSelectors.every(isCounterRange) ? rollout.stage.since : null;
   return hasRelativeThreshold(spec) && isAverageOverRange(expression, rangeSelectors) ? rollout.record.startedAt : null;
@@ -99,12 +100,13 @@ const computeElapsedShareOfQueryRange = (elapsed: Ms, range: Ms): number =>
  * divides by the whole range, but has no data before a new pod's first scrape or after its latest.
  */
 const computeQueryRangeShareWithCanaryData = (
-  { traffic, plan, record: { startedAt } }: Rollout,
+  { analysis, traffic, plan, record }: Rollout,
   range: Ms,
   isShortened: boolean,
   now: Ms,
 ): number => {
-  const elapsed = now - (traffic.firstTrafficAt ?? startedAt);
+  const startedAt = findLastControlEnd(analysis) ?? record.startedAt;
+  const elapsed = now - Math.max(traffic.firstTrafficAt ?? 0, startedAt);
   const scrapedMs = Math.max(elapsed / 2, elapsed - plan.timings.minWindowMs / 2);
   return computeElapsedShareOfQueryRange(scrapedMs, isShortened ? Math.min(range, now - startedAt) : range);
 };

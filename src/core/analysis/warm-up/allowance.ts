@@ -31,8 +31,9 @@ const divideAmongAgeGroups = (age: number, requests: number): readonly number[] 
   return shares;
 };
 
+/** A warm-up ends. Beyond the measured ages, it is taken to halve with each age group. */
 const getExtraLatency = ({ extraLatency }: WarmUp, group: number): number =>
-  extraLatency[group] ?? extraLatency.at(-1) ?? 0;
+  extraLatency[group] ?? (extraLatency.at(-1) ?? 0) / 2 ** (group + 1 - extraLatency.length);
 
 const combineWarmUps = (a: WarmUp, b: WarmUp, combine: (a: number, b: number) => number): WarmUp => ({
   extraLatency: Array.from({ length: Math.max(a.extraLatency.length, b.extraLatency.length) }, (_, group) =>
@@ -66,7 +67,7 @@ const measureExtraLatency = (periods: readonly PodPeriod[]): readonly number[] =
       };
     }
   }
-  // The last group stands for all older pods, so it must not rest on a few requests.
+  // The allowance of all older pods follows from the last group, so it must not rest on a few requests.
   const [previous, last] = groups.slice(-2);
   if (previous !== undefined && last !== undefined && last.requests < previous.requests)
     groups.splice(-2, 2, {
@@ -107,8 +108,10 @@ export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
     const warmUp = measureWarmUp(spec.kind, metric);
     if (warmUp !== null) measured[spec.kind] = combineWarmUps(measured[spec.kind] ?? NO_WARM_UP, warmUp, Math.max);
   }
+  // Slowness that has not gone away may be that of the nodes, or of this version. It must not excuse the next one.
+  const { extraLatency } = measured.latency ?? known;
   const own = {
-    extraLatency: (measured.latency ?? known).extraLatency,
+    extraLatency: extraLatency.map((value) => Math.max(0, value - (extraLatency.at(-1) ?? 0))),
     failures: (measured.counted ?? known).failures,
   };
   return combineWarmUps(own, known, (value, limit) => Number(Math.min(value, WARM_UP_MARGIN * limit).toFixed(2)));

@@ -8,8 +8,9 @@ import type { Reason } from '../../../base/model/reason.ts';
 import { type Control, findRunningControl, type Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
+import { formatRate } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { CONTROL_TESTS, findFailuresAtStart, planControl } from '../../analysis/control.ts';
+import { CONTROL_TESTS, findFailingControl, findFailuresAtStart, planControl } from '../../analysis/control.ts';
 import { withoutEvidence, withReplacedPods } from '../../analysis/samples.ts';
 import { describeControlResult, describeFinishedControl } from './describe-control.ts';
 import { type ControlledMetric, findControlledMetric } from './phases/control.ts';
@@ -73,6 +74,13 @@ export const findControlProblem = (rollout: Rollout, failure: Reason | null): st
   const { stage, analysis } = rollout;
   if (stage.name !== 'control-start' && stage.name !== 'control') return null;
   if (failure !== null) return ['canary-not-ready', 'refused-by-cluster'].includes(failure.code) ? failure.text : null;
+  const control = findRunningControl(analysis);
+  const errorMetrics = analysis.metrics.filter(({ name }) =>
+    rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'),
+  );
+  const failing = control !== null && stage.name === 'control' ? findFailingControl(control, errorMetrics) : null;
+  if (failing !== null)
+    return `that pod failed ${formatRate(failing.failures, failing.requests)} of its user requests. A restart of stable may fail too`;
   const { canary, stable } = findFreshObservation(rollout) ?? {};
   const isAmong = (ids: readonly string[] = []): boolean =>
     canary?.imageIds.some((id) => ids.some((other) => isSameImageId(id, other))) === true;
@@ -113,7 +121,7 @@ const withEvidenceForNewPods = ({ symptom, warmUp, wasInterrupted }: Control, me
 /** Records the control's result when it loses its weight. */
 const measureControl = (rollout: Rollout, { recheck, control, metric }: ControlledMetric, now: Ms): Rollout => {
   const reading = CONTROL_TESTS[control.symptom].measureControl(control, metric, rollout.stage.verifiedAt ?? now);
-  if (reading === null) return abandonControl(rollout, 'none of its requests was counted', now);
+  if (reading === null) return abandonControl(rollout, 'too few of its requests were counted', now);
   const { measured, explanation } = reading;
   const outcome = explanation === undefined ? 'stopped' : 'continued';
   const finished = withLastRecheck(rollout, { ...recheck, outcome, control: { ...control, measured, ...explanation } });

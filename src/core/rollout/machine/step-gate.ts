@@ -4,6 +4,7 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import type { MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { PlannedStep } from '../../../base/model/plan.ts';
 import type { Reason } from '../../../base/model/reason.ts';
+import { findLastControlEnd } from '../../../base/model/recheck.ts';
 import type { Rollout, Wait } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { formatCount, formatDuration } from '../../../base/util/format.ts';
@@ -139,6 +140,11 @@ export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean
       (noDataSince !== null && now - rollout.stage.since >= rollout.plan.timings.minWindowMs + MAX_REQUERY_DELAY_MS),
   );
 
+const isRepeatingStepAfterControl = ({ analysis, record }: Rollout): boolean => {
+  const step = record.steps.at(-1);
+  return step?.verdict === 'running' && (findLastControlEnd(analysis) ?? 0) > step.startedAt;
+};
+
 /**
  * True if the canary has been analysed under traffic: on enough requests or, if traffic is low, for a whole interval.
  * An early `promote` skips the remaining steps but waits for this analysis, because at 100% there is no stable traffic
@@ -147,6 +153,11 @@ export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean
 export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
   if (hasStageFlag(stage, 'isRecheck')) return false;
+  // The pods that follow a control decide its finding, so earlier steps do not count.
+  if (isRepeatingStepAfterControl(rollout))
+    return (
+      hasStageFlag(stage, 'holdsStep') && isStepIntervalOver(rollout) && listReasonsStepMustWait(rollout).length === 0
+    );
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
   if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout) || findLogsWait(rollout) !== null) return false;

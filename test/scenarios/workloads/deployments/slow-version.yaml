@@ -1,4 +1,4 @@
-scenario: a slow version is rolled back by its latency metric, while its error rate passes
+scenario: a slow version is rolled back by its latency metric, although no request fails
 source: docs/concepts/canary-analysis.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:
@@ -7,5 +7,5 @@ with:
 users: httproute/web
 ends: rolled-back metric-failed
 rules: [preset-auto-selected]
-result: { steps: [{ metrics: [{ name: "http: failures", verdict: pass }, { name: "http: latency", verdict: failed }] }], harm: { canaryFailures: 0 } }
+result: { steps: [{ metrics: [{ name: "http: failures", failures: { canary: 0 } }, { name: "http: latency", verdict: failed }] }], harm: { canaryFailures: 0 } }
 shows: ["`http: latency`"]

@@ -33,6 +33,16 @@ describe('shortenQueryRanges', () => {
     });
   });
 
+  test('leaves out a control, whose pods have the canary’s name', () => {
+    const rollout = buildRolloutAtFirstWeight();
+    const rechecks = [{ control: { endedAt: NOW - 15_000 } }] as unknown as Rollout['analysis']['rechecks'] & object;
+    const afterControl = { ...rollout, analysis: { ...rollout.analysis, rechecks } };
+
+    expect(shortenRanges(`rate(${WORKLOAD_SELECTOR}[5m])`, 'canary', {}, afterControl)?.query).toBe(
+      `rate(${WORKLOAD_SELECTOR}[15s])`,
+    );
+  });
+
   test('leaves ranges unchanged in strings, in comments and on series that belong to neither version', () => {
     const query = (range: string): string =>
       `rate(r{path="a{b}[5m]", pod=~"{{pods}}"}[${range}]) / rate(all{namespace="{{namespace}}"}[1h]) # ${WORKLOAD_SELECTOR}[5m]`;
