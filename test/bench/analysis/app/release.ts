@@ -11,7 +11,11 @@ import { toTrafficSplit } from '../../../../src/base/model/traffic.ts';
 import { updateRollout } from '../../../../src/base/model/update-rollout.ts';
 import { ALL_TRAFFIC } from '../../../../src/base/util/units.ts';
 import { getMetricCalibration } from '../../../../src/core/analysis/comparison/verdict.ts';
-import { advanceControl, startControlOrRecheck } from '../../../../src/core/rollout/machine/control.ts';
+import {
+  advanceControl,
+  startControlOrRecheck,
+  withControlResultInReason,
+} from '../../../../src/core/rollout/machine/control.ts';
 import { describeWaitForMetricsAtWeight } from '../../../../src/core/rollout/machine/first-scrape.ts';
 import { recordMetricSamples } from '../../../../src/core/rollout/machine/metrics.ts';
 import { finishRecheck } from '../../../../src/core/rollout/machine/recheck.ts';
@@ -169,7 +173,7 @@ const analyseWeight = async (
     const reason = findMetricFailure(rollout, state.now);
     if (reason !== null) {
       const rechecking = startControlOrRecheck(rollout, reason, state.now);
-      if (rechecking === null) return { ...rollout, reason };
+      if (rechecking === null) return { ...rollout, reason: withControlResultInReason(rollout, reason) };
       rollout = await runRecheck(rechecking, scenario, cluster, intervalMs);
       return rollout.reason === null ? analyseWeight(rollout, scenario, cluster, index) : rollout;
     }
