@@ -397,7 +397,7 @@ const INPUT_TABLE = [
         minDuration: '0s',
         example: '30s',
         description: "The warm-up time during which a new pod's metrics are ignored.",
-        details: 'A [warm-up that the old version has too](../concepts/warm-up.md) is measured, and needs no setting.',
+        details: 'A warm-up that the old version has too is measured, and needs no setting.',
       }),
     ],
   },
