@@ -3,11 +3,11 @@
 import type { Concern } from '../../../base/model/concern.ts';
 import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
-import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
 import { formatCount, formatRate, formatRatio, formatWeight } from '../../../base/util/format.ts';
-import { countAllRequests } from '../recheck/symptom.ts';
+import { countAllRequests, sumScrapeReadings } from '../recheck/symptom.ts';
 import { sumRequestCounts } from '../service/overdispersion-estimate.ts';
 import { computeFailureRatio } from './evidence.ts';
 import { getCurrentDispersion } from './metric-input.ts';
@@ -15,7 +15,7 @@ import { type EventRate, scoreHigherRate } from './poisson.ts';
 import { quoteRouteLabel } from './verdict-text.ts';
 
 /** A rate has changed if it is `factor` times another, and chance is ruled out by a log-likelihood ratio of `logOdds`. */
-const CLEAR_CHANGE = { factor: 3, logOdds: Math.log(100_000) } as const;
+const CLEAR_CHANGE = { factor: 3, logOdds: Math.log(10_000) } as const;
 
 const isClearlyHigher = (a: EventRate, b: EventRate, dispersion = 1): boolean =>
   a.events / a.exposure >= (CLEAR_CHANGE.factor * b.events) / b.exposure &&
@@ -24,7 +24,7 @@ const isClearlyHigher = (a: EventRate, b: EventRate, dispersion = 1): boolean =>
 const toFailureRate = ({ requests, failures }: RequestCounts): EventRate => ({ events: failures, exposure: requests });
 
 /** Reports a stable whose error rate was clearly higher in each of the last two steps than in the steps before them. */
-const findStableDegradation = (rollout: Rollout, metric: MetricState): Concern | null => {
+const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: boolean): Concern | null => {
   const countStable = ({ metrics }: StepRecord): RequestCounts => {
     const { requests, failures } = metrics.find(({ name }) => name === metric.name) ?? {};
     return { requests: requests?.stable ?? 0, failures: failures?.stable ?? 0 };
@@ -32,6 +32,8 @@ const findStableDegradation = (rollout: Rollout, metric: MetricState): Concern |
   const steps = rollout.record.steps.filter((step) => step.weight > 0 && countStable(step).requests > 0);
   const split = Math.max(1, steps.length - 2);
   const [earlier, later] = [steps.slice(0, split), steps.slice(split)];
+  // One step may have had an incident, and the next one will tell.
+  if (later.length < 2 && !isFinal) return null;
   const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
   const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
   const canary = metric.step.canary;
@@ -48,10 +50,14 @@ const findStableDegradation = (rollout: Rollout, metric: MetricState): Concern |
 };
 
 /** Reports a route that had a clear share of stable's first requests, and has lost most of it on the canary. */
-const findVanishedRoute = (steps: readonly StepResponses[]): Concern | null => {
+const findVanishedRoute = ({ record }: Rollout, metric: MetricState): Concern | null => {
+  const steps = metric.responsesByStep ?? [];
   const half = Math.ceil(steps.length / 2);
   const before = addRouteCounts(steps.slice(0, half).map(({ stable }) => stable));
-  const after = steps.at(-1)?.canary ?? {};
+  // A step's own counts include scrapes that were mostly at the previous weight, and lack those at full load.
+  const since = record.steps.at(-1)?.verifiedAt ?? 0;
+  const scrapes = metric.recentScrapes?.readings.canary ?? [];
+  const after = sumScrapeReadings(scrapes.filter(({ from, to }) => (from + to) / 2 >= since));
   const toShare = (counts: RouteCounts, route: string): EventRate => ({
     events: getRouteCount(counts, REQUESTS_KEY, route),
     exposure: countAllRequests(counts),
@@ -94,8 +100,8 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
     rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted' && !spec.dryRun),
   );
   const concerns = errorMetrics.flatMap((metric) => [
-    findStableDegradation(rollout, metric),
-    findVanishedRoute(metric.responsesByStep ?? []),
+    findStableDegradation(rollout, metric, isFinal),
+    findVanishedRoute(rollout, metric),
   ]);
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
   if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)
