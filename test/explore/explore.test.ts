@@ -14,7 +14,7 @@ import type { Schedule } from './schedule.ts';
 import { shrinkSchedule } from './shrink.ts';
 
 /** A small sample of seeds. `npm run explore` runs as many as there is time for. */
-const SEEDS = [30, 61];
+const SEEDS = [30, 56, 61, 109, 168];
 
 const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 

@@ -128,6 +128,8 @@ const measureControl = (rollout: Rollout, { recheck, control, metric }: Controll
   return enterStageByName(finished, 'control-drain', now);
 };
 
+const hasDoubt = ({ doubt }: Recheck): boolean => doubt.degradedLevel > 0;
+
 /**
  * True if a finding needs no further test once the control has not explained it. A slowdown gets a second pod, because
  * the node may be slow. Failures that came with a doubt are still rechecked at weight 0.
@@ -135,7 +137,7 @@ const measureControl = (rollout: Rollout, { recheck, control, metric }: Controll
 const isDecidedByControl = ({ recheck, control }: ControlledMetric): boolean => {
   if (control.wasInterrupted) return false;
   if (control.symptom === 'missing-responses') return recheck.outcome === 'stopped';
-  return control.symptom === 'first-failures' && recheck.doubt.degradedLevel === 0 && recheck.outcome !== 'continued';
+  return control.symptom === 'first-failures' && !hasDoubt(recheck) && recheck.outcome !== 'continued';
 };
 
 /** Moves a control on from a stage that has ended. */
@@ -151,14 +153,23 @@ export const advanceControl = (rollout: Rollout, now: Ms): Rollout => {
       withReplacedPods(each === metric ? withEvidenceForNewPods(control, each) : each);
     const ended = updateControl(rollout, { endedAt: now });
     // If the old version never started, the canary still has its pods and their history.
-    return restoreWeight(control.servedSince === undefined ? ended : mapMetrics(ended, restart), now);
+    const restarted = control.servedSince === undefined ? ended : mapMetrics(ended, restart);
+    // Failures that the control did not have are rechecked at once, so that users do not meet them again.
+    if (control.symptom === 'first-failures' && recheck.outcome === 'stopped') {
+      const rollbackReason = withControlResultInReason(rollout, recheck.rollbackReason);
+      return startRecheck(restarted, { doubt: recheck.doubt, rollbackReason }, now);
+    }
+    return restoreWeight(restarted, now);
   }
 
   if (control.deployedAt === undefined) {
     // The last scrape may show that the failures went on after the pods' first requests.
     const haveFailuresGoneOn = metric.podHistory !== undefined && findFailuresAtStart(metric) === null;
-    if (!isDecidedByControl(running) || !haveFailuresGoneOn) return deployControl(rollout, now);
-    return rollBackOrHalt(withLastRecheck(rollout, { ...recheck, outcome: 'stopped' }), recheck.rollbackReason, now);
+    if (control.symptom !== 'first-failures' || !haveFailuresGoneOn) return deployControl(rollout, now);
+    const { control: _, ...withoutControl } = recheck;
+    return hasDoubt(recheck)
+      ? enterStageByName(withLastRecheck(rollout, withoutControl), 'recheck', now)
+      : rollBackOrHalt(withLastRecheck(rollout, { ...recheck, outcome: 'stopped' }), recheck.rollbackReason, now);
   }
   const hasProblem = control.problem !== undefined;
   const warned = withWarnings(rollout, describeFinishedControl(control));

@@ -26,6 +26,7 @@ export const describeFinishedControl = (control: Control): string => {
   if (control.problem !== undefined)
     return `The canary could not be compared with a fresh pod of the old version, so a warm-up may count against it. Cause: ${control.problem}`;
   let conclusion = 'The step is repeated with new canary pods';
+  if (control.symptom === 'first-failures') conclusion = 'A recheck at weight 0 follows';
   if (control.symptom === 'slowness') conclusion += ', in case a pod or its node was the cause';
   if (control.warmUp !== undefined) conclusion = 'New pods of this service warm up, so the canary may do the same';
   if (control.routedShare !== undefined) conclusion = 'The other requests bypass the route';

@@ -74,10 +74,10 @@ const joinSentences = (...parts: readonly string[]): string => parts.filter((par
 
 // --- heartbeat ----------------------------------------------------------------
 
-/** States the desired weight as a fact only once the router has confirmed it. */
-const describeConfirmedWeight = ({ traffic: { desired, verified } }: Rollout): string => {
+/** States the desired weight as a fact only while the router confirms it. */
+const describeConfirmedWeight = ({ traffic: { desired, verified }, observation }: Rollout): string => {
   const confirmed = verified?.canary ?? 0;
-  if (confirmed === desired.canary) return `at ${formatWeight(confirmed)}`;
+  if (confirmed === desired.canary && observation?.hasDesiredTraffic !== false) return `at ${formatWeight(confirmed)}`;
   return `last confirmed at ${formatWeight(confirmed)} (target ${formatWeight(desired.canary)})`;
 };
 

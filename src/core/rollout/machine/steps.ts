@@ -30,10 +30,13 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
   const earlierShare = rollout.stage.verifiedAt === record.verifiedAt ? null : record.observedShare;
   const updatedRecord: StepRecord = {
     ...record,
-    verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
     heldMs: hasStageFlag(rollout.stage, 'holdsStep') ? rollout.stage.heldMs : record.heldMs,
     verification: isSeenInMetrics ? 'V3' : getStepVerificationLevel(rollout, record),
-    observedShare: isMirrored ? null : (computeObservedShare(rollout) ?? earlierShare),
+    // A job that takes over may roll back with the step still open. The rollback's weight is not the step's.
+    ...(rollout.phase !== 'rolling-back' && {
+      verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
+      observedShare: isMirrored ? null : (computeObservedShare(rollout) ?? earlierShare),
+    }),
     verdict,
     endedAt: verdict === 'running' ? null : now,
     metrics: [
