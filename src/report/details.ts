@@ -168,8 +168,9 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, analysis: PlannedAna
     sentences.push(
       `In the ${formatDuration(history.durationMs)} before the rollout, stable served ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`,
     );
+  const burstCause = history?.failureRatio === 0 ? 'Failures may come' : 'Its failures come';
   if (dispersion >= 1.05)
-    sentences.push(`Its failures come in bursts, so each counts as 1/${Number(dispersion.toPrecision(2))}`);
+    sentences.push(`${burstCause} in bursts, so each counts as 1/${Number(dispersion.toPrecision(2))}`);
   if (learnsDispersion === true) sentences.push('The burst size is estimated during the rollout');
   return inlineText`${inlineCode(spec.name)}: ${joinInline(
     sentences.map((sentence) => inlineText`${sentence}`),

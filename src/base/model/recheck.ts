@@ -44,6 +44,8 @@ const controlSchema = z.object({
   pods: countSchema,
   weight: basisPointsSchema,
   canary: symptomLevelSchema,
+  /** The requests that the canary's oldest pod had served. */
+  oldestPodRequests: countSchema.exactOptional(),
   /** The node of all the canary's pods, which their successors avoid. Unset if they were on several nodes. */
   node: textSchema.exactOptional(),
   /** When the canary Deployment began to change to the old version. */
@@ -55,7 +57,7 @@ const controlSchema = z.object({
   endedAt: instantSchema.exactOptional(),
   /** The control's own level of the symptom. */
   measured: symptomLevelSchema.exactOptional(),
-  /** Set if the control was as slow as the canary, or failed as often. */
+  /** Set if the control was slow too, or failed as often as the canary. */
   warmUp: warmUpSchema.exactOptional(),
   /** Set if the control had as few responses as the canary. The other requests then bypass the route. */
   routedShare: ratioSchema.exactOptional(),

@@ -1,7 +1,13 @@
 // Tests the control: fresh pods of the old version take the canary's place, to show what any new pod does.
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
-import { type Change, chainChanges, injectFault, matchEveryRequest } from '../../sandbox/app/faults.ts';
+import {
+  type Change,
+  chainChanges,
+  injectFault,
+  matchEveryRequest,
+  warmUpByRequests,
+} from '../../sandbox/app/faults.ts';
 import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
@@ -89,6 +95,26 @@ describe('a measured warm-up', () => {
 
     expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
   });
+});
+
+test.each<[string, Change]>([
+  [
+    'a leak that slows each pod down with age',
+    ({ ms }, { isNew, served }) => (isNew && served > 400 ? { ms: 3 * ms } : null),
+  ],
+  [
+    'pods that stall with age, although the old version warms up too',
+    chainChanges(warmUpByRequests(200), (_, { isNew, served }) => (isNew && served > 120 ? { ms: 10_000 } : null)),
+  ],
+  [
+    'a slow version whose control stalls',
+    ({ ms }, { isNew, isFresh }) => (isFresh ? { ms: isNew ? 5 * ms : 10_000 } : null),
+  ],
+])('a control does not excuse %s', async (_, change) => {
+  const inputs = { weights: '10, 30, 60', interval: '30s' };
+  const outcome = await runAppScenario(getScenario('equal', { rps: 40, inputs, change }), 1);
+
+  expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
 });
 
 test('`promote` during a control waits for the pods that decide its finding', () =>

@@ -27,9 +27,11 @@ export const httpPreset: Preset = {
     ...STATUS_LABEL_NAMES.map((statusLabel) =>
       buildHttpPresetQueries('http_requests_total', DURATION_METRIC, statusLabel),
     ),
-    ...STATUS_LABEL_NAMES.map((statusLabel) =>
-      buildHttpPresetQueries(`${DURATION_METRIC}_count`, DURATION_METRIC, statusLabel),
-    ),
+    ...STATUS_LABEL_NAMES.map((statusLabel) => ({
+      ...buildHttpPresetQueries(`${DURATION_METRIC}_count`, DURATION_METRIC, statusLabel),
+      // express-prom-bundle counts a request whose client gave up with the status 499 (src/normalizeStatusCode.js).
+      ...(statusLabel === 'status_code' && { unansweredStatus: '499' }),
+    })),
     // Spring Boot exports these metric names through Micrometer.
     buildHttpPresetQueries('http_server_requests_seconds_count', 'http_server_requests_seconds', 'status'),
     // Node.js apps name the status label after the response's `statusCode` field.

@@ -32,8 +32,8 @@ const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: b
   const steps = rollout.record.steps.filter((step) => step.weight > 0 && countStable(step).requests > 0);
   const split = Math.max(1, steps.length - 2);
   const [earlier, later] = [steps.slice(0, split), steps.slice(split)];
-  // One step may have had an incident, and the next one will tell.
-  if (later.length < 2 && !isFinal) return null;
+  // One step may have had an incident, and the next one will tell. A sick pod has a warning of its own.
+  if ((later.length < 2 && !isFinal) || metric.sickPod !== undefined) return null;
   const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
   const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
   const canary = metric.step.canary;

@@ -64,7 +64,7 @@ const compareWithHistory = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   return {
     kind: 'held',
     evidenceScore,
-    explanation: `${explanation}. The weight is held while the evidence is inconclusive`,
+    explanation: `${explanation}. The weight is held until the evidence is conclusive and the step is over`,
   };
 };
 

@@ -402,7 +402,12 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
     if (!isInformativeUpperBound(maxRate, shown.reference)) return NO_USEFUL_BOUND_TEXT;
     return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} is below ${formatRatio(maxRate)} (95% confidence)`;
   }
-  if (isClearlyBetterThanOtherVersion(shown))
+  // The totals pool steps of different weights, so an incident at a low weight counts mostly against stable.
+  const { step } = metric.state;
+  const isBetterInStep =
+    2 * computeFailureRatio(step[versionUnderTest]) < computeFailureRatio(step[getOtherVersion(versionUnderTest)]);
+  const hasStepCounts = step[getOtherVersion(versionUnderTest)].requests > 0;
+  if (isClearlyBetterThanOtherVersion(shown) && (isBetterInStep || !hasStepCounts))
     return `${CAPITALISED_VERSION_NAMES[versionUnderTest]} does better than ${formatVersionName(getOtherVersion(versionUnderTest))}`;
   // The evidence may overstate the other version's failures, so the bound must also hold for the counted requests.
   const { dispersion } = withLearnedDispersion(calibration, mostInformativeStream);

@@ -5,6 +5,7 @@ import type { MetricState } from '../../../base/model/metric.ts';
 import type { Control } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
+import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import type { EvidenceSpec } from '../comparison/verdict.ts';
 import { canRecheck } from '../recheck/doubt.ts';
 import { CONTROL_TESTS } from './tests.ts';
@@ -15,12 +16,15 @@ const MAX_CONTROLS = 2;
 const listControls = ({ analysis: { rechecks = [] } }: Rollout): readonly Control[] =>
   rechecks.flatMap(({ control }) => (control === undefined || control.wasInterrupted ? [] : control));
 
-/** True if a canary pod has served more requests than the control that measured its warm-up. */
-const havePodsOutlivedControl = ({ analysis }: Rollout, { symptom, warmUp, measured, pods }: Control): boolean => {
-  const ages = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
-  const isOlder = ages.some(({ requests }) => requests > (measured?.requests ?? 0) / pods);
-  return symptom === 'slowness' && warmUp !== undefined && isOlder;
+export const countRequestsOfOldestPod = ({ analysis }: Rollout): number => {
+  const pods = analysis.metrics.flatMap(({ podAges }) => Object.values(podAges?.progressByPod ?? {}));
+  return Math.round(Math.max(0, ...pods.map(({ requests }) => requests)));
 };
+
+/** True if a canary pod has served more requests than a control that was still warming up when it ended. */
+const havePodsOutlivedControl = (rollout: Rollout, { warmUp, measured, pods }: Control): boolean =>
+  1 + (warmUp?.extraLatency.at(-1) ?? 0) >= RELEVANT_SLOWDOWN.factor &&
+  countRequestsOfOldestPod(rollout) > (measured?.requests ?? 0) / pods;
 
 /** Returns the control for a symptom if the canary's pods have replaced it, and are still comparable with it. */
 export const findControlBeforePods = (rollout: Rollout, symptom: Control['symptom']): Control | null => {
@@ -66,5 +70,11 @@ export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
   const canary = CONTROL_TESTS[symptom].measureCanary(rollout, metric);
   if (canary === null) return null;
   const pods = Math.max(1, rollout.observation?.canary?.replicas ?? 1);
-  return { symptom, pods, weight: rollout.traffic.desired.canary, canary };
+  return {
+    symptom,
+    pods,
+    weight: rollout.traffic.desired.canary,
+    canary,
+    oldestPodRequests: countRequestsOfOldestPod(rollout),
+  };
 };

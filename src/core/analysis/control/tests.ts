@@ -13,7 +13,7 @@ import { computeFailureRatio } from '../comparison/evidence.ts';
 import { scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../comparison/unanswered.ts';
-import { findFailuresAtStart, measureWarmUp } from '../warm-up/allowance.ts';
+import { computeLatencyAllowance, findFailuresAtStart, measureWarmUp, NO_WARM_UP } from '../warm-up/allowance.ts';
 import { listPodHistories, sumPeriods } from '../warm-up/pod-history.ts';
 import { haveFastPodsSlowedDown } from '../warm-up/trend.ts';
 
@@ -21,7 +21,7 @@ interface ControlReading {
   readonly measured: SymptomLevel;
   /** False while more requests could change the result. */
   readonly isComplete: boolean;
-  /** What the service does with any version. Unset if the control lacks the canary's symptom. */
+  /** What the service does with any version. Unset if the control lacks the symptom. */
   readonly explanation?: Pick<Control, 'warmUp' | 'routedShare'>;
 }
 
@@ -63,6 +63,23 @@ const slownessTest: ControlTest = {
       listPodHistories(metric).every((periods) => periods.length > 1);
     return { measured, isComplete, explanation: { warmUp } };
   },
+};
+
+/** Returns the canary's latency as a multiple of what its control's warm-up allows. */
+export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_UP }: Control): number => {
+  const requests = Math.max(1, canary.requests);
+  const allowedLevel = 1 + computeLatencyAllowance(warmUp, { age: 0, requests }) / requests;
+  return symptom === 'slowness' ? canary.level / allowedLevel : 1;
+};
+
+/** Returns the control's latency, as a multiple of stable's, if that is too high for a warm-up after its first requests. */
+export const findStalledControl = (metrics: readonly MetricState[]): number | null => {
+  const levels = metrics.map((metric) => {
+    const periods = listPodHistories(metric).flatMap((pod) => pod.filter(({ age }) => age >= FIRST_REQUESTS));
+    const requests = sumPeriods(periods, 'requests');
+    return requests < FIRST_REQUESTS ? 1 : 1 + sumPeriods(periods, 'extraLatency') / requests;
+  });
+  return levels.find((level) => level >= RELEVANT_SLOWDOWN.gross ** 2) ?? null;
 };
 
 const firstFailuresTest: ControlTest = {

@@ -10,9 +10,17 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatRate } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
-import { CONTROL_TESTS, findFailingControl, findFailuresAtStart, planControl } from '../../analysis/control.ts';
+import {
+  CONTROL_TESTS,
+  computeUnexplainedSlowdown,
+  findFailingControl,
+  findFailuresAtStart,
+  findStalledControl,
+  planControl,
+  RELEVANT_SLOWDOWN,
+} from '../../analysis/control.ts';
 import { withoutEvidence, withReplacedPods } from '../../analysis/samples.ts';
-import { describeControlResult, describeFinishedControl } from './describe-control.ts';
+import { type AfterControl, describeControlResult, describeFinishedControl } from './describe-control.ts';
 import { type ControlledMetric, findControlledMetric } from './phases/control.ts';
 import { findFreshObservation } from './phases/waits.ts';
 import { findDoubtToRecheck, restoreWeight, startRecheck } from './recheck.ts';
@@ -81,6 +89,9 @@ export const findControlProblem = (rollout: Rollout, failure: Reason | null): st
   const failing = control !== null && stage.name === 'control' ? findFailingControl(control, errorMetrics) : null;
   if (failing !== null)
     return `that pod failed ${formatRate(failing.failures, failing.requests)} of its user requests. A restart of stable may fail too`;
+  const slowdown = stage.name === 'control' ? findStalledControl(analysis.metrics) : null;
+  if (slowdown !== null)
+    return `that pod had ${Math.round(slowdown)}x stable's latency after its first requests. A restart of stable may fail too`;
   const { canary, stable } = findFreshObservation(rollout) ?? {};
   const isAmong = (ids: readonly string[] = []): boolean =>
     canary?.imageIds.some((id) => ids.some((other) => isSameImageId(id, other))) === true;
@@ -123,62 +134,78 @@ const measureControl = (rollout: Rollout, { recheck, control, metric }: Controll
   const reading = CONTROL_TESTS[control.symptom].measureControl(control, metric, rollout.stage.verifiedAt ?? now);
   if (reading === null) return abandonControl(rollout, 'too few of its requests were counted', now);
   const { measured, explanation } = reading;
-  const outcome = explanation === undefined ? 'stopped' : 'continued';
-  const finished = withLastRecheck(rollout, { ...recheck, outcome, control: { ...control, measured, ...explanation } });
+  const result = { ...control, measured, ...explanation };
+  const isExplained = explanation !== undefined && computeUnexplainedSlowdown(result) < RELEVANT_SLOWDOWN.factor;
+  const finished = withLastRecheck(rollout, {
+    ...recheck,
+    outcome: isExplained ? 'continued' : 'stopped',
+    control: result,
+  });
   return enterStageByName(finished, 'control-drain', now);
 };
 
 const hasDoubt = ({ doubt }: Recheck): boolean => doubt.degradedLevel > 0;
 
-/**
- * True if a finding needs no further test once the control has not explained it. A slowdown gets a second pod, because
- * the node may be slow. Failures that came with a doubt are still rechecked at weight 0.
- */
-const isDecidedByControl = ({ recheck, control }: ControlledMetric): boolean => {
-  if (control.wasInterrupted) return false;
-  if (control.symptom === 'missing-responses') return recheck.outcome === 'stopped';
-  return control.symptom === 'first-failures' && !hasDoubt(recheck) && recheck.outcome !== 'continued';
+/** What follows a control. Users meet the new version again only if the step is repeated. */
+const chooseStepAfterControl = ({ recheck, control, metric }: ControlledMetric): AfterControl => {
+  if (control.wasInterrupted) return 'repeat';
+  const confirm = hasDoubt(recheck) ? 'recheck' : 'roll-back';
+  switch (control.symptom) {
+    case 'first-failures':
+      return recheck.outcome === 'continued' ? 'repeat' : confirm;
+    case 'slowness': {
+      // A second pod shows whether the node was slow. No node is this slow.
+      const isGross = control.measured !== undefined && computeUnexplainedSlowdown(control) >= RELEVANT_SLOWDOWN.gross;
+      return isGross ? confirm : 'repeat';
+    }
+    case 'missing-responses':
+      if (recheck.outcome === 'stopped') return 'roll-back';
+      // There was evidence that the missing requests hang, and they may do so on any fresh pod.
+      return metric.verdict.evidenceScore === null ? 'repeat' : confirm;
+  }
+};
+
+/** Decides, once the canary has lost its weight, whether the old version must still start. */
+const startOrSkipControl = (rollout: Rollout, { recheck, control, metric }: ControlledMetric, now: Ms): Rollout => {
+  // The last scrape may show that the failures went on after the pods' first requests.
+  const haveFailuresGoneOn = metric.podHistory !== undefined && findFailuresAtStart(metric) === null;
+  if (control.symptom !== 'first-failures' || !haveFailuresGoneOn) return deployControl(rollout, now);
+  const { control: _, ...withoutControl } = recheck;
+  return hasDoubt(recheck)
+    ? enterStageByName(withLastRecheck(rollout, withoutControl), 'recheck', now)
+    : rollBackOrHalt(withLastRecheck(rollout, { ...recheck, outcome: 'stopped' }), recheck.rollbackReason, now);
+};
+
+/** Goes on once the canary Deployment runs the new version again. */
+const endControl = (rollout: Rollout, running: ControlledMetric, now: Ms): Rollout => {
+  const { recheck, control, metric } = running;
+  const restart = (each: MetricState): MetricState =>
+    withReplacedPods(each === metric ? withEvidenceForNewPods(control, each) : each);
+  const ended = updateControl(rollout, { endedAt: now });
+  // If the old version never started, the canary still has its pods and their history.
+  const restarted = control.servedSince === undefined ? ended : mapMetrics(ended, restart);
+  if (chooseStepAfterControl(running) === 'repeat') return restoreWeight(restarted, now);
+  const rollbackReason = withControlResultInReason(rollout, recheck.rollbackReason);
+  return startRecheck(restarted, { doubt: recheck.doubt, rollbackReason }, now);
 };
 
 /** Moves a control on from a stage that has ended. */
 export const advanceControl = (rollout: Rollout, now: Ms): Rollout => {
   const running = findControlledMetric(rollout);
   if (running === null) return restoreWeight(rollout, now);
-  const { recheck, control, metric } = running;
+  const { recheck, control } = running;
   if (rollout.stage.name === 'control-start')
     return enterStageByName(mapMetrics(updateControl(rollout, { servedSince: now }), withReplacedPods), 'control', now);
   if (rollout.stage.name === 'control') return measureControl(rollout, running, now);
-  if (rollout.stage.name === 'control-end') {
-    const restart = (each: MetricState): MetricState =>
-      withReplacedPods(each === metric ? withEvidenceForNewPods(control, each) : each);
-    const ended = updateControl(rollout, { endedAt: now });
-    // If the old version never started, the canary still has its pods and their history.
-    const restarted = control.servedSince === undefined ? ended : mapMetrics(ended, restart);
-    // Failures that the control did not have are rechecked at once, so that users do not meet them again.
-    if (control.symptom === 'first-failures' && recheck.outcome === 'stopped') {
-      const rollbackReason = withControlResultInReason(rollout, recheck.rollbackReason);
-      return startRecheck(restarted, { doubt: recheck.doubt, rollbackReason }, now);
-    }
-    return restoreWeight(restarted, now);
-  }
+  if (rollout.stage.name === 'control-end') return endControl(rollout, running, now);
+  if (control.deployedAt === undefined) return startOrSkipControl(rollout, running, now);
 
-  if (control.deployedAt === undefined) {
-    // The last scrape may show that the failures went on after the pods' first requests.
-    const haveFailuresGoneOn = metric.podHistory !== undefined && findFailuresAtStart(metric) === null;
-    if (control.symptom !== 'first-failures' || !haveFailuresGoneOn) return deployControl(rollout, now);
-    const { control: _, ...withoutControl } = recheck;
-    return hasDoubt(recheck)
-      ? enterStageByName(withLastRecheck(rollout, withoutControl), 'recheck', now)
-      : rollBackOrHalt(withLastRecheck(rollout, { ...recheck, outcome: 'stopped' }), recheck.rollbackReason, now);
+  const next = chooseStepAfterControl(running);
+  const warned = withWarnings(rollout, describeFinishedControl(recheck, control, next));
+  if (next === 'roll-back') {
+    const reason = withControlResultInReason(rollout, recheck.rollbackReason);
+    return rollBackOrHalt(control.problem === undefined ? rollout : warned, reason, now);
   }
-  const hasProblem = control.problem !== undefined;
-  const warned = withWarnings(rollout, describeFinishedControl(control));
-  if (isDecidedByControl(running))
-    return rollBackOrHalt(
-      hasProblem ? warned : rollout,
-      withControlResultInReason(rollout, recheck.rollbackReason),
-      now,
-    );
   return enterStageByName(
     control.servedSince === undefined ? warned : updateControl(warned, { replacedAt: now }),
     'control-end',

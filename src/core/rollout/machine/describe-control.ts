@@ -1,6 +1,6 @@
 // Says what a control has shown.
 
-import type { Control } from '../../../base/model/recheck.ts';
+import type { Control, Recheck } from '../../../base/model/recheck.ts';
 import { formatCount, formatRatio } from '../../../base/util/format.ts';
 
 /** Returns a sentence that compares the control with the canary, or null if it was not measured. */
@@ -19,16 +19,22 @@ export const describeControlResult = ({ symptom, pods, canary, measured }: Contr
   }
 };
 
+export type AfterControl = 'repeat' | 'recheck' | 'roll-back';
+
+const describeConclusion = ({ outcome }: Recheck, { symptom }: Control, next: AfterControl): string => {
+  if (next === 'recheck') return 'A recheck at weight 0 follows';
+  if (outcome !== 'continued')
+    return 'The step is repeated with new canary pods, in case a pod or its node was the cause';
+  return symptom === 'missing-responses'
+    ? 'The other requests bypass the route'
+    : 'New pods of this service warm up, so the canary may do the same';
+};
+
 /** Returns the warning for a control after which the rollout goes on, or that could not be measured. */
-export const describeFinishedControl = (control: Control): string => {
+export const describeFinishedControl = (recheck: Recheck, control: Control, next: AfterControl): string => {
   if (control.wasInterrupted)
     return 'The comparison with a fresh pod of the old version was interrupted. The step is repeated with new canary pods';
   if (control.problem !== undefined)
     return `The canary could not be compared with a fresh pod of the old version, so a warm-up may count against it. Cause: ${control.problem}`;
-  let conclusion = 'The step is repeated with new canary pods';
-  if (control.symptom === 'first-failures') conclusion = 'A recheck at weight 0 follows';
-  if (control.symptom === 'slowness') conclusion += ', in case a pod or its node was the cause';
-  if (control.warmUp !== undefined) conclusion = 'New pods of this service warm up, so the canary may do the same';
-  if (control.routedShare !== undefined) conclusion = 'The other requests bypass the route';
-  return `${describeControlResult(control)}. ${conclusion}`;
+  return `${describeControlResult(control)}. ${describeConclusion(recheck, control, next)}`;
 };

@@ -5,8 +5,9 @@ import type { MetricState } from '../../../../base/model/metric.ts';
 import { type Control, findRunningControl, type Recheck } from '../../../../base/model/recheck.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
 import { isSplitByRouter } from '../../../../base/model/serving.ts';
+import { formatCount } from '../../../../base/util/format.ts';
 import type { Ms } from '../../../../base/util/units.ts';
-import { CONTROL_TESTS } from '../../../analysis/control.ts';
+import { CONTROL_TESTS, countRequestsOfOldestPod } from '../../../analysis/control.ts';
 import { MAX_RECHECK_MS } from '../../../analysis/recheck.ts';
 import { buildDesiredTraffic, defineStage, type StageDefinition } from './stage-definition.ts';
 import { describeWeightWait, describeWriteOrWorkloadWait, findFreshObservation } from './waits.ts';
@@ -66,6 +67,20 @@ const describeControlWait = (rollout: Rollout, now: Ms): string | null => {
     now - verifiedAt >= getMaxControlMs(rollout.plan) ||
     CONTROL_TESTS[running.control.symptom].measureControl(running.control, running.metric, verifiedAt)?.isComplete;
   return isOver ? null : 'the metrics of the old version';
+};
+
+/**
+ * A slowdown may come with a pod's age, as from a leak. If a control has not explained it, the step that is repeated
+ * lasts until the new pods are as old as the first ones were.
+ */
+export const describeYoungPodsWait = (rollout: Rollout, now: Ms): string | null => {
+  const { control, outcome } = rollout.analysis.rechecks?.at(-1) ?? {};
+  if (control?.symptom !== 'slowness' || outcome !== 'stopped' || control.endedAt === undefined) return null;
+  const { oldestPodRequests = 0, endedAt } = control;
+  const mayWait = now - endedAt < rollout.stage.heldMs + rollout.plan.timings.noDataTimeoutMs;
+  return mayWait && countRequestsOfOldestPod(rollout) < oldestPodRequests
+    ? `a new pod to serve ${formatCount(oldestPodRequests)} requests, as before the control`
+    : null;
 };
 
 const getWeightTimeoutMs = ({ capabilities, timings }: Rollout['plan']): Ms =>

@@ -12,7 +12,7 @@ import {
   listReasonsStepMustWait,
   wasCanaryAnalysed,
 } from '../step-gate.ts';
-import { controlStages } from './control.ts';
+import { controlStages, describeYoungPodsWait } from './control.ts';
 import { getFullCanarySize } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
 import { endMatchStage } from './match.ts';
@@ -106,6 +106,7 @@ const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
   if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';
   const why =
     listReasonsStepMustWait(rollout)[0]?.why ??
+    describeYoungPodsWait(rollout, now) ??
     describePendingWorkflowCheck(rollout) ??
     describeLoadTestWait(rollout, rollout.stage.countedUntil, now);
   if (why !== null) return why;
