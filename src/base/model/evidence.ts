@@ -3,7 +3,7 @@
 
 import { z } from 'zod';
 import type { VersionRole } from '../util/units.ts';
-import { buildPerVersionSchema, countSchema, type Infer, ratioSchema, textSchema, widenSchemaType } from './schema.ts';
+import { buildPerVersionSchema, countSchema, type Infer, textSchema, widenSchemaType } from './schema.ts';
 
 export const requestCountsSchema = z.object({ requests: countSchema, failures: countSchema });
 /**
@@ -171,6 +171,9 @@ export const streamSchema = z.object({
  */
 export type EvidenceStream = Infer<typeof streamSchema>;
 
-export const sickPodSchema = z.object({ name: textSchema, failureRatio: ratioSchema, othersFailureRatio: ratioSchema });
-/** A pod of stable that keeps failing while the others do not. It is left out of the comparison with the canary. */
+export const sickPodSchema = z.object({ name: textSchema, level: z.number().min(0), othersLevel: z.number().min(0) });
+/**
+ * A pod of stable that keeps failing or stays slow while the others do not. It is left out of the comparison with the
+ * canary. A level is an error rate, or a mean latency in the histogram's unit.
+ */
 export type SickPod = Infer<typeof sickPodSchema>;

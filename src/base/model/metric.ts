@@ -279,7 +279,6 @@ export const metricStateSchema = z.object({
    * would be too large.
    */
   latencyProfiles: latencyProfilesSchema.optional(),
-  /** Only an error metric records a sick pod. */
   sickPod: sickPodSchema.exactOptional(),
   /** How many requests the pods of the version under test (normally the canary) have served. */
   podAges: podAgesSchema.optional(),

@@ -18,18 +18,21 @@ test.each([
   expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
 });
 
-test.each(['equal-beside-a-sick-pod', 'dependency-flaps'])('promotes %s', async (name) => {
+test.each(['equal-beside-a-sick-pod', 'equal-beside-a-slow-pod', 'dependency-flaps'])('promotes %s', async (name) => {
   const outcome = await runAppScenario(getScenario(name), 1);
 
   expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
 });
 
-test('rolls back beside a sick stable pod, and names that pod', async () => {
-  const outcome = await runAppScenario(getScenario('500-for-8%-beside-a-sick-pod'), 1);
+test.each(['500-for-8%-beside-a-sick-pod', '2x-slower-beside-a-slow-pod'])(
+  'rolls back %s, and names that pod',
+  async (name) => {
+    const outcome = await runAppScenario(getScenario(name), 1);
 
-  expect(parseResultWithLastWeight(outcome).status).toBe('rolled-back');
-  expect(outcome.run.summary).toMatch(/pod checkout-(?!canary)\w+-\w+/);
-});
+    expect(parseResultWithLastWeight(outcome).status).toBe('rolled-back');
+    expect(outcome.run.summary).toMatch(/pod checkout-(?!canary)\w+-\w+/);
+  },
+);
 
 test("advises `sticky` if each version answers 404 for the other's files", async () => {
   const { run } = await runAppScenario(getScenario('hashed-assets'), 1);

@@ -27,6 +27,7 @@ const fillLocalCache: Change = ({ ms }, { isFresh, served, random }) =>
   isFresh && random() < Math.exp(-served / 300) ? { ms: ms + 200 } : null;
 const failFirstRequests: Change = (_, { isFresh, served }) => (isFresh && served < 3 ? { code: 503 } : null);
 const failOnSickStablePod: Change = (_, { pod, random }) => (pod === 1 && random() < 0.1 ? { code: 500 } : null);
+const slowDownSickStablePod: Change = ({ ms }, { pod }) => (pod === 1 ? { ms: ms * 8 } : null);
 const failWithFlappingDependency: Change = (_, { age, random }) =>
   age % 170 < 15 && random() < 0.3 ? { code: 503, ms: 1000 } : null;
 /** Stable's three pods fill the other nodes, so the scheduler puts the canary's first pod on this one. */
@@ -87,6 +88,12 @@ export const LIKE_WITH_LIKE_SCENARIOS: readonly Scenario[] = [
     { ...SERVICE, summaryPattern: /pod checkout-(?!canary)\w+-\w+/ },
   ),
   buildGoodRelease('equal-beside-a-sick-pod', { ...SERVICE, change: failOnSickStablePod }),
+  buildBadRelease(
+    '2x-slower-beside-a-slow-pod',
+    chainChanges(slowDownSickStablePod, injectFault(matchEveryRequest, slowDownBy(2))),
+    { ...SERVICE, summaryPattern: /pod checkout-(?!canary)\w+-\w+ has/ },
+  ),
+  buildGoodRelease('equal-beside-a-slow-pod', { ...SERVICE, change: slowDownSickStablePod }),
   buildGoodRelease('dependency-flaps', { ...SERVICE, change: failWithFlappingDependency }),
   buildBadRelease('hangs-50%-sticky', hangHalf, { ...SERVICE, ...STICKY_USERS }),
   buildBadRelease('hangs-50%-traffic-falls', hangHalf, { ...SERVICE, rpsFactor: halveEveryTenMinutes }),

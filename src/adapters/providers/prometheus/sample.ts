@@ -59,7 +59,7 @@ const addHistogramSums = async (
     : { ...sample, sums: toCounterSeries(sums.value.series, query.replicaLabels) };
 };
 
-/** Fetches a query's points in a past range. A latency's sums are read only if it has no buckets. */
+/** Fetches a query's points in a past range. */
 export const fetchQueryHistory = (
   { readHistory }: CounterReader,
   query: CounterOrLatencyQuery,
@@ -67,7 +67,7 @@ export const fetchQueryHistory = (
 ): Promise<Sample> => {
   const fetchPoints: FetchPoints = (source) => readHistory(source, range);
   const sample = sampleCountersOrHistogram(query, fetchPoints, range.from);
-  return query.kind === 'latency' && query.form !== undefined ? addHistogramSums(query, fetchPoints, sample) : sample;
+  return query.kind === 'latency' ? addHistogramSums(query, fetchPoints, sample) : sample;
 };
 
 const sampleCountersOrHistogram = (

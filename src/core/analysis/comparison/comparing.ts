@@ -1,9 +1,10 @@
 // Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
+import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
 import type { EvidenceStream, RequestCounts, SickPod } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { ComparisonState, MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
-import type { ScrapeReading } from '../../../base/model/readings.ts';
+import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -103,11 +104,13 @@ export const compareCanaryAndStableScrapes = (
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
   const { podAges, agedReadings } = trackPodAges(rollout, metric, scraped[subject].readings, now);
-  const podHistory = updatePodHistory(spec, metric, agedReadings, readings[getOtherVersion(subject)]);
+  const sickPod = subject === 'canary' ? findSickStablePod(rollout, spec, metric, readings.stable) : null;
+  const allReferenceReadings = readings[getOtherVersion(subject)];
+  const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name);
+  const podHistory = updatePodHistory(spec, metric, agedReadings, referenceReadings);
   const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
   const stepIndex = getEvidenceStepIndex(rollout, subject);
   const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
-  const sickPod = subject === 'canary' ? findSickStablePod(rollout, spec, metric, readings.stable) : null;
   const state = { ...metric, podAges, podHistory, ...(sickPod && { sickPod }) };
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
@@ -117,8 +120,6 @@ export const compareCanaryAndStableScrapes = (
       recentScrapes: dropExpiredScrapes(rollout, readings, NO_RECENT_READINGS, null),
     };
   }
-  const allReferenceReadings = readings[getOtherVersion(subject)];
-  const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name);
   const aligned = alignCanaryAndStableScrapes(open, {
     testedReadings: readings[subject],
     referenceReadings,
@@ -142,14 +143,13 @@ const findSickStablePod = (
   metric: MetricState,
   readings: readonly ScrapeReading[],
 ): SickPod | null => {
-  if (spec.kind !== 'counted') return null;
   const known = metric.sickPod ?? getMetricCalibration(plan.analysis, spec.name).sickPod;
   const toInterval = ({ pod, failures: [failures = 0], ...reading }: ScrapeReading) => ({
     ...reading,
     pod: pod ?? '',
-    failures,
+    failures: spec.kind === 'latency' ? sumOverRoutes(reading.counts, LATENCY_SUM_KEY) : failures,
   });
-  return known ?? findSickPod(readings.map(toInterval));
+  return known ?? findSickPod(spec, readings.map(toInterval));
 };
 
 /**

@@ -13,14 +13,18 @@ export const withoutOtherVersionPods = (
   const [ownName, otherName] =
     sample.version === 'stable' ? [deployment, canaryDeployment] : [canaryDeployment, deployment];
   if (!otherName.startsWith(`${ownName}-`)) return sample;
-  const isOwnPodSeries = ({ pod }: Series): boolean => pod?.startsWith(`${otherName}-`) !== true;
+  return filterSeriesByPod(sample, (pod) => pod?.startsWith(`${otherName}-`) !== true);
+};
+
+export const filterSeriesByPod = (sample: Sample, isKept: (pod: string | null) => boolean): Sample => {
+  const isKeptSeries = ({ pod }: Series): boolean => isKept(pod);
   if (sample.kind === 'buckets')
     return {
       ...sample,
-      buckets: sample.buckets.filter(isOwnPodSeries),
-      ...(sample.sums && { sums: sample.sums.filter(isOwnPodSeries) }),
+      buckets: sample.buckets.filter(isKeptSeries),
+      ...(sample.sums && { sums: sample.sums.filter(isKeptSeries) }),
     };
   return sample.kind === 'counters'
-    ? { ...sample, requests: sample.requests.filter(isOwnPodSeries), failures: sample.failures.filter(isOwnPodSeries) }
+    ? { ...sample, requests: sample.requests.filter(isKeptSeries), failures: sample.failures.filter(isKeptSeries) }
     : sample;
 };

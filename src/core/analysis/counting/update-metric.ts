@@ -260,6 +260,7 @@ const updateVersionCounts = (
   // During a recheck, stable may suffer from the very problem in question. That must not become its usual level.
   const isReferenceSuspect = version === 'stable' && hasStageFlag(rollout.stage, 'isRecheck');
   let keptCounts = isReferenceSuspect ? { ...pollCounts, readings: [], analysedReadings: [] } : pollCounts;
+  if (version === 'stable') keptCounts = withoutSickPodScrapes(poll.spec, metric, keptCounts);
   const isControl = version === 'canary' && findRunningControl(rollout.analysis)?.servedSince !== undefined;
   if (isControl) keptCounts = { ...pollCounts, ...NO_CANARY_COUNTS };
   const counted = addPollCounts(learnBurstSize(rollout, metric, version, keptCounts), version, keptCounts);
@@ -280,6 +281,17 @@ const updateVersionCounts = (
       timeline: addScrapesToTimeline(rollout, poll.spec, next, version, isControl ? [] : pollCounts.readings),
     },
   };
+};
+
+/**
+ * Leaves a sick pod out of the totals that the canary is compared with. An error metric's counts by route keep it,
+ * because they also show how the traffic is split.
+ */
+const withoutSickPodScrapes = (spec: EvidenceSpec, { sickPod }: MetricState, counts: PollCounts): PollCounts => {
+  if (sickPod === undefined) return counts;
+  const isHealthy = ({ pod }: ScrapeReading): boolean => pod !== sickPod.name;
+  const readings = spec.kind === 'latency' ? counts.readings.filter(isHealthy) : counts.readings;
+  return { ...counts, readings, analysedReadings: counts.analysedReadings.filter(isHealthy) };
 };
 
 const learnBurstSize = (

@@ -1,12 +1,13 @@
 // Estimates the tolerance, dispersion and latency bounds of a metric from stable's history.
 
-import type { RequestCounts } from '../../../base/model/evidence.ts';
+import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
 import type { CountedSpec, LatencySpec, MetricSpec } from '../../../base/model/metric-spec.ts';
 import type { Calibration } from '../../../base/model/plan.ts';
 import type { Sample } from '../../../base/model/sample.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { computeFailureRatio } from '../comparison/evidence.ts';
-import { listPodIntervals, type PodInterval } from './history.ts';
+import { filterSeriesByPod } from '../counting/pod-filter.ts';
+import { listPodIntervals, listPodLatencyIntervals, type PodInterval } from './history.ts';
 import { measureRecurringIncidentMs } from './incidents.ts';
 import { MAX_ASSUMED_BURST_SIZE } from './overdispersion.ts';
 import {
@@ -45,15 +46,16 @@ export const calibrateMetric = (
   current: Sample | null = null,
   isSticky = false,
 ): Omit<Calibration, 'evidenceWeight'> => {
-  const latencyBounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, history, current);
+  const sickPod = history === null ? null : findRecentlySickPod(metric, history);
+  const [healthyHistory = null, healthyCurrent = null] = [history, current].map(
+    (sample) => sample && filterSeriesByPod(sample, (pod) => pod !== sickPod?.name),
+  );
+  const latencyBounds = metric.kind === 'counted' ? [] : selectLatencyBounds(metric, healthyHistory, healthyCurrent);
   const streams = (metric.kind === 'counted' ? [null] : latencyBounds).map((bound) =>
     history === null ? [] : listPodIntervals(history, bound),
   );
   const nonEmptyStreams = streams.filter((ticks) => ticks.length > 0);
   const [firstStream = history === null ? [] : listPodIntervals(history, null)] = nonEmptyStreams;
-  const [, end] = getTimeSpan(firstStream);
-  const sickPod =
-    metric.kind === 'counted' ? findSickPod(firstStream.filter(({ to }) => to > end - 2 * RECENT_HISTORY_MS)) : null;
   const withoutSickPod = (ticks: readonly PodInterval[]) => ticks.filter(({ pod }) => pod !== sickPod?.name);
   const estimates = nonEmptyStreams.map((ticks) => estimateDispersionAndTolerance(withoutSickPod(ticks), canaryPods));
   const historySummary = summariseHistory(firstStream, withoutSickPod(firstStream));
@@ -72,6 +74,13 @@ export const calibrateMetric = (
     ...(recurringIncidentMs > 0 && { recurringIncidentMs }),
     ...(shouldLearn && { learnsDispersion: shouldLearn }),
   };
+};
+
+const findRecentlySickPod = (metric: CountedSpec | LatencySpec, history: Sample): SickPod | null => {
+  const intervals = metric.kind === 'counted' ? listPodIntervals(history, null) : listPodLatencyIntervals(history);
+  const [, end] = getTimeSpan(intervals);
+  const recentIntervals = intervals.filter(({ to }) => to > end - 2 * RECENT_HISTORY_MS);
+  return findSickPod(metric, recentIntervals);
 };
 
 /**

@@ -28,16 +28,24 @@ interface SignedSeries {
  * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
  * decreases, because the cause may be a reset or a second Prometheus replica.
  */
-export const listPodIntervals = (sample: Sample, bound: number | null): readonly PodInterval[] => {
-  const pods = new Map<string, SignedSeries[]>();
-  for (const signedSeries of listRequestAndFailureSeries(sample, bound)) {
-    const pod = signedSeries.series.pod ?? '';
-    const podSeries = pods.get(pod);
-    if (podSeries === undefined) pods.set(pod, [signedSeries]);
-    else podSeries.push(signedSeries);
-  }
-  return [...pods].flatMap(([pod, podSeries]) => sumSeriesPerScrape(pod, podSeries));
+export const listPodIntervals = (sample: Sample, bound: number | null): readonly PodInterval[] =>
+  sumSeriesPerPod(listRequestAndFailureSeries(sample, bound)).map((interval) =>
+    interval.failures > interval.requests ? { ...interval, failures: interval.requests } : interval,
+  );
+
+/** Splits a histogram's history in the same way, with the summed latency of the requests in place of the failures. */
+export const listPodLatencyIntervals = (sample: Sample): readonly PodInterval[] => {
+  const sums = sample.kind === 'buckets' ? (sample.sums ?? []) : [];
+  return sumSeriesPerPod([
+    ...listRequestAndFailureSeries(sample, null),
+    ...sums.map((series): SignedSeries => ({ contributesTo: 'failures', sign: 1, series })),
+  ]);
 };
+
+const sumSeriesPerPod = (allSeries: readonly SignedSeries[]): readonly PodInterval[] =>
+  [...Map.groupBy(allSeries, ({ series }) => series.pod ?? '')].flatMap(([pod, podSeries]) =>
+    sumSeriesPerScrape(pod, podSeries),
+  );
 
 const listRequestAndFailureSeries = (sample: Sample, bound: number | null): readonly SignedSeries[] => {
   if (sample.kind === 'counters')
@@ -88,7 +96,7 @@ const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): re
     const before = scrapes[index - 1];
     if (before === undefined || discardedIndexes.has(index)) return [];
     const requests = Math.max(0, sums.requests[index] ?? 0);
-    const failures = Math.min(requests, Math.max(0, sums.failures[index] ?? 0));
+    const failures = Math.max(0, sums.failures[index] ?? 0);
     return [{ pod, from: before[0], to, requests, failures }];
   });
 };

@@ -1,8 +1,11 @@
-// Finds a pod of stable that keeps failing while the others do not. It must not set the standard for the canary.
+// Finds a pod of stable that keeps failing or stays slow while the others do not. It must not set the standard for the
+// canary.
 
-import type { SickPod } from '../../../base/model/evidence.ts';
+import type { RequestCounts, SickPod } from '../../../base/model/evidence.ts';
+import type { CountedSpec, LatencySpec } from '../../../base/model/metric-spec.ts';
 import { computeFailureRatio } from '../comparison/evidence.ts';
 import { scoreHigherRate } from '../comparison/poisson.ts';
+import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import type { PodInterval } from './history.ts';
 import { sumRequestCounts } from './overdispersion-estimate.ts';
 
@@ -12,34 +15,66 @@ import { sumRequestCounts } from './overdispersion-estimate.ts';
  */
 const SICK_POD = { factor: 4, logOdds: Math.log(1000), parts: 3, ms: 40_000 } as const;
 
-/** Returns the pod with the highest error rate if it is sick, and otherwise null. */
-export const findSickPod = (intervals: readonly PodInterval[]): SickPod | null => {
+/**
+ * A slow pod takes `factor` times as long as the others, over at least `requests` requests in each part. A slower kind
+ * of node stays below that. With more than `maxLoad` times the requests of another pod, it is busy and not sick.
+ */
+const SLOW_POD = { factor: 3, requests: 10, maxLoad: 1.5 } as const;
+
+/** The counts of the suspected pod, as a whole and in consecutive parts, and those of the other pods together. */
+interface Suspect {
+  readonly own: RequestCounts;
+  readonly parts: readonly RequestCounts[];
+  readonly others: RequestCounts;
+  readonly otherPodCount: number;
+}
+
+const computeLevel = ({ requests, failures }: RequestCounts): number => (requests > 0 ? failures / requests : 0);
+
+const keepsFailing = ({ own, parts, others }: Suspect): boolean => {
+  const toRate = ({ failures, requests }: RequestCounts) => ({ events: failures, exposure: requests });
+  return (
+    scoreHigherRate(toRate(own), toRate(others), SICK_POD.factor) >= SICK_POD.logOdds &&
+    parts.every((part) => computeFailureRatio(part) >= computeFailureRatio(own) / SICK_POD.factor)
+  );
+};
+
+const staysSlow = (spec: LatencySpec, { own, parts, others, otherPodCount }: Suspect): boolean => {
+  const minIncrease = RELEVANT_SLOWDOWN.ms / (getMsPerHistogramUnit(spec) ?? Number.POSITIVE_INFINITY);
+  const limit = Math.max(SLOW_POD.factor * computeLevel(others), computeLevel(others) + minIncrease);
+  return (
+    computeLevel(others) > 0 &&
+    own.requests <= (SLOW_POD.maxLoad * others.requests) / otherPodCount &&
+    parts.every((part) => part.requests >= SLOW_POD.requests && computeLevel(part) >= limit)
+  );
+};
+
+/**
+ * Returns the pod with the highest error rate or mean latency if it is sick, and otherwise null. For a latency metric,
+ * `failures` holds the summed latency of an interval's requests.
+ */
+export const findSickPod = (spec: CountedSpec | LatencySpec, intervals: readonly PodInterval[]): SickPod | null => {
   const pods = [...Map.groupBy(intervals, ({ pod }) => pod)].map(([name, own]) => ({
     name,
-    own,
+    intervals: own,
     counts: sumRequestCounts(own),
   }));
-  const [worst, ...others] = pods.sort((a, b) => computeFailureRatio(b.counts) - computeFailureRatio(a.counts));
+  const [worst, ...others] = pods.sort((a, b) => computeLevel(b.counts) - computeLevel(a.counts));
   if (worst === undefined || others.length === 0 || worst.counts.failures === 0) return null;
-  const otherCounts = sumRequestCounts(others.map(({ counts }) => counts));
-  const [own, rest] = [worst.counts, otherCounts].map(({ failures, requests }) => ({
-    events: failures,
-    exposure: requests,
-  }));
-  if (own === undefined || rest === undefined || scoreHigherRate(own, rest, SICK_POD.factor) < SICK_POD.logOdds)
-    return null;
 
-  const [from, to] = [worst.own[0]?.from ?? 0, worst.own.at(-1)?.to ?? 0];
-  const parts = Map.groupBy(worst.own, (interval) =>
+  const [from, to] = [worst.intervals[0]?.from ?? 0, worst.intervals.at(-1)?.to ?? 0];
+  const parts = Map.groupBy(worst.intervals, (interval) =>
     Math.floor((SICK_POD.parts * (interval.from - from)) / (to - from) + 0.01),
   );
-  const failsThroughout = [...parts.values()].every(
-    (part) => computeFailureRatio(sumRequestCounts(part)) >= computeFailureRatio(worst.counts) / SICK_POD.factor,
-  );
-  if (to - from < SICK_POD.ms || parts.size < SICK_POD.parts || !failsThroughout) return null;
-  return {
-    name: worst.name,
-    failureRatio: computeFailureRatio(worst.counts),
-    othersFailureRatio: computeFailureRatio(otherCounts),
+  if (to - from < SICK_POD.ms || parts.size < SICK_POD.parts) return null;
+  const suspect = {
+    own: worst.counts,
+    parts: [...parts.values()].map(sumRequestCounts),
+    others: sumRequestCounts(others.map(({ counts }) => counts)),
+    otherPodCount: others.length,
   };
+  const isSick = spec.kind === 'latency' ? staysSlow(spec, suspect) : keepsFailing(suspect);
+  return isSick
+    ? { name: worst.name, level: computeLevel(suspect.own), othersLevel: computeLevel(suspect.others) }
+    : null;
 };

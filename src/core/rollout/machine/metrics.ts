@@ -1,3 +1,4 @@
+import type { SickPod } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { MeasuredSpec, MetricSpec } from '../../../base/model/metric-spec.ts';
@@ -99,7 +100,7 @@ export const recordMetricSamples = (
     recordDryRunFailure(updatedRollout, metric, now),
   );
   return withMeasuredServiceProfile(
-    withSickPodWarning(withLargeFailureBurstWarnings(updateRollout(updatedRollout, { analysis: { metrics } }))),
+    withSickPodWarnings(withLargeFailureBurstWarnings(updateRollout(updatedRollout, { analysis: { metrics } }))),
   );
 };
 
@@ -130,13 +131,28 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
   return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
 };
 
-const withSickPodWarning = (rollout: Rollout): Rollout => {
-  const sickPod = rollout.analysis.metrics.find((metric) => metric.sickPod !== undefined)?.sickPod;
-  if (sickPod === undefined) return rollout;
-  const { name, failureRatio, othersFailureRatio } = sickPod;
+const withSickPodWarnings = (rollout: Rollout): Rollout => {
+  const texts = rollout.analysis.metrics.flatMap(({ name, sickPod }) =>
+    sickPod === undefined
+      ? []
+      : [
+          describeSickPod(
+            sickPod,
+            rollout.plan.metrics.find((spec) => spec.name === name),
+          ),
+        ],
+  );
+  const newWarnings = [...new Set(texts)].filter((text) => !rollout.record.warnings.includes(text));
+  return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
+};
+
+const describeSickPod = ({ name, level, othersLevel }: SickPod, spec: MetricSpec | undefined): string => {
   const subject = POD_NAME_PATTERN.test(name) ? `Stable's pod ${name}` : "One of stable's pods";
-  const text = `${subject} fails ${formatRatio(failureRatio)} of its requests, and the other pods ${formatRatio(othersFailureRatio)}. The canary is compared with the other pods, although stable's figures include this one`;
-  return rollout.record.warnings.includes(text) ? rollout : withWarnings(rollout, text);
+  const symptom =
+    spec?.kind === 'latency'
+      ? `has ${(level / othersLevel).toFixed(1)}x the latency of the other pods`
+      : `fails ${formatRatio(level)} of its requests, and the other pods ${formatRatio(othersLevel)}`;
+  return `${subject} ${symptom}. The verdict leaves this pod out, although stable's figures for each step include it`;
 };
 
 const SHORTENED_RANGE_NOTE =

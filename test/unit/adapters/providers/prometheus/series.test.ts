@@ -179,8 +179,11 @@ describe('Prometheus history', () => {
     expect(asked).toEqual([
       { query: SIZE_QUERY, time: 25 * 60 },
       { query: 'd_bucket{a="b"}[600000ms]', time: 25 * 60 },
+      { query: 'd_sum{a="b"}[600000ms]', time: 25 * 60 },
       { query: 'd_bucket{a="b"}[600000ms]', time: 15 * 60 },
+      { query: 'd_sum{a="b"}[600000ms]', time: 15 * 60 },
       { query: 'd_bucket{a="b"}[300000ms]', time: 5 * 60 },
+      { query: 'd_sum{a="b"}[300000ms]', time: 5 * 60 },
     ]);
   });
 
@@ -234,7 +237,7 @@ describe('Prometheus history', () => {
     const samples = await source.readHistory([latencyQuery], 0, 600 * MINUTE, signal);
 
     expect(samples).toHaveLength(1);
-    expect(asked.filter(({ query }) => query !== SIZE_QUERY)).toHaveLength(2);
+    expect(asked.filter(({ query }) => query.startsWith('d_bucket'))).toHaveLength(2);
   });
 
   test('reads no points for an empty history range', async () => {
