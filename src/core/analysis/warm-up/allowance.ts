@@ -108,10 +108,13 @@ export const findWarmUpForNextRelease = (rollout: Rollout): WarmUp | null => {
     const warmUp = measureWarmUp(spec.kind, metric);
     if (warmUp !== null) measured[spec.kind] = combineWarmUps(measured[spec.kind] ?? NO_WARM_UP, warmUp, Math.max);
   }
-  // Slowness that has not gone away may be that of the nodes, or of this version. It must not excuse the next one.
+  // Slowness that stays may be that of the nodes, or of this version. It must not excuse the next one. A warm-up may
+  // outlast the rollout, so the latency is taken to fall once more by as much as it has in the last two age groups.
   const { extraLatency } = measured.latency ?? known;
+  const last = extraLatency.at(-1) ?? 0;
+  const lasting = Math.max(0, last - Math.max(0, (extraLatency.at(-3) ?? last) - last));
   const own = {
-    extraLatency: extraLatency.map((value) => Math.max(0, value - (extraLatency.at(-1) ?? 0))),
+    extraLatency: extraLatency.map((value) => Math.max(0, value - lasting)),
     failures: (measured.counted ?? known).failures,
   };
   return combineWarmUps(own, known, (value, limit) => Number(Math.min(value, WARM_UP_MARGIN * limit).toFixed(2)));
