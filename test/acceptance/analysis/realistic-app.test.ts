@@ -65,9 +65,9 @@ describe('a good release of the realistic application', () => {
     ['equal-without-buckets', 1],
     ['equal-few-sticky-clients', 1],
   ])('promotes the healthy scenario %s (seed %i)', async (name, seed) => {
-    expect(parseResultWithLastWeight(await runAppScenario(getScenario(name), seed))).toMatchObject({
-      status: 'promoted',
-    });
+    const outcome = await runAppScenario(getScenario(name), seed);
+
+    expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('promoted');
   });
 });
 

@@ -14,6 +14,7 @@ import { findClientErrorEvidence } from './client-errors.ts';
 import { scoreHigherRate } from './poisson.ts';
 import { findRouteErrorEvidence } from './route-errors.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
+import { MIN_SHARE_OF_BROKEN_ROUTE } from './slowdown.ts';
 import { findUnansweredEvidence } from './unanswered.ts';
 import { type EvidenceSpec, getMetricCalibration, type MetricInput } from './verdict.ts';
 
@@ -55,18 +56,23 @@ const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, numbe
       exposure: getRouteCount(counts, REQUESTS_KEY, route),
     });
     const [canaryRate, stableRate] = [toRate(canary), toRate(stable)];
-    if (scoreHigherRate(stableRate, canaryRate, 1.5) < MIN_LOG_ODDS_OF_REPAIR) continue;
-    shares.set(route, stableRate.events / stableRate.exposure - canaryRate.events / canaryRate.exposure);
+    const share = stableRate.events / stableRate.exposure - canaryRate.events / canaryRate.exposure;
+    // A few requests show that a route takes longer than failing did, so its repair must not need more of them.
+    const wasBroken = share >= MIN_SHARE_OF_BROKEN_ROUTE;
+    if (wasBroken || scoreHigherRate(stableRate, canaryRate, 1.5) >= MIN_LOG_ODDS_OF_REPAIR) shares.set(route, share);
   }
   return shares;
 };
 
-export const buildMetricInput = (rollout: Rollout, spec: EvidenceSpec, state: MetricState): MetricInput => ({
-  spec,
-  state,
-  hasLowTraffic: isLowTrafficStep(rollout, state),
-  signalEvidence: listSignalEvidence(rollout, spec, state),
-  repairedShares: spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map(),
-  ...(spec.kind === 'latency' && { newPods: assessNewPods(rollout, spec, state) }),
-  assessSymptom: (symptom) => assessSymptom(rollout, state, symptom),
-});
+export const buildMetricInput = (rollout: Rollout, spec: EvidenceSpec, state: MetricState): MetricInput => {
+  const repairedShares = spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map();
+  return {
+    spec,
+    state,
+    hasLowTraffic: isLowTrafficStep(rollout, state),
+    signalEvidence: listSignalEvidence(rollout, spec, state),
+    repairedShares,
+    ...(spec.kind === 'latency' && { newPods: assessNewPods(rollout, spec, state, repairedShares.size > 0) }),
+    assessSymptom: (symptom) => assessSymptom(rollout, state, symptom),
+  };
+};

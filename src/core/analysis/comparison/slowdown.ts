@@ -155,7 +155,7 @@ const computeWarmUpAllowance = (profile: RouteCounts): number => {
  */
 const MAX_REPAIRED_LATENCY = { ms: 1_000, factor: 10 } as const;
 /** If stable fails this share of a route, its mean there says nothing about how long a success takes. */
-const MIN_SHARE_OF_BROKEN_ROUTE = 0.5;
+export const MIN_SHARE_OF_BROKEN_ROUTE = 0.5;
 
 /** Returns how much a route's mean may rise because the canary does the work for requests that stable fails. */
 const computeRepairAllowance = (

@@ -31,11 +31,17 @@ const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, { canary }:
   return level >= minLevel ? { level, requests } : null;
 };
 
-export const assessNewPods = (rollout: Rollout, spec: LatencySpec, metric: MetricState): NewPodAssessment => {
+export const assessNewPods = (
+  rollout: Rollout,
+  spec: LatencySpec,
+  metric: MetricState,
+  hasRepairs: boolean,
+): NewPodAssessment => {
   const control = findControlBeforePods(rollout, 'slowness');
   if (control !== null) {
     // A higher mean does not count below the user's `bound`, nor if the first pods were only slow on a few requests.
-    const isMeanAtIssue = spec.bound === null && control.canary.level >= RELEVANT_SLOWDOWN.factor;
+    // Nor does it if the canary does the work for requests that stable fails.
+    const isMeanAtIssue = spec.bound === null && !hasRepairs && control.canary.level >= RELEVANT_SLOWDOWN.factor;
     const repeatedSlowdown = isMeanAtIssue ? findRepeatedSlowdown(rollout, metric, control) : null;
     return { mayWarmUp: false, areSlow: false, ...(repeatedSlowdown && { repeatedSlowdown }) };
   }
