@@ -7,7 +7,7 @@ const getHeadline = (summary: string): string => summary.split('\n').find((line)
 
 test.each([
   '500-for-30%-0.2rps',
-  '500-for-5%-2rps',
+  '500-for-10%-2rps',
   '401-for-10%-of-a-route',
   'extra-second-for-3%-traefik',
   'hangs-50%-sticky',
