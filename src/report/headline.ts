@@ -331,6 +331,7 @@ export const formatNotAnalysedSuffix = ({ record, control, checks }: Rollout): s
 const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'stable-degrades': "stable's errors rose with the weight",
   'route-vanished': 'a route lost its traffic',
+  slower: 'the new version may be slower',
   'weak-evidence': 'too little evidence to rule out errors',
 };
 

@@ -17,12 +17,7 @@ import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
-import {
-  countExpectedRequests,
-  findReportableSlowdown,
-  getMsPerHistogramUnit,
-  RELEVANT_SLOWDOWN,
-} from '../core/analysis/figures.ts';
+import { countExpectedRequests, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { listRouteDisplayNames } from './subject.ts';
@@ -205,7 +200,7 @@ const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
 const describeLatencyComparison = (
   { phase }: Rollout,
   spec: LatencySpec,
-  { latencyProfiles, counts }: MetricState,
+  { counts }: MetricState,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
   if (unitMs === null || counts === undefined || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
@@ -215,18 +210,10 @@ const describeLatencyComparison = (
     computeMeanLatency(canary) > 0 &&
     computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
     (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
-  const isSlower =
-    phase === 'promoted' &&
-    spec.bound === null &&
-    latencyProfiles !== undefined &&
-    findReportableSlowdown(spec, latencyProfiles) !== null;
   return [
     inlineText`${boldText(inlineText`Latency`)} over all steps: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
     isFaster && phase === 'promoted'
       ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
-      : null,
-    isSlower
-      ? inlineText`⚠️ The canary's mean latency is clearly higher. The analysis could not confirm that this lasts.`
       : null,
   ];
 };

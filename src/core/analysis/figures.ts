@@ -1,7 +1,6 @@
 // The figures that the log and the reports show about an analysis. No verdict depends on this file.
 export {
   compareMeanLatency,
-  findReportableSlowdown,
   getMsPerHistogramUnit,
   hasOnlyMeanLatency,
   RELEVANT_SLOWDOWN,

@@ -10,8 +10,10 @@ import { formatCount, formatRate, formatRatio, formatWeight } from '../../../bas
 import { countAllRequests, sumScrapeReadings } from '../recheck/symptom.ts';
 import { sumRequestCounts } from '../service/overdispersion-estimate.ts';
 import { computeFailureRatio } from './evidence.ts';
-import { getCurrentDispersion } from './metric-input.ts';
+import { doesCanaryRepairRoutes, getCurrentDispersion } from './metric-input.ts';
 import { type EventRate, scoreHigherRate } from './poisson.ts';
+import { findReportableSlowdown } from './slowdown.ts';
+import { getMetricCalibration } from './verdict.ts';
 import { quoteRouteLabel } from './verdict-text.ts';
 
 /** A rate has changed if it is `factor` times another, and chance is ruled out by a log-likelihood ratio of `logOdds`. */
@@ -32,8 +34,10 @@ const findStableDegradation = (rollout: Rollout, metric: MetricState, isFinal: b
   const steps = rollout.record.steps.filter((step) => step.weight > 0 && countStable(step).requests > 0);
   const split = Math.max(1, steps.length - 2);
   const [earlier, later] = [steps.slice(0, split), steps.slice(split)];
-  // One step may have had an incident, and the next one will tell. A sick pod has a warning of its own.
-  if ((later.length < 2 && !isFinal) || metric.sickPod !== undefined) return null;
+  // One step may have had an incident, and the next one will tell. A pod that fell sick has a warning of its own.
+  const hasPodFallenSick =
+    metric.sickPod?.name !== getMetricCalibration(rollout.plan.analysis, metric.name).sickPod?.name;
+  if ((later.length < 2 && !isFinal) || hasPodFallenSick) return null;
   const [before, after] = [sumRequestCounts(earlier.map(countStable)), sumRequestCounts(later.map(countStable))];
   const staysHigh = later.every((step) => computeFailureRatio(countStable(step)) > computeFailureRatio(after) / 2);
   const canary = metric.step.canary;
@@ -93,6 +97,18 @@ const findWeakEvidence = ({ total: { canary, stable } }: MetricState): Concern |
   };
 };
 
+/** Reports a slowdown that was too short, or too close to the start of new pods, to cause a rollback. */
+const findUnconfirmedSlowdown = (rollout: Rollout, { name, latencyProfiles }: MetricState): Concern | null => {
+  const spec = rollout.plan.metrics.find((metric) => metric.name === name);
+  if (spec?.kind !== 'latency' || spec.bound !== null || spec.dryRun || latencyProfiles === undefined) return null;
+  const slowdown = doesCanaryRepairRoutes(rollout) ? null : findReportableSlowdown(spec, latencyProfiles);
+  if (slowdown?.kind !== 'mean') return null;
+  return {
+    kind: 'slower',
+    text: `The canary's mean latency was ${(slowdown.testedMean / slowdown.referenceMean).toFixed(1)}x stable's. The analysis could not confirm that this lasts. Watch the latency, and lengthen \`interval\` to find out before a promotion`,
+  };
+};
+
 /** Lists the concerns that the steps have raised. `isFinal` is set once the canary's analysis is over. */
 export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Concern[] => {
   if (rollout.plan.analysis.mode === 'dry-run') return [];
@@ -103,6 +119,7 @@ export const listConcerns = (rollout: Rollout, isFinal: boolean): readonly Conce
     findStableDegradation(rollout, metric, isFinal),
     findVanishedRoute(rollout, metric),
   ]);
+  if (isFinal) concerns.push(...rollout.analysis.metrics.map((metric) => findUnconfirmedSlowdown(rollout, metric)));
   const [busiest] = errorMetrics.toSorted((a, b) => b.total.canary.requests - a.total.canary.requests);
   if (isFinal && busiest !== undefined && rollout.checks.load?.answeredAt == null)
     concerns.push(findWeakEvidence(busiest));

@@ -64,6 +64,8 @@ const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, numbe
   return shares;
 };
 
+export const doesCanaryRepairRoutes = (rollout: Rollout): boolean => measureRepairedShares(rollout).size > 0;
+
 export const buildMetricInput = (rollout: Rollout, spec: EvidenceSpec, state: MetricState): MetricInput => {
   const repairedShares = spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map();
   return {

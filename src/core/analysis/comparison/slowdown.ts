@@ -70,6 +70,8 @@ interface SlowdownThreshold {
   readonly minIncrease: number;
   /** True if the slowdown must be statistically significant. Otherwise the point estimate decides. */
   readonly needsSignificance: boolean;
+  /** The share of the minimum increase that the lower confidence bound of a significant slowdown must reach. */
+  readonly minConfirmedShare: number;
   readonly repairedShares: RepairedShares;
   /** The time that any repaired request may take, in the histogram's unit. */
   readonly maxRepairedLatency: number;
@@ -180,7 +182,7 @@ const findMeanLatencySlowdown = (
   threshold: SlowdownThreshold,
   byRoute: boolean,
 ): Slowdown | null => {
-  const { minFactor, minIncrease, needsSignificance, repairedShares } = threshold;
+  const { minFactor, minIncrease, needsSignificance, minConfirmedShare, repairedShares } = threshold;
   const hasAllowance = repairedShares.size > 0 && !hasSlowedUnrepairedRequests(profile, threshold);
   const routes = listRouteMeanLatencies(profile)
     .filter(({ route }) => (repairedShares.get(route) ?? 0) < MIN_SHARE_OF_BROKEN_ROUTE)
@@ -199,7 +201,8 @@ const findMeanLatencySlowdown = (
     const lowerConfidenceBound = increase - SIGNIFICANCE_LIMITS.errors * Math.sqrt(variance);
     return (
       increase >= minDifference &&
-      (!needsSignificance || (requests >= MIN_SLOWDOWN_REQUESTS && lowerConfidenceBound >= minDifference / 2))
+      (!needsSignificance ||
+        (requests >= MIN_SLOWDOWN_REQUESTS && lowerConfidenceBound >= minConfirmedShare * minDifference))
     );
   };
   const slowRoutes = (byRoute ? routes : []).filter(isSlower);
@@ -278,6 +281,7 @@ const buildSlowdownThreshold = (spec: LatencySpec, repairedShares: RepairedShare
     minFactor: RELEVANT_SLOWDOWN.factor,
     minIncrease,
     needsSignificance: true,
+    minConfirmedShare: 0.5,
     repairedShares,
     maxRepairedLatency,
     minUnrepairedScore: SIGNIFICANCE_LIMITS.tail,
@@ -294,8 +298,8 @@ const findMeanOrTailSlowdown = (
 };
 
 /**
- * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds. The report shows it regardless
- * of the evidence score.
+ * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds, whatever the evidence score
+ * and the age of the pods.
  */
 export const findReportableSlowdown = (spec: LatencySpec, { settledCounts }: LatencyProfiles): Slowdown | null =>
   findMeanLatencySlowdown(settledCounts, buildSlowdownThreshold(spec, NO_REPAIRS), false);
@@ -323,8 +327,8 @@ export const classifySlowdown = (
   };
   const settledSlowdown = findRelevantSlowdown(settledCounts, relevant);
   if (settledSlowdown !== null && !mayStillWarmUp) return { kind: 'lasting', slowdown: settledSlowdown };
-  // The weight is also held while it is unclear whether repaired requests explain a slowdown.
-  const suspected = hasReachedMaxHold ? relevant : { ...relevant, minUnrepairedScore: 0 };
+  // The weight is also held while it is unclear how large a slowdown is, or whether repaired requests explain it.
+  const suspected = hasReachedMaxHold ? relevant : { ...relevant, minConfirmedShare: 0, minUnrepairedScore: 0 };
   const looksSlow = findRelevantSlowdown(decayedCounts, { ...suspected, needsSignificance: false }) !== null;
   const slowdown =
     findRelevantSlowdown(decayedCounts, suspected) ?? (looksSlow ? findRelevantSlowdown(allCounts, suspected) : null);
