@@ -146,6 +146,16 @@ const mayCountFailedProbes = ({ plan }: Rollout): boolean =>
   plan.metrics.some((spec) => spec.kind === 'counted' && (spec.signals?.probes.length ?? 0) > 0);
 
 export const describeUserImpact = (rollout: Rollout): InlineText | null => {
+  const impact = describeCanaryImpact(rollout);
+  const hasControlFailedUsers = rollout.analysis.rechecks?.some(
+    ({ control }) => control?.problem !== undefined && control.servedSince !== undefined,
+  );
+  return impact !== null && hasControlFailedUsers
+    ? inlineText`${impact} Requests to a fresh pod of the old version may have failed too, and are not included.`
+    : impact;
+};
+
+const describeCanaryImpact = (rollout: Rollout): InlineText | null => {
   if (rollout.traffic.firstTrafficAt === null) return null;
   const harm = countCanaryRequestsAndFailures(rollout);
   if (harm === null) return inlineText`The number of failed user requests is unknown, because no metric counts them.`;

@@ -44,6 +44,8 @@ const controlSchema = z.object({
   pods: countSchema,
   weight: basisPointsSchema,
   canary: symptomLevelSchema,
+  /** The requests that the canary had been serving, which the control should serve too. */
+  requestsPerSecond: countSchema.exactOptional(),
   /** The requests that the canary's oldest pod had served. */
   oldestPodRequests: countSchema.exactOptional(),
   /** The node of all the canary's pods, which their successors avoid. Unset if they were on several nodes. */

@@ -9,7 +9,7 @@ import {
   warmUpByRequests,
 } from '../../sandbox/app/faults.ts';
 import { type AppSandbox, runAppScenario, runWithRealisticApp } from '../../sandbox/app/release.ts';
-import type { Scenario } from '../../sandbox/app/scenario.ts';
+import { type Scenario, STATUS_HANGS } from '../../sandbox/app/scenario.ts';
 import { type PodTemplate, viewSpec } from '../../sandbox/cluster/objects.ts';
 import {
   CONTROL_START_LINE,
@@ -87,6 +87,16 @@ describe('a measured warm-up', () => {
     expect(parseResultWithLastWeight(outcome).status, outcome.run.stdout).toBe('rolled-back');
   });
 
+  test('is measured although stable fails most requests, so that their repair is promoted', async () => {
+    const failOnOldVersion: Change = (_, { isNew, age, random }) =>
+      !isNew && age > 300 && random() < 0.6 ? { code: 500, ms: 2 } : null;
+    const change = chainChanges(warmUpByRequests(500), failOnOldVersion);
+    const { run } = await runAppScenario(getScenario('equal', { rps: 20, change }), 1);
+
+    expect(run.outputs['status'], run.stdout).toBe('promoted');
+    expect(run.summary).not.toContain('could not be compared');
+  });
+
   test('does not excuse the next version if it never ended', async () => {
     const earlierRelease = {
       change: ({ ms }, { isFresh }) => (isFresh ? { ms: 2 * ms } : null),
@@ -135,6 +145,18 @@ describe('a control that cannot run the old version', () => {
 
     expect(run.outputs['status']).toBe('rolled-back');
     expect(run.summary).toMatch(/could not be compared.*failed 100%/);
+  });
+
+  test('loses its users early if it hangs, and the impact says so', async () => {
+    const change: Change = ({ ms }, { isNew, isFresh }) => {
+      if (isNew) return { ms: 3 * ms };
+      return isFresh ? { code: STATUS_HANGS } : null;
+    };
+    const { run } = await runAppScenario(getScenario('equal', { change }), 1);
+
+    expect(run.outputs['status']).toBe('rolled-back');
+    expect(run.summary).toMatch(/could not be compared.*may hang/);
+    expect(run.summary).toMatch(/Impact.*old version may have failed too/);
   });
 
   test.each([

@@ -63,6 +63,12 @@ const findControlledSymptom = (
   return kind === 'latency' ? 'slowness' : 'first-failures';
 };
 
+const measureCanaryRequestsPerSecond = ({ recentScrapes }: MetricState): number => {
+  const scrapes = recentScrapes?.readings.canary ?? [];
+  const durationMs = Math.max(...scrapes.map(({ to }) => to)) - Math.min(...scrapes.map(({ from }) => from));
+  return durationMs > 0 ? (1000 * scrapes.reduce((sum, { requests }) => sum + requests, 0)) / durationMs : 0;
+};
+
 /** Returns the control for a metric's failed verdict, or null if a control cannot show another cause. */
 export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): Control | null => {
   const symptom = findControlledSymptom(spec, metric);
@@ -75,6 +81,7 @@ export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
     pods,
     weight: rollout.traffic.desired.canary,
     canary,
+    requestsPerSecond: measureCanaryRequestsPerSecond(metric),
     oldestPodRequests: countRequestsOfOldestPod(rollout),
   };
 };

@@ -10,7 +10,7 @@ import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { MIN_ERROR_RATE_DIFFERENCE } from '../comparison/backstop.ts';
 import { computeFailureRatio } from '../comparison/evidence.ts';
-import { scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
+import { hasFailureRatioRisen, scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../comparison/unanswered.ts';
 import { computeLatencyAllowance, findFailuresAtStart, measureWarmUp, NO_WARM_UP } from '../warm-up/allowance.ts';
@@ -160,9 +160,33 @@ export const findFailingControl = ({ pods }: Control, metrics: readonly MetricSt
     const periods = listPodHistories(metric).flat();
     const counts = { requests: sumPeriods(periods, 'requests'), failures: sumPeriods(periods, 'failures') };
     const extraRatio = computeFailureRatio(counts) - computeFailureRatio(metric.total.stable);
-    if (counts.failures > pods * FIRST_REQUESTS && extraRatio >= MIN_ERROR_RATE_DIFFERENCE) return counts;
+    const isSignificant = hasFailureRatioRisen(counts, metric.total.stable);
+    if (counts.failures > pods * FIRST_REQUESTS && extraRatio >= MIN_ERROR_RATE_DIFFERENCE && isSignificant)
+      return counts;
   }
   return null;
+};
+
+/**
+ * A control hangs if it serves less than `share` of at least `requests` requests. It has two scrapes and `graceMs` for
+ * its first response.
+ */
+const HANGING_CONTROL = { share: 0.1, requests: 20, graceMs: 5_000 } as const;
+
+/**
+ * Returns how many requests of the control were counted, and how many the canary served in such a time, if the control
+ * seems to hang. An app that counts only finished requests shows neither errors nor latency then.
+ */
+export const findHangingControl = (
+  { requestsPerSecond = 0 }: Control,
+  metric: MetricState,
+  time: { readonly servedMs: Ms; readonly scrapeMs: Ms },
+): { readonly counted: number; readonly expected: number } | null => {
+  const expected = (requestsPerSecond * (time.servedMs - 2 * time.scrapeMs - HANGING_CONTROL.graceMs)) / 1000;
+  const counted = countRequests(metric);
+  return expected >= HANGING_CONTROL.requests && counted < HANGING_CONTROL.share * expected
+    ? { counted, expected }
+    : null;
 };
 
 export const CONTROL_TESTS: Readonly<Record<Control['symptom'], ControlTest>> = {

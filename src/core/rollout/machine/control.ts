@@ -8,13 +8,15 @@ import type { Reason } from '../../../base/model/reason.ts';
 import { type Control, findRunningControl, type Recheck } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
-import { formatRate } from '../../../base/util/format.ts';
+import { formatCount, formatRate } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import {
   CONTROL_TESTS,
   computeUnexplainedSlowdown,
+  doesCanaryRepairRoutes,
   findFailingControl,
   findFailuresAtStart,
+  findHangingControl,
   findStalledControl,
   planControl,
   RELEVANT_SLOWDOWN,
@@ -77,21 +79,31 @@ export const abandonControl = (rollout: Rollout, problem: string, now: Ms): Roll
   return enterStageByName(dropCancellableEffects(abandoned), 'control-drain', now);
 };
 
+/** Says how the control fails its users, or returns null if a warm-up explains what it does. */
+const describeHarmfulControl = (rollout: Rollout, now: Ms): string | null => {
+  const { plan, stage, analysis } = rollout;
+  const running = findControlledMetric(rollout);
+  if (running === null) return null;
+  const errorMetrics = analysis.metrics.filter(({ name }) =>
+    plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'),
+  );
+  const failing = findFailingControl(running.control, errorMetrics);
+  if (failing !== null) return `that pod failed ${formatRate(failing.failures, failing.requests)} of its user requests`;
+  const slowdown = findStalledControl(analysis.metrics);
+  if (slowdown !== null) return `that pod had ${Math.round(slowdown)}x stable's latency after its first requests`;
+  const time = { servedMs: now - (stage.verifiedAt ?? now), scrapeMs: plan.timings.counterIntervalMs };
+  const hanging = findHangingControl(running.control, running.metric, time);
+  if (hanging === null) return null;
+  return `only ${formatCount(hanging.counted)} of at least ${formatCount(hanging.expected)} requests to that pod were counted, so it may hang`;
+};
+
 /** Returns what keeps the control from being measured, if this failure is the control's and not the release's. */
-export const findControlProblem = (rollout: Rollout, failure: Reason | null): string | null => {
+export const findControlProblem = (rollout: Rollout, failure: Reason | null, now: Ms): string | null => {
   const { stage, analysis } = rollout;
   if (stage.name !== 'control-start' && stage.name !== 'control') return null;
   if (failure !== null) return ['canary-not-ready', 'refused-by-cluster'].includes(failure.code) ? failure.text : null;
-  const control = findRunningControl(analysis);
-  const errorMetrics = analysis.metrics.filter(({ name }) =>
-    rollout.plan.metrics.some((spec) => spec.name === name && spec.kind === 'counted'),
-  );
-  const failing = control !== null && stage.name === 'control' ? findFailingControl(control, errorMetrics) : null;
-  if (failing !== null)
-    return `that pod failed ${formatRate(failing.failures, failing.requests)} of its user requests. A restart of stable may fail too`;
-  const slowdown = stage.name === 'control' ? findStalledControl(analysis.metrics) : null;
-  if (slowdown !== null)
-    return `that pod had ${Math.round(slowdown)}x stable's latency after its first requests. A restart of stable may fail too`;
+  const harm = stage.name === 'control' ? describeHarmfulControl(rollout, now) : null;
+  if (harm !== null) return `${harm}. A restart of stable may fail too`;
   const { canary, stable } = findFreshObservation(rollout) ?? {};
   const isAmong = (ids: readonly string[] = []): boolean =>
     canary?.imageIds.some((id) => ids.some((other) => isSameImageId(id, other))) === true;
@@ -147,16 +159,16 @@ const measureControl = (rollout: Rollout, { recheck, control, metric }: Controll
 const hasDoubt = ({ doubt }: Recheck): boolean => doubt.degradedLevel > 0;
 
 /** What follows a control. Users meet the new version again only if the step is repeated. */
-const chooseStepAfterControl = ({ recheck, control, metric }: ControlledMetric): AfterControl => {
+const chooseStepAfterControl = (rollout: Rollout, { recheck, control, metric }: ControlledMetric): AfterControl => {
   if (control.wasInterrupted) return 'repeat';
   const confirm = hasDoubt(recheck) ? 'recheck' : 'roll-back';
   switch (control.symptom) {
     case 'first-failures':
       return recheck.outcome === 'continued' ? 'repeat' : confirm;
     case 'slowness': {
-      // A second pod shows whether the node was slow. No node is this slow.
+      // A second pod shows whether the node was slow. No node is this slow, but a repaired route may be.
       const isGross = control.measured !== undefined && computeUnexplainedSlowdown(control) >= RELEVANT_SLOWDOWN.gross;
-      return isGross ? confirm : 'repeat';
+      return isGross && !doesCanaryRepairRoutes(rollout) ? confirm : 'repeat';
     }
     case 'missing-responses':
       if (recheck.outcome === 'stopped') return 'roll-back';
@@ -184,7 +196,7 @@ const endControl = (rollout: Rollout, running: ControlledMetric, now: Ms): Rollo
   const ended = updateControl(rollout, { endedAt: now });
   // If the old version never started, the canary still has its pods and their history.
   const restarted = control.servedSince === undefined ? ended : mapMetrics(ended, restart);
-  if (chooseStepAfterControl(running) === 'repeat') return restoreWeight(restarted, now);
+  if (chooseStepAfterControl(rollout, running) === 'repeat') return restoreWeight(restarted, now);
   const rollbackReason = withControlResultInReason(rollout, recheck.rollbackReason);
   return startRecheck(restarted, { doubt: recheck.doubt, rollbackReason }, now);
 };
@@ -200,7 +212,7 @@ export const advanceControl = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.stage.name === 'control-end') return endControl(rollout, running, now);
   if (control.deployedAt === undefined) return startOrSkipControl(rollout, running, now);
 
-  const next = chooseStepAfterControl(running);
+  const next = chooseStepAfterControl(rollout, running);
   const warned = withWarnings(rollout, describeFinishedControl(recheck, control, next));
   if (next === 'roll-back') {
     const reason = withControlResultInReason(rollout, recheck.rollbackReason);
