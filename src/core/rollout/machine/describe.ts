@@ -165,8 +165,9 @@ const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout
 
 const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (event.kind === 'written' && event.outcome.kind !== 'done') {
-    // A failed migration Job is not logged here, because the rollback that follows logs it.
-    if (event.outcome.code === 'migration-failed') return [];
+    // A failed migration Job is not logged here, because the rollback that follows logs it. A cancelled write
+    // is no longer wanted.
+    if (event.outcome.code === 'migration-failed' || event.outcome.code === 'cancelled') return [];
     return [createLogEntry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
   }
   if (event.kind === 'observe-failed' && before.stage.problem !== event.reason) {
