@@ -70,7 +70,9 @@ export const calibrateMetrics = (
   const calibrations = new Map<string, PlanInputs['calibrations'][string]>();
   for (const metric of metrics) {
     const historySample = findMetricSample(history, metric);
-    const calibration = calibrateMetric(metric, historySample, canaryPods, findMetricSample(current, metric), isSticky);
+    const failingPod = [...calibrations.values()].find(({ sickPod }) => sickPod?.symptom === 'errors')?.sickPod;
+    const options = { isSticky, failingPod };
+    const calibration = calibrateMetric(metric, historySample, canaryPods, findMetricSample(current, metric), options);
     const bounds = metric.kind === 'counted' ? [null] : calibration.latencyBounds;
     calibratedMetrics.push(withStableBaselineFailureRatio(metric, historySample, bounds));
     calibrations.set(metric.name, calibration);

@@ -179,18 +179,22 @@ const checkStepMetric = (
   // A latency is tested at several bounds. The table shows one, and the verdict the most telling.
   const [, bound] = /slower than (\S+ m?s)/.exec(text) ?? [];
   const hasSameBound = bound === undefined || column.endsWith(`> ${bound}`);
+  const [, sickPod] = /Stable's pod (\S+) .*The verdict leaves this pod out/.exec(run.summary) ?? [];
   for (const [index, role] of ROLES.entries()) {
     const [part, whole] = [parseCount(groups[2 * index]), parseCount(groups[2 * index + 1])];
-    faults.push(
-      ...checkFraction(
+    const checkAgainst = (candidates: RequestsByRole[Role] | undefined): string[] =>
+      checkFraction(
         `${claim} ${role} in its verdict`,
         part,
         whole,
-        sent?.soFar[role],
+        candidates,
         findFailureTest(name, text),
         isLowerBound(role),
-      ),
-    );
+      );
+    // A verdict may leave out the pod that the report calls sick.
+    const mayOmitPod = role === 'stable' && sickPod !== undefined;
+    if (mayOmitPod && checkAgainst(sent?.soFar[role].filter(({ pod }) => pod !== sickPod)).length === 0) continue;
+    faults.push(...checkAgainst(sent?.soFar[role]));
     if (groups[4] === undefined && ((hasSameBound && part !== failures[role]) || whole !== requests[role]))
       faults.push(
         `${claim} ${role} is ${part}/${whole} in its verdict, and ${failures[role]}/${requests[role]} in the table`,

@@ -171,7 +171,12 @@ export const streamSchema = z.object({
  */
 export type EvidenceStream = Infer<typeof streamSchema>;
 
-export const sickPodSchema = z.object({ name: textSchema, level: z.number().min(0), othersLevel: z.number().min(0) });
+export const sickPodSchema = z.object({
+  name: textSchema,
+  symptom: z.enum(['errors', 'slowness']),
+  level: z.number().min(0),
+  othersLevel: z.number().min(0),
+});
 /**
  * A pod of stable that keeps failing or stays slow while the others do not. It is left out of the comparison with the
  * canary. A level is an error rate, or a mean latency in the histogram's unit.

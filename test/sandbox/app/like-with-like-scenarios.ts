@@ -28,6 +28,7 @@ const fillLocalCache: Change = ({ ms }, { isFresh, served, random }) =>
 const failFirstRequests: Change = (_, { isFresh, served }) => (isFresh && served < 3 ? { code: 503 } : null);
 const failOnSickStablePod: Change = (_, { pod, random }) => (pod === 1 && random() < 0.1 ? { code: 500 } : null);
 const slowDownSickStablePod: Change = ({ ms }, { pod }) => (pod === 1 ? { ms: ms * 8 } : null);
+const failFastOnSickStablePod: Change = (_, { pod }) => (pod === 1 ? { code: 500, ms: 1 } : null);
 const failWithFlappingDependency: Change = (_, { age, random }) =>
   age % 170 < 15 && random() < 0.3 ? { code: 503, ms: 1000 } : null;
 /** Stable's three pods fill the other nodes, so the scheduler puts the canary's first pod on this one. */
@@ -94,6 +95,7 @@ export const LIKE_WITH_LIKE_SCENARIOS: readonly Scenario[] = [
     { ...SERVICE, summaryPattern: /pod checkout-(?!canary)\w+-\w+ has/ },
   ),
   buildGoodRelease('equal-beside-a-slow-pod', { ...SERVICE, change: slowDownSickStablePod }),
+  buildGoodRelease('equal-beside-a-pod-that-fails-fast', { ...SERVICE, replicas: 2, change: failFastOnSickStablePod }),
   buildGoodRelease('dependency-flaps', { ...SERVICE, change: failWithFlappingDependency }),
   buildBadRelease('hangs-50%-sticky', hangHalf, { ...SERVICE, ...STICKY_USERS }),
   buildBadRelease('hangs-50%-traffic-falls', hangHalf, { ...SERVICE, rpsFactor: halveEveryTenMinutes }),

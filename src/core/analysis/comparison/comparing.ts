@@ -107,11 +107,15 @@ export const compareCanaryAndStableScrapes = (
   const sickPod = subject === 'canary' ? findSickStablePod(rollout, spec, metric, readings.stable) : null;
   const allReferenceReadings = readings[getOtherVersion(subject)];
   const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name);
-  const podHistory = updatePodHistory(spec, metric, agedReadings, referenceReadings);
+  // Latency that was measured against a pod which has since turned out to be sick is void.
+  const isVoid = spec.kind === 'latency' && sickPod !== null && metric.sickPod === undefined;
+  const { podHistory: _history, latencyProfiles: _profiles, ...withoutLatency } = metric;
+  const valid = isVoid ? withoutLatency : metric;
+  const podHistory = updatePodHistory(spec, valid, agedReadings, referenceReadings);
   const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
   const stepIndex = getEvidenceStepIndex(rollout, subject);
   const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
-  const state = { ...metric, podAges, podHistory, ...(sickPod && { sickPod }) };
+  const state = { ...valid, podAges, podHistory, ...(sickPod && { sickPod }) };
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
@@ -136,14 +140,19 @@ export const compareCanaryAndStableScrapes = (
   };
 };
 
-/** Returns the sick pod of stable that its history or this rollout has shown, or null. */
+/**
+ * Returns the sick pod of stable that its history or this rollout has shown, or null. A pod that fails is no standard
+ * for latency either, because a failure is often faster than the real work.
+ */
 const findSickStablePod = (
-  { plan }: Rollout,
+  { plan, analysis }: Rollout,
   spec: EvidenceSpec,
   metric: MetricState,
   readings: readonly ScrapeReading[],
 ): SickPod | null => {
-  const known = metric.sickPod ?? getMetricCalibration(plan.analysis, spec.name).sickPod;
+  const getKnownPod = ({ name, sickPod }: MetricState) => sickPod ?? getMetricCalibration(plan.analysis, name).sickPod;
+  const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
+  const known = getKnownPod(metric) ?? (spec.kind === 'latency' ? failingPod : undefined);
   const toInterval = ({ pod, failures: [failures = 0], ...reading }: ScrapeReading) => ({
     ...reading,
     pod: pod ?? '',

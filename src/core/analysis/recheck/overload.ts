@@ -83,7 +83,8 @@ export const trackSharedDegradation = (rollout: Rollout, spec: EvidenceSpec, met
     const sumRecentCounts = (version: VersionRole): RequestCounts =>
       sumScrapedCounts(
         recentScrapes.readings[version].filter(
-          ({ from, to }) => to > at - windowMs && from >= getLastRecheckEnd(rollout),
+          ({ pod, from, to }) =>
+            to > at - windowMs && from >= getLastRecheckEnd(rollout) && pod !== metric.sickPod?.name,
         ),
         index,
       );

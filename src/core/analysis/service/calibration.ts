@@ -31,6 +31,12 @@ const INFORMATIVE_BOUNDS = { minShare: 1e-4, maxShare: 0.25, count: 6 } as const
  */
 const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
 
+interface CalibrationOptions {
+  readonly isSticky?: boolean;
+  /** The sick pod that an error metric has found. A latency metric leaves it out too. */
+  readonly failingPod?: SickPod | undefined;
+}
+
 /**
  * Estimates a metric's tolerance, burst size and latency bounds from stable's history, before the canary's first
  * request. With a short history, the burst size is learned during the rollout. For a latency metric without any bound,
@@ -44,9 +50,10 @@ export const calibrateMetric = (
   history: Sample | null,
   canaryPods: number,
   current: Sample | null = null,
-  isSticky = false,
+  { isSticky = false, failingPod }: CalibrationOptions = {},
 ): Omit<Calibration, 'evidenceWeight'> => {
-  const sickPod = history === null ? null : findRecentlySickPod(metric, history);
+  const ownSickPod = history === null ? null : findRecentlySickPod(metric, history);
+  const sickPod = metric.kind === 'latency' ? (failingPod ?? ownSickPod) : ownSickPod;
   const [healthyHistory = null, healthyCurrent = null] = [history, current].map(
     (sample) => sample && filterSeriesByPod(sample, (pod) => pod !== sickPod?.name),
   );

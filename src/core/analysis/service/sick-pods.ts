@@ -16,17 +16,16 @@ import { sumRequestCounts } from './overdispersion-estimate.ts';
 const SICK_POD = { factor: 4, logOdds: Math.log(1000), parts: 3, ms: 40_000 } as const;
 
 /**
- * A slow pod takes `factor` times as long as the others, over at least `requests` requests in each part. A slower kind
- * of node stays below that. With more than `maxLoad` times the requests of another pod, it is busy and not sick.
+ * A slow pod takes `factor` times as long as each other pod, over at least `requests` requests in each part. A slower
+ * kind of node stays below that. With more than `maxLoad` times the requests of another pod, it is busy and not sick.
  */
 const SLOW_POD = { factor: 3, requests: 10, maxLoad: 1.5 } as const;
 
-/** The counts of the suspected pod, as a whole and in consecutive parts, and those of the other pods together. */
+/** The counts of the suspected pod, as a whole and in consecutive parts, and those of each other pod. */
 interface Suspect {
   readonly own: RequestCounts;
   readonly parts: readonly RequestCounts[];
-  readonly others: RequestCounts;
-  readonly otherPodCount: number;
+  readonly others: readonly RequestCounts[];
 }
 
 const computeLevel = ({ requests, failures }: RequestCounts): number => (requests > 0 ? failures / requests : 0);
@@ -34,17 +33,20 @@ const computeLevel = ({ requests, failures }: RequestCounts): number => (request
 const keepsFailing = ({ own, parts, others }: Suspect): boolean => {
   const toRate = ({ failures, requests }: RequestCounts) => ({ events: failures, exposure: requests });
   return (
-    scoreHigherRate(toRate(own), toRate(others), SICK_POD.factor) >= SICK_POD.logOdds &&
+    scoreHigherRate(toRate(own), toRate(sumRequestCounts(others)), SICK_POD.factor) >= SICK_POD.logOdds &&
     parts.every((part) => computeFailureRatio(part) >= computeFailureRatio(own) / SICK_POD.factor)
   );
 };
 
-const staysSlow = (spec: LatencySpec, { own, parts, others, otherPodCount }: Suspect): boolean => {
+const staysSlow = (spec: LatencySpec, { own, parts, others }: Suspect): boolean => {
+  // Of only two pods, the faster one may be the sick one, because a failure takes no time.
+  if (others.length < 2) return false;
+  const usual = Math.max(...others.map(computeLevel));
   const minIncrease = RELEVANT_SLOWDOWN.ms / (getMsPerHistogramUnit(spec) ?? Number.POSITIVE_INFINITY);
-  const limit = Math.max(SLOW_POD.factor * computeLevel(others), computeLevel(others) + minIncrease);
+  const limit = Math.max(SLOW_POD.factor * usual, usual + minIncrease);
   return (
-    computeLevel(others) > 0 &&
-    own.requests <= (SLOW_POD.maxLoad * others.requests) / otherPodCount &&
+    usual > 0 &&
+    own.requests <= (SLOW_POD.maxLoad * sumRequestCounts(others).requests) / others.length &&
     parts.every((part) => part.requests >= SLOW_POD.requests && computeLevel(part) >= limit)
   );
 };
@@ -70,11 +72,14 @@ export const findSickPod = (spec: CountedSpec | LatencySpec, intervals: readonly
   const suspect = {
     own: worst.counts,
     parts: [...parts.values()].map(sumRequestCounts),
-    others: sumRequestCounts(others.map(({ counts }) => counts)),
-    otherPodCount: others.length,
+    others: others.map(({ counts }) => counts),
   };
   const isSick = spec.kind === 'latency' ? staysSlow(spec, suspect) : keepsFailing(suspect);
-  return isSick
-    ? { name: worst.name, level: computeLevel(suspect.own), othersLevel: computeLevel(suspect.others) }
-    : null;
+  if (!isSick) return null;
+  return {
+    name: worst.name,
+    symptom: spec.kind === 'latency' ? 'slowness' : 'errors',
+    level: computeLevel(suspect.own),
+    othersLevel: computeLevel(sumRequestCounts(suspect.others)),
+  };
 };

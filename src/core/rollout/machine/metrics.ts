@@ -132,27 +132,20 @@ const withLargeFailureBurstWarnings = (rollout: Rollout): Rollout => {
 };
 
 const withSickPodWarnings = (rollout: Rollout): Rollout => {
-  const texts = rollout.analysis.metrics.flatMap(({ name, sickPod }) =>
-    sickPod === undefined
-      ? []
-      : [
-          describeSickPod(
-            sickPod,
-            rollout.plan.metrics.find((spec) => spec.name === name),
-          ),
-        ],
+  const texts = rollout.analysis.metrics.flatMap(({ sickPod }) =>
+    sickPod === undefined ? [] : describeSickPod(sickPod),
   );
   const newWarnings = [...new Set(texts)].filter((text) => !rollout.record.warnings.includes(text));
   return newWarnings.length === 0 ? rollout : withWarnings(rollout, ...newWarnings);
 };
 
-const describeSickPod = ({ name, level, othersLevel }: SickPod, spec: MetricSpec | undefined): string => {
+const describeSickPod = ({ name, symptom, level, othersLevel }: SickPod): string => {
   const subject = POD_NAME_PATTERN.test(name) ? `Stable's pod ${name}` : "One of stable's pods";
-  const symptom =
-    spec?.kind === 'latency'
+  const finding =
+    symptom === 'slowness'
       ? `has ${(level / othersLevel).toFixed(1)}x the latency of the other pods`
       : `fails ${formatRatio(level)} of its requests, and the other pods ${formatRatio(othersLevel)}`;
-  return `${subject} ${symptom}. The verdict leaves this pod out, although stable's figures for each step include it`;
+  return `${subject} ${finding}. The verdict leaves this pod out, although stable's figures for each step include it`;
 };
 
 const SHORTENED_RANGE_NOTE =

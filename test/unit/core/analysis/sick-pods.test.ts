@@ -14,10 +14,18 @@ const buildScrapes = (pod: string, means: readonly number[], requests = 50) =>
     failures: mean * requests,
   }));
 
-test('finds the pod that stays several times as slow as the others', () => {
-  const scrapes = [...buildScrapes('web-a', [0.04, 0.04, 0.04]), ...buildScrapes('web-b', [0.2, 0.2, 0.2])];
+const buildOtherPods = (mean: number) => ['web-a', 'web-c'].flatMap((pod) => buildScrapes(pod, [mean, mean, mean]));
 
-  expect(findSickPod(LATENCY, scrapes)).toEqual({ name: 'web-b', level: 0.2, othersLevel: 0.04 });
+test('finds the pod that stays several times as slow as the others', () => {
+  const scrapes = [...buildOtherPods(0.04), ...buildScrapes('web-b', [0.2, 0.2, 0.2])];
+
+  expect(findSickPod(LATENCY, scrapes)).toEqual({ name: 'web-b', symptom: 'slowness', level: 0.2, othersLevel: 0.04 });
+});
+
+test('does not call the slower of only two pods sick, because the other one may fail fast', () => {
+  const scrapes = [...buildScrapes('web-a', [0.001, 0.001, 0.001]), ...buildScrapes('web-b', [0.2, 0.2, 0.2])];
+
+  expect(findSickPod(LATENCY, scrapes)).toBeNull();
 });
 
 test.each([
@@ -27,7 +35,7 @@ test.each([
   ['has most of the users', 0.04, buildScrapes('web-b', [0.2, 0.2, 0.2], 500)],
   ['has few requests', 0.04, buildScrapes('web-b', [0.2, 0.2, 0.2], 3)],
 ])('a pod that %s is not sick', (_, othersMean, ownScrapes) => {
-  const scrapes = [...buildScrapes('web-a', [othersMean, othersMean, othersMean]), ...ownScrapes];
+  const scrapes = [...buildOtherPods(othersMean), ...ownScrapes];
 
   expect(findSickPod(LATENCY, scrapes)).toBeNull();
 });

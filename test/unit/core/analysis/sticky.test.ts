@@ -14,13 +14,9 @@ const ERRORS: CountedSpec = {
 
 describe('phi with `sticky`', () => {
   const calibratePhi = (incident: number, isSticky: boolean): number =>
-    calibrateMetric(
-      ERRORS,
-      generateCounterHistory({ seed: 1, pods: 10, rate: 100, base: 0.01, incident }),
-      1,
-      null,
+    calibrateMetric(ERRORS, generateCounterHistory({ seed: 1, pods: 10, rate: 100, base: 0.01, incident }), 1, null, {
       isSticky,
-    ).dispersion;
+    }).dispersion;
 
   test('with `sticky`, phi includes bursts that hit all pods, because one client may have caused them', () => {
     expect(calibratePhi(8, false)).toBe(1);
@@ -28,7 +24,9 @@ describe('phi with `sticky`', () => {
   });
 
   test('with `sticky`, phi is 1 for independent failures, and is assumed to be 5 without history', () => {
-    expect([calibratePhi(1, true), calibrateMetric(ERRORS, null, 1, null, true).dispersion]).toEqual([1, 5]);
+    expect([calibratePhi(1, true), calibrateMetric(ERRORS, null, 1, null, { isSticky: true }).dispersion]).toEqual([
+      1, 5,
+    ]);
   });
 });
 
