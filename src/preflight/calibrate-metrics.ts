@@ -5,7 +5,12 @@ import type { LatencySpec } from '../base/model/metric-spec.ts';
 import type { BoundQuery, Sample } from '../base/model/sample.ts';
 import type { MetricsProvider } from '../base/ports/metrics-provider.ts';
 import type { Ms } from '../base/util/units.ts';
-import { calibrateMetric, computeRequestRate, withoutProbesInHistory } from '../core/analysis/history.ts';
+import {
+  calibrateMetric,
+  computeRequestRate,
+  filterSeriesByPod,
+  withoutProbesInHistory,
+} from '../core/analysis/history.ts';
 import type { EvidenceSpec } from '../core/analysis/verdicts.ts';
 import type { PlanInputs } from '../core/rollout/plan.ts';
 import { readMetricHistory } from './history.ts';
@@ -74,7 +79,9 @@ export const calibrateMetrics = (
     const options = { isSticky, failingPod };
     const calibration = calibrateMetric(metric, historySample, canaryPods, findMetricSample(current, metric), options);
     const bounds = metric.kind === 'counted' ? [null] : calibration.latencyBounds;
-    calibratedMetrics.push(withStableBaselineFailureRatio(metric, historySample, bounds));
+    const healthyHistory =
+      historySample && filterSeriesByPod(historySample, (pod) => pod !== calibration.sickPod?.name);
+    calibratedMetrics.push(withStableBaselineFailureRatio(metric, healthyHistory, bounds));
     calibrations.set(metric.name, calibration);
     if (calibration.history === null && !hasOnlyProbeTraffic(metric, history)) reportNoHistory(metric, report);
     if (metric.kind === 'latency' && calibration.latencyBounds.length === 0 && !hasMeanLatency(metric, current))

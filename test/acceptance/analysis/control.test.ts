@@ -147,6 +147,13 @@ describe('a control that cannot run the old version', () => {
     expect(run.summary).toMatch(/could not be compared.*failed 100%/);
   });
 
+  test('does not count as hanging while `ignore-first` leaves its requests out', async () => {
+    const { run } = await runAppScenario(getScenario('2x-slower', { inputs: { 'ignore-first': '45s' } }), 1);
+
+    expect([run.outputs['status'], countControls(run.stdout)]).toEqual(['rolled-back', 1]);
+    expect(run.summary).not.toContain('may hang');
+  });
+
   test('loses its users early if it hangs, and the impact says so', async () => {
     const change: Change = ({ ms }, { isNew, isFresh }) => {
       if (isNew) return { ms: 3 * ms };

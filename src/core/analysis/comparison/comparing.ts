@@ -5,6 +5,7 @@ import type { EvidenceStream, RequestCounts, SickPod } from '../../../base/model
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { ComparisonState, MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
 import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -107,8 +108,10 @@ export const compareCanaryAndStableScrapes = (
   const sickPod = subject === 'canary' ? findSickStablePod(rollout, spec, metric, readings.stable) : null;
   const allReferenceReadings = readings[getOtherVersion(subject)];
   const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name);
-  // Latency that was measured against a pod which has since turned out to be sick is void.
-  const isVoid = spec.kind === 'latency' && sickPod !== null && metric.sickPod === undefined;
+  // Latency that was measured against a pod which has since turned out to be sick is void. A control cannot be
+  // measured again from its first request, so it keeps its history.
+  const isNewlySick = sickPod !== null && metric.sickPod === undefined;
+  const isVoid = spec.kind === 'latency' && isNewlySick && !isControlDeployed(rollout.analysis);
   const { podHistory: _history, latencyProfiles: _profiles, ...withoutLatency } = metric;
   const valid = isVoid ? withoutLatency : metric;
   const podHistory = updatePodHistory(spec, valid, agedReadings, referenceReadings);

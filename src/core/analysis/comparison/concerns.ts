@@ -10,7 +10,7 @@ import { formatCount, formatRate, formatRatio, formatWeight } from '../../../bas
 import { countAllRequests, sumScrapeReadings } from '../recheck/symptom.ts';
 import { sumRequestCounts } from '../service/overdispersion-estimate.ts';
 import { computeFailureRatio } from './evidence.ts';
-import { doesCanaryRepairRoutes, getCurrentDispersion } from './metric-input.ts';
+import { getCurrentDispersion, measureRepairedShares } from './metric-input.ts';
 import { type EventRate, scoreHigherRate } from './poisson.ts';
 import { findReportableSlowdown } from './slowdown.ts';
 import { getMetricCalibration } from './verdict.ts';
@@ -101,7 +101,7 @@ const findWeakEvidence = ({ total: { canary, stable } }: MetricState): Concern |
 const findUnconfirmedSlowdown = (rollout: Rollout, { name, latencyProfiles }: MetricState): Concern | null => {
   const spec = rollout.plan.metrics.find((metric) => metric.name === name);
   if (spec?.kind !== 'latency' || spec.bound !== null || spec.dryRun || latencyProfiles === undefined) return null;
-  const slowdown = doesCanaryRepairRoutes(rollout) ? null : findReportableSlowdown(spec, latencyProfiles);
+  const slowdown = findReportableSlowdown(spec, latencyProfiles, measureRepairedShares(rollout));
   if (slowdown?.kind !== 'mean') return null;
   return {
     kind: 'slower',

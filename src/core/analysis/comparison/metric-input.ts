@@ -45,7 +45,7 @@ const MIN_LOG_ODDS_OF_REPAIR = Math.log(20);
  * Returns, for each route that the canary repairs, the share of its requests that only stable fails. A failure is often
  * faster than the real work, so the latency comparison must allow for those requests.
  */
-const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, number> => {
+export const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, number> => {
   const responses = analysis.metrics.find((metric) => metric.responsesByStep !== undefined)?.responsesByStep ?? [];
   const canary = addRouteCounts(responses.map((step) => step.canary));
   const stable = addRouteCounts(responses.map((step) => step.stable));
@@ -63,8 +63,6 @@ const measureRepairedShares = ({ analysis }: Rollout): ReadonlyMap<string, numbe
   }
   return shares;
 };
-
-export const doesCanaryRepairRoutes = (rollout: Rollout): boolean => measureRepairedShares(rollout).size > 0;
 
 export const buildMetricInput = (rollout: Rollout, spec: EvidenceSpec, state: MetricState): MetricInput => {
   const repairedShares = spec.kind === 'latency' ? measureRepairedShares(rollout) : new Map();

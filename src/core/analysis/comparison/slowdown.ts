@@ -301,8 +301,11 @@ const findMeanOrTailSlowdown = (
  * Finds an increase of the mean latency that exceeds the `RELEVANT_SLOWDOWN` thresholds, whatever the evidence score
  * and the age of the pods.
  */
-export const findReportableSlowdown = (spec: LatencySpec, { settledCounts }: LatencyProfiles): Slowdown | null =>
-  findMeanLatencySlowdown(settledCounts, buildSlowdownThreshold(spec, NO_REPAIRS), false);
+export const findReportableSlowdown = (
+  spec: LatencySpec,
+  { settledCounts }: LatencyProfiles,
+  repairedShares: RepairedShares,
+): Slowdown | null => findMeanLatencySlowdown(settledCounts, buildSlowdownThreshold(spec, repairedShares), false);
 
 export interface SlowdownContext {
   readonly latencyBounds: readonly (number | null)[];

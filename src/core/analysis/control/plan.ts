@@ -8,6 +8,7 @@ import { getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import type { EvidenceSpec } from '../comparison/verdict.ts';
 import { canRecheck } from '../recheck/doubt.ts';
+import { measureRequestsPerSecond } from './harm.ts';
 import { CONTROL_TESTS } from './tests.ts';
 
 /** A warm-up can differ with the load, so a later step may have a second control. */
@@ -63,12 +64,6 @@ const findControlledSymptom = (
   return kind === 'latency' ? 'slowness' : 'first-failures';
 };
 
-const measureCanaryRequestsPerSecond = ({ recentScrapes }: MetricState): number => {
-  const scrapes = recentScrapes?.readings.canary ?? [];
-  const durationMs = Math.max(...scrapes.map(({ to }) => to)) - Math.min(...scrapes.map(({ from }) => from));
-  return durationMs > 0 ? (1000 * scrapes.reduce((sum, { requests }) => sum + requests, 0)) / durationMs : 0;
-};
-
 /** Returns the control for a metric's failed verdict, or null if a control cannot show another cause. */
 export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): Control | null => {
   const symptom = findControlledSymptom(spec, metric);
@@ -81,7 +76,7 @@ export const planControl = (rollout: Rollout, spec: EvidenceSpec, metric: Metric
     pods,
     weight: rollout.traffic.desired.canary,
     canary,
-    requestsPerSecond: measureCanaryRequestsPerSecond(metric),
+    requestsPerSecond: measureRequestsPerSecond(metric.recentScrapes?.readings.canary ?? []),
     oldestPodRequests: countRequestsOfOldestPod(rollout),
   };
 };

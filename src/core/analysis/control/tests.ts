@@ -1,6 +1,5 @@
 // For each symptom that a control can explain: how it is measured in the canary and in the control.
 
-import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Control, SymptomLevel } from '../../../base/model/recheck.ts';
@@ -8,9 +7,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
-import { MIN_ERROR_RATE_DIFFERENCE } from '../comparison/backstop.ts';
-import { computeFailureRatio } from '../comparison/evidence.ts';
-import { hasFailureRatioRisen, scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
+import { scoreHigherRate, scorePoissonShortfall } from '../comparison/poisson.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { MIN_REQUESTS_FOR_ROUTED_SHARE } from '../comparison/unanswered.ts';
 import { computeLatencyAllowance, findFailuresAtStart, measureWarmUp, NO_WARM_UP } from '../warm-up/allowance.ts';
@@ -70,16 +67,6 @@ export const computeUnexplainedSlowdown = ({ symptom, canary, warmUp = NO_WARM_U
   const requests = Math.max(1, canary.requests);
   const allowedLevel = 1 + computeLatencyAllowance(warmUp, { age: 0, requests }) / requests;
   return symptom === 'slowness' ? canary.level / allowedLevel : 1;
-};
-
-/** Returns the control's latency, as a multiple of stable's, if that is too high for a warm-up after its first requests. */
-export const findStalledControl = (metrics: readonly MetricState[]): number | null => {
-  const levels = metrics.map((metric) => {
-    const periods = listPodHistories(metric).flatMap((pod) => pod.filter(({ age }) => age >= FIRST_REQUESTS));
-    const requests = sumPeriods(periods, 'requests');
-    return requests < FIRST_REQUESTS ? 1 : 1 + sumPeriods(periods, 'extraLatency') / requests;
-  });
-  return levels.find((level) => level >= RELEVANT_SLOWDOWN.gross ** 2) ?? null;
 };
 
 const firstFailuresTest: ControlTest = {
@@ -149,44 +136,6 @@ const missingResponsesTest: ControlTest = {
     const hasShortfall = scorePoissonShortfall(counts.canary, measured.requests) >= MORE_RESPONSES.logOdds;
     return isComplete || hasShortfall ? { measured, isComplete, explanation: { routedShare } } : null;
   },
-};
-
-/**
- * Returns the control's counts if it fails too often for a warm-up. The old version may be unable to start afresh, for
- * example after a migration. It then says nothing about the canary, and must lose its users.
- */
-export const findFailingControl = ({ pods }: Control, metrics: readonly MetricState[]): RequestCounts | null => {
-  for (const metric of metrics) {
-    const periods = listPodHistories(metric).flat();
-    const counts = { requests: sumPeriods(periods, 'requests'), failures: sumPeriods(periods, 'failures') };
-    const extraRatio = computeFailureRatio(counts) - computeFailureRatio(metric.total.stable);
-    const isSignificant = hasFailureRatioRisen(counts, metric.total.stable);
-    if (counts.failures > pods * FIRST_REQUESTS && extraRatio >= MIN_ERROR_RATE_DIFFERENCE && isSignificant)
-      return counts;
-  }
-  return null;
-};
-
-/**
- * A control hangs if it serves less than `share` of at least `requests` requests. It has two scrapes and `graceMs` for
- * its first response.
- */
-const HANGING_CONTROL = { share: 0.1, requests: 20, graceMs: 5_000 } as const;
-
-/**
- * Returns how many requests of the control were counted, and how many the canary served in such a time, if the control
- * seems to hang. An app that counts only finished requests shows neither errors nor latency then.
- */
-export const findHangingControl = (
-  { requestsPerSecond = 0 }: Control,
-  metric: MetricState,
-  time: { readonly servedMs: Ms; readonly scrapeMs: Ms },
-): { readonly counted: number; readonly expected: number } | null => {
-  const expected = (requestsPerSecond * (time.servedMs - 2 * time.scrapeMs - HANGING_CONTROL.graceMs)) / 1000;
-  const counted = countRequests(metric);
-  return expected >= HANGING_CONTROL.requests && counted < HANGING_CONTROL.share * expected
-    ? { counted, expected }
-    : null;
 };
 
 export const CONTROL_TESTS: Readonly<Record<Control['symptom'], ControlTest>> = {

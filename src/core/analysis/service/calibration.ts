@@ -33,7 +33,7 @@ const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
 
 interface CalibrationOptions {
   readonly isSticky?: boolean;
-  /** The sick pod that an error metric has found. A latency metric leaves it out too. */
+  /** The sick pod that an error metric has found. A latency metric without a slow pod leaves it out too. */
   readonly failingPod?: SickPod | undefined;
 }
 
@@ -53,7 +53,7 @@ export const calibrateMetric = (
   { isSticky = false, failingPod }: CalibrationOptions = {},
 ): Omit<Calibration, 'evidenceWeight'> => {
   const ownSickPod = history === null ? null : findRecentlySickPod(metric, history);
-  const sickPod = metric.kind === 'latency' ? (failingPod ?? ownSickPod) : ownSickPod;
+  const sickPod = metric.kind === 'latency' ? (ownSickPod ?? failingPod ?? null) : ownSickPod;
   const [healthyHistory = null, healthyCurrent = null] = [history, current].map(
     (sample) => sample && filterSeriesByPod(sample, (pod) => pod !== sickPod?.name),
   );

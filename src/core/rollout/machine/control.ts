@@ -13,11 +13,11 @@ import type { Ms } from '../../../base/util/units.ts';
 import {
   CONTROL_TESTS,
   computeUnexplainedSlowdown,
-  doesCanaryRepairRoutes,
   findFailingControl,
   findFailuresAtStart,
   findHangingControl,
   findStalledControl,
+  measureRepairedShares,
   planControl,
   RELEVANT_SLOWDOWN,
 } from '../../analysis/control.ts';
@@ -80,8 +80,8 @@ export const abandonControl = (rollout: Rollout, problem: string, now: Ms): Roll
 };
 
 /** Says how the control fails its users, or returns null if a warm-up explains what it does. */
-const describeHarmfulControl = (rollout: Rollout, now: Ms): string | null => {
-  const { plan, stage, analysis } = rollout;
+const describeHarmfulControl = (rollout: Rollout): string | null => {
+  const { plan, analysis } = rollout;
   const running = findControlledMetric(rollout);
   if (running === null) return null;
   const errorMetrics = analysis.metrics.filter(({ name }) =>
@@ -91,18 +91,17 @@ const describeHarmfulControl = (rollout: Rollout, now: Ms): string | null => {
   if (failing !== null) return `that pod failed ${formatRate(failing.failures, failing.requests)} of its user requests`;
   const slowdown = findStalledControl(analysis.metrics);
   if (slowdown !== null) return `that pod had ${Math.round(slowdown)}x stable's latency after its first requests`;
-  const time = { servedMs: now - (stage.verifiedAt ?? now), scrapeMs: plan.timings.counterIntervalMs };
-  const hanging = findHangingControl(running.control, running.metric, time);
+  const hanging = findHangingControl(rollout, running.control, running.metric);
   if (hanging === null) return null;
-  return `only ${formatCount(hanging.counted)} of at least ${formatCount(hanging.expected)} requests to that pod were counted, so it may hang`;
+  return `that pod may hang, because its metrics show ${formatCount(hanging.counted)} of about ${formatCount(hanging.expected)} expected requests`;
 };
 
 /** Returns what keeps the control from being measured, if this failure is the control's and not the release's. */
-export const findControlProblem = (rollout: Rollout, failure: Reason | null, now: Ms): string | null => {
+export const findControlProblem = (rollout: Rollout, failure: Reason | null): string | null => {
   const { stage, analysis } = rollout;
   if (stage.name !== 'control-start' && stage.name !== 'control') return null;
   if (failure !== null) return ['canary-not-ready', 'refused-by-cluster'].includes(failure.code) ? failure.text : null;
-  const harm = stage.name === 'control' ? describeHarmfulControl(rollout, now) : null;
+  const harm = stage.name === 'control' ? describeHarmfulControl(rollout) : null;
   if (harm !== null) return `${harm}. A restart of stable may fail too`;
   const { canary, stable } = findFreshObservation(rollout) ?? {};
   const isAmong = (ids: readonly string[] = []): boolean =>
@@ -168,7 +167,7 @@ const chooseStepAfterControl = (rollout: Rollout, { recheck, control, metric }: 
     case 'slowness': {
       // A second pod shows whether the node was slow. No node is this slow, but a repaired route may be.
       const isGross = control.measured !== undefined && computeUnexplainedSlowdown(control) >= RELEVANT_SLOWDOWN.gross;
-      return isGross && !doesCanaryRepairRoutes(rollout) ? confirm : 'repeat';
+      return isGross && measureRepairedShares(rollout).size === 0 ? confirm : 'repeat';
     }
     case 'missing-responses':
       if (recheck.outcome === 'stopped') return 'roll-back';

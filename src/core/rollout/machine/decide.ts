@@ -126,7 +126,7 @@ export const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   const blockedRecheck = findBlockedRecheckReason(rollout);
   if (blockedRecheck !== null) return rollBackOrHalt(rollout, blockedRecheck, now);
   const failure = findRolloutFailure(rollout, now);
-  const controlProblem = findControlProblem(rollout, failure, now);
+  const controlProblem = findControlProblem(rollout, failure);
   if (controlProblem !== null) return abandonControl(rollout, controlProblem, now);
   if (failure !== null) return handleStageFailure(rollout, definition.onFailure, failure, now);
   if (rollout.stage.name === 'read-stable') return finishOrUndoPromotionByStableVersion(rollout, now);
