@@ -179,7 +179,7 @@ const checkStepMetric = (
   // A latency is tested at several bounds. The table shows one, and the verdict the most telling.
   const [, bound] = /slower than (\S+ m?s)/.exec(text) ?? [];
   const hasSameBound = bound === undefined || column.endsWith(`> ${bound}`);
-  const [, sickPod] = /Stable's pod (\S+) .*The verdict leaves this pod out/.exec(run.summary) ?? [];
+  const [, sickPod] = /Stable's pod (\S+) .*compared with the other pods/.exec(run.summary) ?? [];
   for (const [index, role] of ROLES.entries()) {
     const [part, whole] = [parseCount(groups[2 * index]), parseCount(groups[2 * index + 1])];
     const checkAgainst = (candidates: RequestsByRole[Role] | undefined): string[] =>

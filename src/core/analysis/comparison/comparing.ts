@@ -1,11 +1,9 @@
 // Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
-import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
-import type { EvidenceStream, RequestCounts, SickPod } from '../../../base/model/evidence.ts';
+import type { EvidenceStream, RequestCounts } from '../../../base/model/evidence.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { ComparisonState, MetricState, OpenReading, RecentReadings } from '../../../base/model/metric.ts';
-import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
-import { isControlDeployed } from '../../../base/model/recheck.ts';
+import type { ScrapeReading } from '../../../base/model/readings.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { isCanaryAnalysedAtFullLoad } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
@@ -16,7 +14,6 @@ import { getVersionUnderTest, NO_REQUEST_COUNTS } from '../counting/metric-state
 import { getLastRecheckEnd, getRecheckDurationMs } from '../recheck/doubt.ts';
 import { getRecurringIncidentMs } from '../recheck/recurring-incidents.ts';
 import { applyLatestDispersionEstimate, withLearnedDispersion } from '../service/dispersion-learning.ts';
-import { findSickPod } from '../service/sick-pods.ts';
 import { allowForWarmUp, getKnownWarmUp } from '../warm-up/allowance.ts';
 import { trackPodAges, updatePodHistory } from '../warm-up/pod-history.ts';
 import { measureNewPods } from '../warm-up/trend.ts';
@@ -25,6 +22,7 @@ import { addRequestCounts, computeFailureRatioUpperLimit, updateEvidence } from 
 import { updateLatencyProfiles } from './latency-profiles.ts';
 import { scorePoissonExcess } from './poisson.ts';
 import { addStepResponses } from './responses.ts';
+import { recordSickPod } from './sick-pod.ts';
 import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
 
 const NO_RECENT_READINGS: RecentReadings = {
@@ -105,20 +103,15 @@ export const compareCanaryAndStableScrapes = (
     [...before.readings[version], ...scraped[version].readings].sort((a, b) => a.to - b.to);
   const readings = { stable: mergeReadings('stable'), canary: mergeReadings('canary') };
   const { podAges, agedReadings } = trackPodAges(rollout, metric, scraped[subject].readings, now);
-  const sickPod = subject === 'canary' ? findSickStablePod(rollout, spec, metric, readings.stable) : null;
+  const withSickPod = subject === 'canary' ? recordSickPod(rollout, spec, metric, readings.stable) : metric;
+  const sickPod = subject === 'canary' ? withSickPod.sickPod : undefined;
   const allReferenceReadings = readings[getOtherVersion(subject)];
   const referenceReadings = allReferenceReadings.filter(({ pod }) => pod !== sickPod?.name);
-  // Latency that was measured against a pod which has since turned out to be sick is void. A control cannot be
-  // measured again from its first request, so it keeps its history.
-  const isNewlySick = sickPod !== null && metric.sickPod === undefined;
-  const isVoid = spec.kind === 'latency' && isNewlySick && !isControlDeployed(rollout.analysis);
-  const { podHistory: _history, latencyProfiles: _profiles, ...withoutLatency } = metric;
-  const valid = isVoid ? withoutLatency : metric;
-  const podHistory = updatePodHistory(spec, valid, agedReadings, referenceReadings);
+  const podHistory = updatePodHistory(spec, withSickPod, agedReadings, referenceReadings);
   const subjectReadings = allowForWarmUp(getKnownWarmUp(rollout), spec, metric, agedReadings);
   const stepIndex = getEvidenceStepIndex(rollout, subject);
   const open = [...before.openReadings, ...subjectReadings.map((reading) => ({ ...reading, stepIndex }))];
-  const state = { ...valid, podAges, podHistory, ...(sickPod && { sickPod }) };
+  const state = { ...withSickPod, podAges, podHistory };
   const isOneSided = isOtherVersionWithoutTraffic(rollout, subject) || isVersionWithoutUsers(rollout, spec, subject);
   if (rollout.phase === 'rolling-back' || isCountingMatchStep(rollout) || isOneSided) {
     const pairs = toUnalignedScrapeCounts(open, scraped[getOtherVersion(subject)].readings);
@@ -141,27 +134,6 @@ export const compareCanaryAndStableScrapes = (
     ...addScrapePairsToEvidence(rollout, spec, settled, aligned.provisionalPairs),
     recentScrapes: dropExpiredScrapes(rollout, readings, aligned, settledState),
   };
-};
-
-/**
- * Returns the sick pod of stable that its history or this rollout has shown, or null. A pod that fails is no standard
- * for latency either, because a failure is often faster than the real work.
- */
-const findSickStablePod = (
-  { plan, analysis }: Rollout,
-  spec: EvidenceSpec,
-  metric: MetricState,
-  readings: readonly ScrapeReading[],
-): SickPod | null => {
-  const getKnownPod = ({ name, sickPod }: MetricState) => sickPod ?? getMetricCalibration(plan.analysis, name).sickPod;
-  const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
-  const known = getKnownPod(metric) ?? (spec.kind === 'latency' ? failingPod : undefined);
-  const toInterval = ({ pod, failures: [failures = 0], ...reading }: ScrapeReading) => ({
-    ...reading,
-    pod: pod ?? '',
-    failures: spec.kind === 'latency' ? sumOverRoutes(reading.counts, LATENCY_SUM_KEY) : failures,
-  });
-  return known ?? findSickPod(spec, readings.map(toInterval));
 };
 
 /**

@@ -86,8 +86,13 @@ export const calibrateMetric = (
 const findRecentlySickPod = (metric: CountedSpec | LatencySpec, history: Sample): SickPod | null => {
   const intervals = metric.kind === 'counted' ? listPodIntervals(history, null) : listPodLatencyIntervals(history);
   const [, end] = getTimeSpan(intervals);
-  const recentIntervals = intervals.filter(({ to }) => to > end - 2 * RECENT_HISTORY_MS);
-  return findSickPod(metric, recentIntervals);
+  const findInLast = (ms: Ms): SickPod | null =>
+    findSickPod(
+      metric,
+      intervals.filter(({ to }) => to > end - ms),
+    );
+  // A longer period finds a pod with few requests, and a shorter one a pod that has only just fallen sick.
+  return findInLast(2 * RECENT_HISTORY_MS) ?? findInLast(RECENT_HISTORY_MS / 2);
 };
 
 /**

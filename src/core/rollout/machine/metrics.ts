@@ -145,7 +145,7 @@ const describeSickPod = ({ name, symptom, level, othersLevel }: SickPod): string
     symptom === 'slowness'
       ? `has ${(level / othersLevel).toFixed(1)}x the latency of the other pods`
       : `fails ${formatRatio(level)} of its requests, and the other pods ${formatRatio(othersLevel)}`;
-  return `${subject} ${finding}. The verdict leaves this pod out, although stable's figures for each step include it`;
+  return `${subject} ${finding}. The canary is now compared with the other pods, although stable's figures may include this one`;
 };
 
 const SHORTENED_RANGE_NOTE =

@@ -1,0 +1,52 @@
+// Records which pod of stable is left out of a metric's comparison, and forgets what was learned from that pod.
+
+import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
+import type { EvidenceStream, SickPod } from '../../../base/model/evidence.ts';
+import type { MetricState } from '../../../base/model/metric.ts';
+import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
+import { isControlDeployed } from '../../../base/model/recheck.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import type { PodInterval } from '../service/history.ts';
+import { createDispersionState } from '../service/overdispersion.ts';
+import { findSickPod } from '../service/sick-pods.ts';
+import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
+
+/** A pod that fails is no standard for latency either, because a failure is often faster than the real work. */
+const findSickStablePod = (
+  { plan, analysis }: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  stableReadings: readonly ScrapeReading[],
+): SickPod | null => {
+  const getKnownPod = ({ name, sickPod }: MetricState): SickPod | undefined =>
+    sickPod ?? getMetricCalibration(plan.analysis, name).sickPod;
+  const failingPod = analysis.metrics.map(getKnownPod).find((pod) => pod?.symptom === 'errors');
+  const known = getKnownPod(metric) ?? (spec.kind === 'latency' ? failingPod : undefined);
+  const toInterval = ({ pod, failures: [failures = 0], ...reading }: ScrapeReading): PodInterval => ({
+    ...reading,
+    pod: pod ?? '',
+    failures: spec.kind === 'latency' ? sumOverRoutes(reading.counts, LATENCY_SUM_KEY) : failures,
+  });
+  return known ?? findSickPod(spec, stableReadings.map(toInterval));
+};
+
+/** Adds the sick pod that stable's history or recent scrapes show, if the metric has none yet. */
+export const recordSickPod = (
+  rollout: Rollout,
+  spec: EvidenceSpec,
+  metric: MetricState,
+  stableReadings: readonly ScrapeReading[],
+): MetricState => {
+  const sickPod = metric.sickPod === undefined ? findSickStablePod(rollout, spec, metric, stableReadings) : null;
+  if (sickPod === null) return metric;
+  // Bursts are measured by comparing stable's pods, so the sick pod has looked like one long burst.
+  const restartBurstEstimate = (stream: EvidenceStream): EvidenceStream => {
+    if (stream.overdispersion === undefined) return stream;
+    const initial = createDispersionState(getMetricCalibration(rollout.plan.analysis, spec.name));
+    return { ...stream, overdispersion: { ...initial, dispersion: stream.overdispersion.dispersion } };
+  };
+  const updated = { ...metric, sickPod, streams: metric.streams.map(restartBurstEstimate) };
+  // Latency was measured against the sick pod too. A control keeps its history, because it has no second start.
+  const keepsHistory = spec.kind !== 'latency' || isControlDeployed(rollout.analysis);
+  return keepsHistory ? updated : { ...updated, podHistory: undefined, latencyProfiles: undefined };
+};
