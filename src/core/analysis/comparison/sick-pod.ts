@@ -3,7 +3,7 @@
 import { LATENCY_SUM_KEY } from '../../../base/model/count-keys.ts';
 import type { EvidenceStream, SickPod } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
-import { type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
+import { addRouteCounts, type ScrapeReading, sumOverRoutes } from '../../../base/model/readings.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { PodInterval } from '../service/history.ts';
@@ -46,7 +46,15 @@ export const recordSickPod = (
     return { ...stream, overdispersion: { ...initial, dispersion: stream.overdispersion.dispersion } };
   };
   const updated = { ...metric, sickPod, streams: metric.streams.map(restartBurstEstimate) };
-  // Latency was measured against the sick pod too. A control keeps its history, because it has no second start.
-  const keepsHistory = spec.kind !== 'latency' || isControlDeployed(rollout.analysis);
-  return keepsHistory ? updated : { ...updated, podHistory: undefined, latencyProfiles: undefined };
+  if (spec.kind !== 'latency') return updated;
+
+  // Stable's usual latency, and all that was measured against it, included the sick pod.
+  const healthyCounts = stableReadings.filter(({ pod }) => pod !== sickPod.name).map(({ counts }) => counts);
+  return {
+    ...updated,
+    counts: { canary: metric.counts?.canary ?? {}, stable: addRouteCounts(healthyCounts) },
+    latencyProfiles: undefined,
+    // A control keeps its history, because it has no second start.
+    podHistory: isControlDeployed(rollout.analysis) ? metric.podHistory : undefined,
+  };
 };
