@@ -200,7 +200,7 @@ const formatLatencySummary = (counts: RouteCounts, unitMs: number): string => {
 const describeLatencyComparison = (
   { phase }: Rollout,
   spec: LatencySpec,
-  { counts }: MetricState,
+  { counts, sickPod }: MetricState,
 ): readonly (InlineText | null)[] => {
   const unitMs = getMsPerHistogramUnit(spec);
   if (unitMs === null || counts === undefined || sumOverRoutes(counts.canary, REQUESTS_KEY) === 0) return [];
@@ -210,8 +210,9 @@ const describeLatencyComparison = (
     computeMeanLatency(canary) > 0 &&
     computeMeanLatency(stable) >= RELEVANT_SLOWDOWN.gross * computeMeanLatency(canary) &&
     (computeMeanLatency(stable) - computeMeanLatency(canary)) * unitMs >= 10;
+  const stableLabel = sickPod === undefined ? inlineText`stable` : inlineText`stable, since its sick pod was left out,`;
   return [
-    inlineText`${boldText(inlineText`Latency`)} over all steps: canary ${formatLatencySummary(canary, unitMs)} · stable ${formatLatencySummary(stable, unitMs)}`,
+    inlineText`${boldText(inlineText`Latency`)} over all steps: canary ${formatLatencySummary(canary, unitMs)} · ${stableLabel} ${formatLatencySummary(stable, unitMs)}`,
     isFaster && phase === 'promoted'
       ? inlineText`⚠️ The canary is much faster than stable. The cause may be a cache, or empty responses. Check what it returns.`
       : null,

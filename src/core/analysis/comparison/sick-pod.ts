@@ -7,7 +7,6 @@ import { addRouteCounts, type ScrapeReading, sumOverRoutes } from '../../../base
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { PodInterval } from '../service/history.ts';
-import { createDispersionState } from '../service/overdispersion.ts';
 import { findSickPod } from '../service/sick-pods.ts';
 import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
 
@@ -40,11 +39,10 @@ export const recordSickPod = (
   const sickPod = metric.sickPod === undefined ? findSickStablePod(rollout, spec, metric, stableReadings) : null;
   if (sickPod === null) return metric;
   // Bursts are measured by comparing stable's pods, so the sick pod has looked like one long burst.
-  const restartBurstEstimate = (stream: EvidenceStream): EvidenceStream => {
-    if (stream.overdispersion === undefined) return stream;
-    const initial = createDispersionState(getMetricCalibration(rollout.plan.analysis, spec.name));
-    return { ...stream, overdispersion: { ...initial, dispersion: stream.overdispersion.dispersion } };
-  };
+  const restartBurstEstimate = (stream: EvidenceStream): EvidenceStream =>
+    stream.overdispersion === undefined
+      ? stream
+      : { ...stream, overdispersion: { ...stream.overdispersion, groupings: [] } };
   const updated = { ...metric, sickPod, streams: metric.streams.map(restartBurstEstimate) };
   if (spec.kind !== 'latency') return updated;
 

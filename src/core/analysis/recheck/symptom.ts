@@ -1,6 +1,7 @@
 // Measures a symptom in the whole service, which is the sum of both versions.
 
 import { FAILED_KEY, REQUESTS_KEY, toCountKey } from '../../../base/model/count-keys.ts';
+import type { EvidenceStream } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import {
   addRouteCounts,
@@ -13,6 +14,7 @@ import {
 import type { Symptom } from '../../../base/model/recheck.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
 import type { Ms } from '../../../base/util/units.ts';
+import { computeFailureRatio } from '../comparison/evidence.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from '../counting/alignment.ts';
 
 /** The count name of a symptom that covers every 3xx and 4xx status. */
@@ -42,10 +44,13 @@ export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCoun
   addRouteCounts(readings.flatMap(({ counts, failures }) => [counts, toStreamCounts(failures)]));
 
 /** Returns stable's counts of the whole rollout. */
-export const sumStableCounts = ({ counts, streams }: MetricState): RouteCounts => ({
-  ...counts?.stable,
-  ...toStreamCounts(streams.map(({ total }) => total.stable.failures)),
-});
+export const sumStableCounts = ({ counts, streams, sickPod }: MetricState): RouteCounts => {
+  const stable = counts?.stable ?? {};
+  // The counts start again when a sick pod is found, but the totals of the sequential tests go on.
+  const countFailures = ({ total }: EvidenceStream): number =>
+    sickPod === undefined ? total.stable.failures : computeFailureRatio(total.stable) * countAllRequests(stable);
+  return { ...stable, ...toStreamCounts(streams.map(countFailures)) };
+};
 
 /** Lists the recent scrapes of each scrape target of both versions. Targets without a selected scrape have none. */
 const listScrapesByTarget = (
@@ -60,8 +65,8 @@ const sumScrapedMs = (scrapes: readonly ScrapeReading[]): Ms =>
   scrapes.reduce((sum, { from, to }) => sum + to - from, 0);
 
 /**
- * Sums the selected scrapes of both versions, except a sick pod's. Each target is scaled to the targets' mean time, because the scrapes are
- * not simultaneous. A pod with one more scrape than the others would otherwise weigh too much.
+ * Sums the selected scrapes of both versions, except a sick pod's. Each target is scaled to the targets' mean time,
+ * because the scrapes are not simultaneous. A pod with one more scrape than the others would otherwise weigh too much.
  */
 export const sumServiceCounts = (metric: MetricState, isSelected: (scrape: ScrapeReading) => boolean): RouteCounts => {
   const isCounted = (scrape: ScrapeReading): boolean => isSelected(scrape) && scrape.pod !== metric.sickPod?.name;
