@@ -1,14 +1,9 @@
-import { randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { deserialize, serialize } from 'node:v8';
-import { getState, saveState } from '@actions/core';
 import type { Reporter } from '../../base/ports/reporter.ts';
 import type { Ms } from '../../base/util/units.ts';
 import { type GitHubClient, type GitHubProblem, isTransientProblem } from './client.ts';
 import type { UnnamedClusterHooks } from './report-target.ts';
 import type { ReportSettings } from './reporters.ts';
+import { definePostStepFile, type PostStepFile } from './step-files.ts';
 
 /** A job's final GitHub reports, with all the data needed to send them again without access to the cluster. */
 export interface UnsentReports {
@@ -114,20 +109,4 @@ export const trackUnsentReports = ({ client, settings, clusterHash, onFinalRepor
   };
 };
 
-const ACTION_STATE_KEY = 'unsent';
-
-/**
- * Saves the unsent GitHub reports to a file for the action's post step. Only the file's path goes into the action's
- * state, because the state is an environment variable and too small for a report.
- */
-export const saveUnsentReports = (unsent: UnsentReports | null, folder: string | null): void => {
-  const path = join(folder ?? tmpdir(), `canary-rollout-unsent-${randomUUID()}`);
-  if (unsent !== null) writeFileSync(path, serialize(unsent), { mode: 0o600 });
-  saveState(ACTION_STATE_KEY, unsent === null ? '' : path);
-};
-
-/** Reads the unsent reports that the main step saved. Throws if a later step has removed their file. */
-export const loadUnsentReports = (): UnsentReports | null => {
-  const path = getState(ACTION_STATE_KEY);
-  return path === '' ? null : (deserialize(readFileSync(path)) as UnsentReports);
-};
+export const unsentReportsFile: PostStepFile<UnsentReports> = definePostStepFile('unsent');

@@ -1,5 +1,6 @@
 // The interfaces that the GitHub Action and the CLI each implement, so that both can run the same commands.
 import type { JournalEntry } from '../model/journal.ts';
+import type { JobResult } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
@@ -59,6 +60,7 @@ export interface Host {
     /** Reports progress, such as a new phase, step, command or wait. The rollout never waits for it. */
     readonly reportProgress: (rollout: Rollout) => void;
     readonly onRolloutUpdate?: (rollout: Rollout) => void;
+    readonly onRolloutEnded?: (result: JobResult) => void;
     /**
      * Reports a release that another process started to GitHub. It does not write the job summary or send
      * notifications. Resolves to false if part of the report was not delivered, or if this process does not report to

@@ -1,4 +1,4 @@
-import { loadUnsentReports, saveUnsentReports, type UnsentReports } from '../../adapters/github/outbox.ts';
+import { type UnsentReports, unsentReportsFile } from '../../adapters/github/outbox.ts';
 import { resendUnsentReports } from '../../adapters/github/resend.ts';
 import { systemClock } from '../../adapters/system/clock.ts';
 import { hasConfigPosition } from '../../base/findings/position.ts';
@@ -20,7 +20,7 @@ import { createReportingContext, type ReportingContext } from '../bootstrap/repo
 import { printOutcomeAnnotations } from './runner/annotations.ts';
 import { printLine, tryWriteRunnerFile } from './runner/log.ts';
 import { writeOutputs } from './runner/outputs.ts';
-import { loadSavedRun, saveRunForPostStep } from './runner/state.ts';
+import { endedRolloutFile, loadSavedRun, saveRunForPostStep } from './runner/state.ts';
 import { registerSecrets } from './runner/toolkit.ts';
 import type { ActionProcess } from './start.ts';
 import { isMigrateCommand, readConfigForPostStep, type WorkflowStep, withActionInputs } from './step-inputs.ts';
@@ -73,7 +73,7 @@ const reportOutcome = async (
   if (run.isPost) await resendFinalReports(run, getUnsentReports);
   else
     tryWriteRunnerFile(run.log, 'state for the post step', () =>
-      saveUnsentReports(getUnsentReports(), run.context.tempFolder),
+      unsentReportsFile.save(getUnsentReports(), run.context.tempFolder),
     );
   return stepExitCode;
 };
@@ -127,7 +127,7 @@ const resendFinalReports = async (run: WorkflowStep, getUnsent: () => UnsentRepo
 
 const runPostStep = async (run: WorkflowStep): Promise<number> => {
   const stepExitCode = await finishInterruptedRollout(run);
-  await resendFinalReports(run, loadUnsentReports);
+  await resendFinalReports(run, unsentReportsFile.load);
   return stepExitCode;
 };
 
@@ -160,7 +160,7 @@ const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
     case 'finished':
       return reportOutcome(run, reporting, run.secrets.hide(finishResult.result), spec);
     case 'nothing':
-      return 0;
+      return reportEndedRollout(run, reporting, spec);
     case 'failed':
       run.log.error(`${finishResult.why}. The next run for this Deployment tries again`);
       return 1;
@@ -172,6 +172,18 @@ const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
   }
 };
 
+/** Reports a rollout that the main step ended, but was killed before it could report. */
+const reportEndedRollout = async (
+  run: WorkflowStep,
+  reporting: ReportingContext,
+  spec: Spec | ControlSpec,
+): Promise<number> => {
+  const ended = endedRolloutFile.load();
+  if (ended === null) return 0;
+  for (const entry of ended.journal) reporting.journal.add(entry);
+  return reportOutcome(run, reporting, ended.result, spec);
+};
+
 const reportInternalError = (run: ActionProcess, error: unknown): number => {
   run.log.error(`Internal error: ${getErrorMessage(error)}. Please report this bug`);
   run.log.debug(error instanceof Error ? (error.stack ?? '') : '');
@@ -179,9 +191,14 @@ const reportInternalError = (run: ActionProcess, error: unknown): number => {
 };
 
 const createWorkflowStep = (run: ActionProcess): WorkflowStep => {
-  const postStepState = {
+  const { tempFolder } = run.context;
+  const postStepState: NonNullable<WorkflowStep['postStepState']> = {
     saveRun: saveRunForPostStep,
-    saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.tempFolder),
+    saveResult: (result, journal) =>
+      tryWriteRunnerFile(run.log, 'state for the post step', () =>
+        endedRolloutFile.save({ result, journal }, tempFolder),
+      ),
+    saveUnsent: (unsent) => unsentReportsFile.save(unsent, tempFolder),
   };
   const step = withMaskedLog({ ...run, secrets: createSecretMasker(), maskSecrets: registerSecrets, postStepState });
   // A block is a rendered report, whose text is already masked. Masking it again could change a Role or a query.

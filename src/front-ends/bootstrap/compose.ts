@@ -106,6 +106,7 @@ export const createCommandHost = (
       reportProgress: (rollout) => reporting.reporterGroup.report(rollout, reporting.journal.entries()),
       reportForeignRollout: (rollout) =>
         reportOtherJobsRolloutToGitHub(run, reporting.settings, spec, cluster, rollout),
+      onRolloutEnded: (result) => run.postStepState?.saveResult(result, reporting.journal.entries()),
       notifier: reporting.notifier,
       ...(run.onRolloutUpdate && { onRolloutUpdate: run.onRolloutUpdate }),
     },

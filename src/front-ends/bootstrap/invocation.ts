@@ -4,6 +4,8 @@ import type { createClusterClient } from '../../adapters/cluster/cluster.ts';
 import type { RunContext } from '../../adapters/github/context.ts';
 import type { UnsentReports } from '../../adapters/github/outbox.ts';
 import type { FindConversions } from '../../base/kube/manifests/read.ts';
+import type { JournalEntry } from '../../base/model/journal.ts';
+import type { JobResult } from '../../base/model/outcome.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import type { EnvironmentVariables, Log, SavedRun } from '../../base/ports/host.ts';
 import type { SecretMasker } from '../../config/secrets/masker.ts';
@@ -39,6 +41,7 @@ export interface Invocation {
    */
   readonly postStepState?: {
     readonly saveRun: (saved: SavedRun) => void;
+    readonly saveResult: (result: JobResult, journal: readonly JournalEntry[]) => void;
     readonly saveUnsent: (unsent: UnsentReports | null) => void;
   };
   /** The absolute paths that the user passed explicitly on the command line. They may be outside the workspace. */

@@ -41,7 +41,7 @@ import { loadHelmChartOrManifests } from './whole-release.ts';
 export interface Adapters
   extends Omit<
       JobDependencies,
-      'holder' | 'cancelSignal' | 'log' | 'onLocked' | 'onMilestone' | 'onRolloutUpdate' | 'notifier'
+      'holder' | 'cancelSignal' | 'log' | 'onLocked' | 'onMilestone' | 'onRolloutUpdate' | 'onRolloutEnded' | 'notifier'
     >,
     Pick<ControlInput, 'openStateStore' | 'listOpen'>,
     Pick<ReleaseInput, 'files'> {
@@ -76,6 +76,7 @@ const buildCommandDependencies = (
     }),
   onMilestone: reporters.reportProgress,
   onRolloutUpdate: reporters.onRolloutUpdate,
+  onRolloutEnded: reporters.onRolloutEnded,
   reportOtherRelease: reporters.reportForeignRollout,
   notifier: reporters.notifier,
 });

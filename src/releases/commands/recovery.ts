@@ -150,7 +150,16 @@ const tryRecoverOpenRollout = async (
 
   const { target } = takeover.rollout.plan;
   input.onLocked({ namespace: target.namespace, deployment: getStateOwner(target) });
-  const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.commandEvents);
+  // The outcome of an earlier release that only makes way for this one is not this job's outcome.
+  const onRolloutEnded = (result: JobResult): void => {
+    if (shouldRunEndAfterTakeover(input, takeover.rollout, result)) input.onRolloutEnded?.(result);
+  };
+  const reconcileResult = await runRolloutToEnd(
+    { ...input, onRolloutEnded },
+    takeover.context,
+    takeover.rollout,
+    takeover.commandEvents,
+  );
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
     return { kind: 'ended', result: reconcileResult };
   logImpactOfRecoveredRollout(input, reconcileResult);

@@ -2,9 +2,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { buildPushEvent } from '../../sandbox/github/events.ts';
 import type { GitHubFault } from '../../sandbox/github/index.ts';
+import { TWO_STEP_INPUTS } from '../harness/lifecycle.ts';
 import { HOLDING_WEIGHT, RETRY_SCHEDULED } from '../harness/log-lines.ts';
-import { startShopRelease } from '../harness/rollout-control.ts';
-import { HEAD_SHA, inShop, type ReleaseRun, type Shop } from '../harness/shop.ts';
+import { readSavedState, startShopRelease } from '../harness/rollout-control.ts';
+import {
+  BAD_IMAGE,
+  expectCleanedUp,
+  GOOD_IMAGE,
+  HEAD_SHA,
+  inShop,
+  type ReleaseRun,
+  type Shop,
+} from '../harness/shop.ts';
 
 const MINUTE = 60_000;
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto', interval: '10s' };
@@ -117,6 +126,51 @@ describe('a final report that the main step could not send', () => {
         ['success'],
         [expect.stringContaining('🟢 checkout: `1.4.2`')],
       ]);
+    }),
+  );
+});
+
+describe('a main step that is killed after it has deleted the state of its rollout', () => {
+  /** Returns a signal that fires at the first request after the state is gone. */
+  const signalAtEndOfCleanup = (shop: Shop): AbortSignal => {
+    const controller = new AbortController();
+    let hadState = false;
+    shop.cluster.faults.push({
+      matches: () => {
+        const hasState = readSavedState(shop) !== null;
+        if (hadState && !hasState) controller.abort();
+        hadState = hasState;
+        return false;
+      },
+      answer: { kind: 'silence' },
+    });
+    return controller.signal;
+  };
+
+  test.each([
+    [GOOD_IMAGE, 'promoted', 0, 'success'],
+    [BAD_IMAGE, 'rolled-back', 1, 'failure'],
+  ])('the post step reports that %s was %s', (image, status, code, commitState) =>
+    inShop({ ...SHOP_OPTIONS, rps: 50 }, async (shop) => {
+      const crash = signalAtEndOfCleanup(shop);
+      const release = await shop.release({ ...REPORTING_INPUTS, ...TWO_STEP_INPUTS, image }, { ...RUN_OPTIONS, crash });
+
+      expect([release.signal, release.outputs['status']], release.stdout).toEqual(['SIGKILL', undefined]);
+      expect([release.post?.outputs['status'], release.post?.code]).toEqual([status, code]);
+      expect([listLatestStatusStates(shop), listCommentBodies(shop).length]).toEqual([[commitState], 1]);
+      await expectCleanedUp(shop);
+    })(),
+  );
+
+  test(
+    'the post step does not report an earlier release that was ended to make way for this one',
+    inShop(SHOP_OPTIONS, async (shop) => {
+      const earlier = startShopRelease(shop, { image: BAD_IMAGE, interval: '5m' }, RUN_OPTIONS);
+      await earlier.waitForLogLine(HOLDING_WEIGHT);
+      await earlier.die();
+      const release = await shop.release({}, { ...RUN_OPTIONS, crash: signalAtEndOfCleanup(shop) });
+
+      expect([release.signal, release.post?.outputs['status'], release.post?.code]).toEqual(['SIGKILL', undefined, 0]);
     }),
   );
 });

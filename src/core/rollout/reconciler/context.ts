@@ -4,6 +4,7 @@ import type { Permission } from '../../../base/kube/objects.ts';
 import type { JobCheck } from '../../../base/model/checks.ts';
 import { prefixWithDeployment } from '../../../base/model/group.ts';
 import type { JournalEntry } from '../../../base/model/journal.ts';
+import type { JobResult } from '../../../base/model/outcome.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { ControlSpec, Spec } from '../../../base/model/spec.ts';
@@ -86,6 +87,11 @@ export interface JobDependencies extends RouteSupport {
   /** Receives a snapshot of the rollout at each milestone, such as a new step or phase. */
   readonly onMilestone: (rollout: Rollout) => void;
   readonly onRolloutUpdate?: ((rollout: Rollout) => void) | undefined;
+  /**
+   * Receives the result before the rollout's state is deleted. If the process is killed after that, the action's post
+   * step has no other way to learn the outcome.
+   */
+  readonly onRolloutEnded?: ((result: JobResult) => void) | undefined;
   readonly notifier?: Notifier | null;
   /** Returns the settings of one Deployment in a release of several, or null if this job's are invalid for it. */
   readonly findMemberSettings?: (deployment: string) => MemberSettings | null;

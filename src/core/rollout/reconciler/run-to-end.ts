@@ -2,7 +2,7 @@
 
 import type { RequestedCheck } from '../../../base/model/checks.ts';
 import { listMembers } from '../../../base/model/group.ts';
-import type { JobResult } from '../../../base/model/outcome.ts';
+import { type JobResult, toJobResult } from '../../../base/model/outcome.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import type { RolloutEvent } from '../../../base/model/rollout-events.ts';
@@ -24,7 +24,7 @@ import { removeWatchdog } from './watchdog.ts';
  * rolls back, and releases the lock at the end.
  */
 export const runRolloutToEnd = async (
-  input: Pick<JobDependencies, 'onMilestone' | 'onRolloutUpdate' | 'notifier' | 'holder'> & {
+  input: Pick<JobDependencies, 'onMilestone' | 'onRolloutUpdate' | 'onRolloutEnded' | 'notifier' | 'holder'> & {
     readonly store: StateStore;
   },
   context: ReconcileContext,
@@ -64,6 +64,7 @@ export const runRolloutToEnd = async (
     input.onMilestone(withMessagesOfAllMembers(next));
     lastReported = { milestone, waits, at: now };
   }
+  input.onRolloutEnded?.(toJobResult({ kind: 'finished', rollout: withMessagesOfAllMembers(rollout) }));
   const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), input.holder, context, rollout);
   rollout = withMessagesOfAllMembers(rollout);
   const warnings = cleanupWarning === null ? rollout.record.warnings : [...rollout.record.warnings, cleanupWarning];

@@ -1,9 +1,20 @@
 import { getState, saveState } from '@actions/core';
 import { getJsonField, getJsonString } from '../../../adapters/github/json.ts';
+import { definePostStepFile, type PostStepFile } from '../../../adapters/github/step-files.ts';
+import type { JournalEntry } from '../../../base/model/journal.ts';
+import type { JobResult } from '../../../base/model/outcome.ts';
 import type { SavedRun } from '../../../base/ports/host.ts';
 import { parseJson } from '../../../base/util/shape.ts';
 
 const ACTION_STATE_KEY = 'rollout';
+
+/** What the post step reports if the main step is killed after it has deleted the rollout's state from the cluster. */
+interface EndedRollout {
+  readonly result: JobResult;
+  readonly journal: readonly JournalEntry[];
+}
+
+export const endedRolloutFile: PostStepFile<EndedRollout> = definePostStepFile('result');
 
 export const saveRunForPostStep = (state: SavedRun): void => saveState(ACTION_STATE_KEY, JSON.stringify(state));
 

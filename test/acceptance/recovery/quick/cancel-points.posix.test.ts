@@ -18,9 +18,7 @@ describe.concurrent('a run that is cancelled with a write in flight', () => {
         onFirstWriteInStage(shop, stage, false, () => cancel.abort());
         const release = await shop.release(TWO_WEIGHTS, { cancel: cancel.signal });
 
-        // On a busy machine, the main step may be killed right after its cleanup. The post step then has no status to
-        // report.
-        expect(['aborted', undefined], release.stdout).toContain(getFinalStepOutcome(release).outputs['status']);
+        expect(getFinalStepOutcome(release).outputs['status'], release.stdout).toBe('aborted');
         expect(readRouteWeights(shop)[1]).toBeNull();
         expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
         expect(shop.traffic.report().lostBy).toEqual({});

@@ -1,0 +1,27 @@
+// Passes large values from the action's main step to its post step. Only a file's path goes into the action's state,
+// because the state is an environment variable and too small for a report.
+import { randomUUID } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { getState, saveState } from '@actions/core';
+
+export interface PostStepFile<Value> {
+  /** Saves the value in a new file in `folder`. Null withdraws a value that was saved earlier. */
+  readonly save: (value: Value | null, folder: string | null) => void;
+  /** Returns null if no value is saved. Throws if a later step has removed the file. */
+  readonly load: () => Value | null;
+}
+
+export const definePostStepFile = <Value>(stateKey: string): PostStepFile<Value> => ({
+  save: (value, folder) => {
+    const path = join(folder ?? tmpdir(), `canary-rollout-${stateKey}-${randomUUID()}`);
+    if (value !== null) writeFileSync(path, serialize(value), { mode: 0o600 });
+    saveState(stateKey, value === null ? '' : path);
+  },
+  load: () => {
+    const path = getState(stateKey);
+    return path === '' ? null : (deserialize(readFileSync(path)) as Value);
+  },
+});
