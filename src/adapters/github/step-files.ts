@@ -6,6 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { getState, saveState } from '@actions/core';
+import { withEnvValuesHashed } from '../../base/kube/env-digests.ts';
+import { isRecord } from '../../base/util/shape.ts';
 
 export interface PostStepFile<Value> {
   /** Saves the value in a new file in `folder`. Null withdraws a value that was saved earlier. */
@@ -14,10 +16,19 @@ export interface PostStepFile<Value> {
   readonly load: () => Value | null;
 }
 
+/** A chart can render a secret into the pod template of a rollout's target. Later steps of the job can read the file. */
+const withChartEnvHashed = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(withChartEnvHashed);
+  if (!isRecord(value) || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  const { wholeRelease, template } = value;
+  if (wholeRelease !== undefined && isRecord(template)) return { ...value, template: withEnvValuesHashed(template) };
+  return Object.fromEntries(Object.entries(value).map(([key, field]) => [key, withChartEnvHashed(field)]));
+};
+
 export const definePostStepFile = <Value>(stateKey: string): PostStepFile<Value> => ({
   save: (value, folder) => {
     const path = join(folder ?? tmpdir(), `canary-rollout-${stateKey}-${randomUUID()}`);
-    if (value !== null) writeFileSync(path, serialize(value), { mode: 0o600 });
+    if (value !== null) writeFileSync(path, serialize(withChartEnvHashed(value)), { mode: 0o600 });
     saveState(stateKey, value === null ? '' : path);
   },
   load: () => {

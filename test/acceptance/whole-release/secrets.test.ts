@@ -1,10 +1,11 @@
 // All secrets in this file are made up.
-import { writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { buildPullRequestEvent } from '../../sandbox/github/events.ts';
 import { installApplication, NEW_DATA_OBJECTS } from '../../sandbox/released-app.ts';
+import { createScratchFolder } from '../../sandbox/scratch.ts';
 import { buildShopObjects } from '../../sandbox/shop.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
@@ -97,6 +98,26 @@ test('warns if it cannot create Secrets for the rollback record, and `command: r
     expectStatus(await shop.deploy(GOOD_IMAGE, { command: 'rollback' }), 'promoted', 'completed', 0);
     expect(readSettingsVersion(shop)).toBe('1.4.1');
   }));
+
+test.each(['apply', 'helm'] as const)('keeps the `env` values of `%s` out of the files for the post step', (via) =>
+  inShop(ON_PULL_REQUEST, async (shop) => {
+    const app = await installShopApp(shop, via);
+    const env = JSON.stringify([{ name: 'DATABASE', value: PASSWORD }]);
+    app.edit = (objects) => replaceInObjects(objects, '"envFrom"', `"env":${env},"envFrom"`);
+    const temp = createScratchFolder('canary-runner-temp-');
+    onTestFinished(() => rmSync(temp, { recursive: true }));
+    await shop
+      .release(
+        { ...app.inputs(GOOD_IMAGE), comment: 'true' },
+        { ...app.run, event, env: { ...app.run.env, RUNNER_TEMP: temp } },
+      )
+      .finally(app.close);
+
+    expect(JSON.stringify(shop.object('Deployment', 'checkout').spec)).toContain(PASSWORD);
+    const files = readdirSync(temp).filter((name) => /^canary-rollout-(result|unsent)-/.test(name));
+    expect(files.map((name) => readFileSync(join(temp, name)).includes(PASSWORD))).toEqual([false, false]);
+  })(),
+);
 
 test("keeps a probe's header out of the saved state, but applies it to stable", () =>
   inWholeReleaseShop('apply', async (shop) => {
