@@ -31,6 +31,22 @@ export const onFirstWriteInStage = (shop: Shop, stage: string, isLost: boolean, 
   });
 };
 
+/** Returns a signal that fires at the first request after the rollout's state is gone. */
+export const signalAtEndOfCleanup = (shop: Shop): AbortSignal => {
+  const controller = new AbortController();
+  let hadState = false;
+  shop.cluster.faults.push({
+    matches: () => {
+      const hasState = readSavedState(shop) !== null;
+      if (hadState && !hasState) controller.abort();
+      hadState = hasState;
+      return false;
+    },
+    answer: { kind: 'silence' },
+  });
+  return controller.signal;
+};
+
 /**
  * The stages in which a good release writes. If it is interrupted there, it rolls back (`back`) or, from `commit` on,
  * goes forward (`on`).

@@ -4,7 +4,7 @@ import { buildPushEvent } from '../../sandbox/github/events.ts';
 import type { GitHubFault } from '../../sandbox/github/index.ts';
 import { TWO_STEP_INPUTS } from '../harness/lifecycle.ts';
 import { HOLDING_WEIGHT, RETRY_SCHEDULED } from '../harness/log-lines.ts';
-import { readSavedState, startShopRelease } from '../harness/rollout-control.ts';
+import { startShopRelease } from '../harness/rollout-control.ts';
 import {
   BAD_IMAGE,
   expectCleanedUp,
@@ -14,6 +14,7 @@ import {
   type ReleaseRun,
   type Shop,
 } from '../harness/shop.ts';
+import { signalAtEndOfCleanup } from '../harness/stages.ts';
 
 const MINUTE = 60_000;
 const REPORTING_INPUTS = { comment: 'auto', 'commit-status': 'auto', interval: '10s' };
@@ -131,22 +132,6 @@ describe('a final report that the main step could not send', () => {
 });
 
 describe('a main step that is killed after it has deleted the state of its rollout', () => {
-  /** Returns a signal that fires at the first request after the state is gone. */
-  const signalAtEndOfCleanup = (shop: Shop): AbortSignal => {
-    const controller = new AbortController();
-    let hadState = false;
-    shop.cluster.faults.push({
-      matches: () => {
-        const hasState = readSavedState(shop) !== null;
-        if (hadState && !hasState) controller.abort();
-        hadState = hasState;
-        return false;
-      },
-      answer: { kind: 'silence' },
-    });
-    return controller.signal;
-  };
-
   test.each([
     [GOOD_IMAGE, 'promoted', 0, 'success'],
     [BAD_IMAGE, 'rolled-back', 1, 'failure'],

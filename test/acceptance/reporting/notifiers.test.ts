@@ -22,6 +22,7 @@ import {
   type ShopOptions,
   type StepInputs,
 } from '../harness/shop.ts';
+import { signalAtEndOfCleanup } from '../harness/stages.ts';
 
 interface NotifierSetup {
   readonly shop: Shop;
@@ -54,6 +55,17 @@ const buildCommandInputs = (name: string): StepInputs => ({ command: name, image
 const PAUSING_INPUTS = { weights: '20, 60', until: '20', interval: '3s' };
 
 describe.concurrent('all notification targets together', () => {
+  test(
+    'the post step of a run that is killed after its cleanup edits the same chat message, and repeats no earlier event',
+    inShopWithNotifiers({ post: true }, async ({ shop, targets: receivers }) => {
+      const release = await shop.release(receivers.inputs, { crash: signalAtEndOfCleanup(shop) });
+
+      expect([release.signal, release.post?.outputs['status']]).toEqual(['SIGKILL', 'promoted']);
+      expect(listSlackThreadTexts(receivers)).toEqual([[matchText(/serves all traffic/)]]);
+      expect(formatReceivedEventTypes(receivers)).toMatch(/^started step promoted( promoted)?$/);
+    }),
+  );
+
   test(
     'a release over three jobs produces one chat message, one trace and each event once',
     inShopWithNotifiers({}, async ({ shop, targets: receivers, job }) => {

@@ -64,7 +64,10 @@ export const runRolloutToEnd = async (
     input.onMilestone(withMessagesOfAllMembers(next));
     lastReported = { milestone, waits, at: now };
   }
-  input.onRolloutEnded?.(toJobResult({ kind: 'finished', rollout: withMessagesOfAllMembers(rollout) }));
+  // With the record of sent notifications, the post step edits the same chat message and repeats no earlier event.
+  const notifierState = input.notifier?.notifierState(rollout) ?? {};
+  const endedRollout = updateRollout(withMessagesOfAllMembers(rollout), { record: { notifierState } });
+  input.onRolloutEnded?.(toJobResult({ kind: 'finished', rollout: endedRollout }));
   const cleanupWarning = await cleanUpStateAndLock(withNotifierState(input.store), input.holder, context, rollout);
   rollout = withMessagesOfAllMembers(rollout);
   const warnings = cleanupWarning === null ? rollout.record.warnings : [...rollout.record.warnings, cleanupWarning];
