@@ -3,6 +3,7 @@
 
 import type { MetricState, MetricVerdict } from '../../../base/model/metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatDuration, formatRate } from '../../../base/util/format.ts';
 import { canRecheck, findExplainingRecheck } from '../recheck/doubt.ts';
 import { toStreamCountName } from '../recheck/symptom.ts';
@@ -77,6 +78,8 @@ export const applyHistoryTest = (
 ): MetricVerdict => {
   const canBeConfirmed = canRecheck(rollout) && spec.provider === undefined && !spec.dryRun;
   if (spec.kind !== 'counted' || verdict.kind === 'failed' || !canBeConfirmed) return verdict;
+  // With sticky sessions, one failing client can stay on the canary, and be gone before a recheck could show it.
+  if (hasStickySessions(rollout.plan.target)) return verdict;
   if (findExplainingRecheck(rollout, spec.name, 'errors') !== undefined) return verdict;
   const historyVerdict = compareWithHistory(rollout, spec, metric);
   return historyVerdict === null || historyVerdict.kind === verdict.kind ? verdict : historyVerdict;
