@@ -8,7 +8,7 @@ import { parseJson } from '../../../base/util/shape.ts';
 
 const ACTION_STATE_KEY = 'rollout';
 
-/** What the post step reports if the main step is killed after it has deleted the rollout's state from the cluster. */
+/** The post step reports this result if the main step is killed after it has deleted the rollout's state. */
 interface EndedRollout {
   readonly result: JobResult;
   readonly journal: readonly JournalEntry[];
