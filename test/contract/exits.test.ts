@@ -38,7 +38,7 @@ const EXITS: readonly (readonly [what: string, pattern: RegExp, files: readonly 
       'front-ends/bootstrap/page/write.ts',
       'front-ends/cli/init/image-step.ts',
       'front-ends/cli/init/init.ts',
-      'adapters/github/outbox.ts',
+      'adapters/github/step-files.ts',
       'adapters/github/reporters.ts',
       'adapters/system/private-folder.ts',
     ],
