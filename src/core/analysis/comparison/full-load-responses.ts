@@ -16,17 +16,30 @@ import { getMetricCalibration } from './verdict.ts';
 /** The first scrapes at full load are suspect if they have clearly less than this share of the expected responses. */
 const MIN_SHARE_OF_EXPECTED_RESPONSES = 0.9;
 const MIN_LOG_ODDS_TO_WAIT = Math.log(10);
-/** The last step may have had this multiple of the responses at full load, because traffic drifts. */
-const MAX_DRIFT_FACTOR = 1.5;
 const MIN_LOG_ODDS_TO_RECHECK = Math.log(1000);
+
+interface LossLimits {
+  /** The stage waits until it is ruled out that the canary answers only this share of its requests. */
+  readonly answeredShareToRuleOut: number;
+  /** The last step may have had this multiple of the responses at full load, because traffic drifts. */
+  readonly maxDriftFactor: number;
+}
+
+/**
+ * The steps find a smaller loss than these limits, and ruling it out again would cost many good releases another
+ * scrape. With `sticky`, the steps move too few clients for that, so full load must find it.
+ */
+const getLossLimits = ({ plan }: Rollout): LossLimits =>
+  plan.target.sticky === undefined
+    ? { answeredShareToRuleOut: 0.25, maxDriftFactor: 1.5 }
+    : { answeredShareToRuleOut: 0.5, maxDriftFactor: 1.2 };
 
 const findLastStepTraffic = ({ stage }: Rollout, metric: MetricState): StepTraffic | undefined =>
   hasStageFlag(stage, 'isFullLoad') && !metric.hasCounterDrop ? metric.traffic?.countsByStep.at(-1) : undefined;
 
 /**
  * Compares the canary's responses in its scrapes since the start of full load with what the last step predicts. The
- * result only decides how long the stage waits. It is `unclear` until a loss of three quarters is ruled out.
- * Ruling out a smaller loss would cost many good releases another scrape.
+ * result only decides how long the stage waits. It is `unclear` until a large loss is ruled out.
  */
 export const assessFullLoad = (
   rollout: Rollout,
@@ -38,17 +51,19 @@ export const assessFullLoad = (
   const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
   const scrapes = metric.recentScrapes?.readings.canary ?? [];
   const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
-  const ratePerTarget = lastStep.canary / lastStep.ms / weight / targets;
+  // With `sticky`, the canary had fewer clients than its weight in the last step, and gets all of them now.
+  const routedResponses =
+    rollout.plan.target.sticky === undefined ? lastStep.canary / weight : lastStep.canary + lastStep.stable;
   let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];
   for (const { from, to, requests } of scrapes.filter((scrape) => scrape.to > since)) {
     responses += requests;
-    expectedInLastStep += ratePerTarget * weight * Math.max(0, since - from);
-    expectedAtFullLoad += ratePerTarget * (to - Math.max(since, from));
+    expectedInLastStep += (lastStep.canary / lastStep.ms / targets) * Math.max(0, since - from);
+    expectedAtFullLoad += (routedResponses / lastStep.ms / targets) * (to - Math.max(since, from));
   }
   const minResponses = MIN_SHARE_OF_EXPECTED_RESPONSES * (expectedInLastStep + expectedAtFullLoad);
   if (scorePoissonShortfall(responses, minResponses) >= MIN_LOG_ODDS_TO_WAIT) return 'missing';
-  const responsesIfMostHang = expectedInLastStep + expectedAtFullLoad / 4;
-  return scorePoissonExcess(responses, responsesIfMostHang) >= MIN_LOG_ODDS_TO_WAIT ? 'as-expected' : 'unclear';
+  const responsesWithHangs = expectedInLastStep + expectedAtFullLoad * getLossLimits(rollout).answeredShareToRuleOut;
+  return scorePoissonExcess(responses, responsesWithHangs) >= MIN_LOG_ODDS_TO_WAIT ? 'as-expected' : 'unclear';
 };
 
 /** Returns the responses that full load must match: the last step's, or a recheck's if traffic has fallen since. */
@@ -72,7 +87,8 @@ export const checkResponsesAtFullLoad = (rollout: Rollout, metric: MetricState):
   const rate = computeServiceRequestRate(metric, stage.verifiedAt);
   const before = findExpectedResponses(rollout, metric, lastStep);
   if (before.events === 0) return null;
-  const logOdds = scoreHigherRate(before, { events: rate * observedMs, exposure: observedMs }, MAX_DRIFT_FACTOR);
+  const { maxDriftFactor } = getLossLimits(rollout);
+  const logOdds = scoreHigherRate(before, { events: rate * observedMs, exposure: observedMs }, maxDriftFactor);
   const dispersion = getMetricCalibration(plan.analysis, metric.name).traffic?.dispersion ?? 1;
   if (logOdds / dispersion < MIN_LOG_ODDS_TO_RECHECK) return null;
 

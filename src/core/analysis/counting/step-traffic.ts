@@ -86,17 +86,26 @@ const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPe
   Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
 
 /**
+ * Returns a version's traffic at a weight, relative to its traffic at other weights. With sticky sessions, a new weight
+ * moves only new clients, so a version's traffic hardly changes within one scrape interval unless it has none.
+ */
+const getRelativeTraffic = (version: VersionRole, weight: number, isSticky: boolean): number => {
+  const share = version === 'canary' ? weight : 1 - weight;
+  return isSticky && share > 0 ? 1 : share;
+};
+
+/**
  * Estimates a version's requests in a time range with one canary weight. A scrape interval that spans two weights is
  * split in proportion to the traffic that each weight would send.
  */
 const estimateRequestsInTimeRange = (
   readings: readonly ScrapeReading[],
-  version: VersionRole,
+  getTraffic: (weight: number) => number,
   slice: WeightPeriod,
   periods: readonly WeightPeriod[],
 ): number => {
   const computeExposure = (reading: ScrapeReading, period: WeightPeriod): number =>
-    computeOverlapMs(reading, period) * (version === 'canary' ? period.weight : 1 - period.weight);
+    computeOverlapMs(reading, period) * getTraffic(period.weight);
   return readings.reduce((sum, reading) => {
     const sliceExposure = computeExposure(reading, slice);
     return sliceExposure === 0
@@ -184,6 +193,9 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   if (countedUntil <= from || (metric.traffic === undefined && newest < from + timings.counterIntervalMs))
     return metric;
   const periods = listCanaryWeightTimeRanges(rollout);
+  const isSticky = hasStickySessions(target);
+  const estimateRequests = (readings: readonly ScrapeReading[], version: VersionRole, slice: WeightPeriod): number =>
+    estimateRequestsInTimeRange(readings, (weight) => getRelativeTraffic(version, weight, isSticky), slice, periods);
   const traffic = periods
     .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(countedUntil, period.to) }))
     .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
@@ -193,10 +205,10 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
           accumulated,
           slice,
           {
-            canary: estimateRequestsInTimeRange(canary, 'canary', slice, periods),
-            stable: estimateRequestsInTimeRange(stable, 'stable', slice, periods),
+            canary: estimateRequests(canary, 'canary', slice),
+            stable: estimateRequests(stable, 'stable', slice),
           },
-          hasStickySessions(target),
+          isSticky,
         ),
       before,
     );

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { CountedSpec } from '../../../../src/base/model/metric-spec.ts';
 import { calibrateMetric } from '../../../../src/core/analysis/service/calibration.ts';
+import { getScenario } from '../../../acceptance/harness/realistic-scenarios.ts';
 import { runAnalysedRelease } from '../../../bench/analysis/app/release.ts';
 import { buildAfterIncidentScenario, INCIDENTS } from '../../../sandbox/app/incidents.ts';
 import { type Scenario, STATUS_HANGS } from '../../../sandbox/app/scenario.ts';
@@ -65,6 +66,24 @@ describe('a release with sticky clients', { timeout: 60_000 }, () => {
 
   test("with `sticky`, splits the clients again if the canary's only client leaves before 50%", async () => {
     expect((await runRelease({ ...fewClients, rps: 5, exporter: 'istio' }, 30, true)).reason).toBeNull();
+  });
+
+  test("with `sticky`, one failing client on the canary is not compared with stable's history", async () => {
+    const scenario = { sessions: { ...sessions, failing: 0.01, spread: 0.3 }, errorRate: 0.002, rps: 20 };
+
+    expect((await runRelease({ ...scenario, exporter: 'traefik' }, 4, true)).reason).toBeNull();
+  });
+
+  test('with `sticky`, a scrape that spans two weights does not look like a fall of the total', async () => {
+    const scenario = { ...fewClients, rps: 50, exporter: 'pods' } as const;
+
+    expect(await runRelease(scenario, 56, true)).toMatchObject({ reason: null, rechecks: 0 });
+  });
+
+  test('with `sticky`, full load finds hangs that were too few to show in the steps', async () => {
+    const outcome = await runAnalysedRelease(getScenario('hangs-50%-sticky'), 2);
+
+    expect(outcome).toMatchObject({ weight: 100, reason: { cause: 'unanswered' } });
   });
 
   test('with `sticky`, rolls back a failing canary at its first weight', async () => {
