@@ -5,6 +5,7 @@ import { REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { MetricState, MetricVerdict, StepTraffic } from '../../../base/model/metric.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
+import { hasStickySessions } from '../../../base/model/sticky.ts';
 import { formatNumber } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { computeScrapedPodShare } from '../counting/step-traffic.ts';
@@ -26,13 +27,13 @@ interface LossLimits {
 }
 
 /**
- * The steps find a smaller loss than these limits, and ruling it out again would cost many good releases another
- * scrape. With `sticky`, the steps move too few clients for that, so full load must find it.
+ * The steps usually find small losses, so full load looks only for large ones, which saves many good releases a scrape.
+ * With sticky sessions, the steps move too few clients to show a loss, so the limits are tighter.
  */
 const getLossLimits = ({ plan }: Rollout): LossLimits =>
-  plan.target.sticky === undefined
-    ? { answeredShareToRuleOut: 0.25, maxDriftFactor: 1.5 }
-    : { answeredShareToRuleOut: 0.5, maxDriftFactor: 1.2 };
+  hasStickySessions(plan.target)
+    ? { answeredShareToRuleOut: 0.5, maxDriftFactor: 1.2 }
+    : { answeredShareToRuleOut: 0.25, maxDriftFactor: 1.5 };
 
 const findLastStepTraffic = ({ stage }: Rollout, metric: MetricState): StepTraffic | undefined =>
   hasStageFlag(stage, 'isFullLoad') && !metric.hasCounterDrop ? metric.traffic?.countsByStep.at(-1) : undefined;
@@ -51,7 +52,7 @@ export const assessFullLoad = (
   const weight = (rollout.plan.steps[lastStep.step]?.weight ?? ALL_TRAFFIC) / ALL_TRAFFIC;
   const scrapes = metric.recentScrapes?.readings.canary ?? [];
   const targets = new Set(scrapes.map(({ pod }) => pod)).size / computeScrapedPodShare(rollout, metric, 'canary');
-  // With `sticky`, the canary had fewer clients than its weight in the last step, and gets all of them now.
+  // With `sticky`, the canary's share in the last step can differ from its weight, and it gets every client now.
   const routedResponses =
     rollout.plan.target.sticky === undefined ? lastStep.canary / weight : lastStep.canary + lastStep.stable;
   let [responses, expectedInLastStep, expectedAtFullLoad] = [0, 0, 0];

@@ -86,26 +86,28 @@ const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPe
   Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
 
 /**
- * Returns a version's traffic at a weight, relative to its traffic at other weights. With sticky sessions, a new weight
- * moves only new clients, so a version's traffic hardly changes within one scrape interval unless it has none.
+ * True if a new weight in this scrape interval moved only new clients, so that each version's traffic hardly changed.
+ * The first weight of a `sticky` rollout moves all clients at once, because none has its cookie yet.
  */
-const getRelativeTraffic = (version: VersionRole, weight: number, isSticky: boolean): number => {
-  const share = version === 'canary' ? weight : 1 - weight;
-  return isSticky && share > 0 ? 1 : share;
-};
+const didClientsKeepTheirVersion = ({ plan: { target }, record }: Rollout, { from }: ScrapeReading): boolean =>
+  hasStickySessions(target) && (target.sticky === undefined || from >= (record.steps[0]?.verifiedAt ?? 0));
 
 /**
  * Estimates a version's requests in a time range with one canary weight. A scrape interval that spans two weights is
  * split in proportion to the traffic that each weight would send.
  */
 const estimateRequestsInTimeRange = (
+  rollout: Rollout,
   readings: readonly ScrapeReading[],
-  getTraffic: (weight: number) => number,
+  version: VersionRole,
   slice: WeightPeriod,
   periods: readonly WeightPeriod[],
 ): number => {
-  const computeExposure = (reading: ScrapeReading, period: WeightPeriod): number =>
-    computeOverlapMs(reading, period) * getTraffic(period.weight);
+  const computeExposure = (reading: ScrapeReading, period: WeightPeriod): number => {
+    const share = version === 'canary' ? period.weight : 1 - period.weight;
+    const isShareSteady = share > 0 && didClientsKeepTheirVersion(rollout, reading);
+    return computeOverlapMs(reading, period) * (isShareSteady ? 1 : share);
+  };
   return readings.reduce((sum, reading) => {
     const sliceExposure = computeExposure(reading, slice);
     return sliceExposure === 0
@@ -193,9 +195,6 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   if (countedUntil <= from || (metric.traffic === undefined && newest < from + timings.counterIntervalMs))
     return metric;
   const periods = listCanaryWeightTimeRanges(rollout);
-  const isSticky = hasStickySessions(target);
-  const estimateRequests = (readings: readonly ScrapeReading[], version: VersionRole, slice: WeightPeriod): number =>
-    estimateRequestsInTimeRange(readings, (weight) => getRelativeTraffic(version, weight, isSticky), slice, periods);
   const traffic = periods
     .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(countedUntil, period.to) }))
     .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
@@ -205,10 +204,10 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
           accumulated,
           slice,
           {
-            canary: estimateRequests(canary, 'canary', slice),
-            stable: estimateRequests(stable, 'stable', slice),
+            canary: estimateRequestsInTimeRange(rollout, canary, 'canary', slice, periods),
+            stable: estimateRequestsInTimeRange(rollout, stable, 'stable', slice, periods),
           },
-          isSticky,
+          hasStickySessions(target),
         ),
       before,
     );

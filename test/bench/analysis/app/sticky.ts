@@ -2,6 +2,7 @@
 // true` correction.
 import { parseArgs } from 'node:util';
 import { markdownTable } from 'markdown-table';
+import { halveEveryTenMinutes } from '../../../sandbox/app/more-scenarios.ts';
 import { type Exporter, type Scenario, STATUS_HANGS } from '../../../sandbox/app/scenario.ts';
 import type { Sessions } from '../../../sandbox/app/sessions.ts';
 import { type AnalysedReleaseResult, runAnalysedRelease } from './release.ts';
@@ -27,8 +28,11 @@ const STICKY_SCENARIOS: Readonly<Record<string, Partial<Scenario>>> = {
     ...UNEVEN_CLIENTS,
     sessions: { gapSeconds: 1, seconds: 1_200, failing: 0.01, spread: 0.3 },
   },
+  'A/A: falling traffic': { sessions: TWO_MINUTE_SESSIONS, rpsFactor: halveEveryTenMinutes },
+  'A/A: traffic in waves': { sessions: TWO_MINUTE_SESSIONS, rpsFactor: (age) => 1 + 0.5 * Math.sin(age / 30) },
   'Bad: 5% errors': { ...UNEVEN_CLIENTS, change: createCanaryFault(0.05) },
   'Bad: 50% errors': { ...UNEVEN_CLIENTS, change: createCanaryFault(0.5) },
+  'Bad: 50% hang': { sessions: TWO_MINUTE_SESSIONS, change: createCanaryFault(0.5, STATUS_HANGS) },
   'Bad: hangs': { ...UNEVEN_CLIENTS, change: createCanaryFault(1, STATUS_HANGS) },
 };
 
