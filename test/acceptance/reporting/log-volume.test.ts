@@ -1,5 +1,6 @@
 // Set SHOW_LOG=1 to print the logs of these tests.
 import { expect, test } from 'vitest';
+import { chooseCaseCount } from '../../case-sampling.ts';
 import { createLineReader } from '../../sandbox/runner/commands.ts';
 import { openShop, type StepInputs } from '../harness/shop.ts';
 
@@ -49,9 +50,10 @@ test('the quick start logs about 50 lines, and logs polls only with step debug l
   expect(report.split('\n').filter((line) => /^\d\d:\d\d:\d\d /.test(line)).length).toBeLessThan(shown.length);
 });
 
-test('a four-hour soak logs about 300 lines, one a minute', { timeout: 600_000 }, async () => {
-  const { shown } = await runAndCaptureLog({ weights: '10', interval: '4h', timeout: '5h' }, 5);
+test('a soak of hours logs about one line a minute', { timeout: 600_000 }, async () => {
+  const hours = chooseCaseCount(1, 4);
+  const { shown } = await runAndCaptureLog({ weights: '10', interval: `${hours}h`, timeout: '5h' }, 5);
 
-  expect(shown.length).toBeLessThanOrEqual(300);
+  expect(shown.length).toBeLessThanOrEqual(60 * hours + 60);
   expect(Math.max(...computeGapSeconds(shown))).toBeLessThanOrEqual(70);
 });
