@@ -8,6 +8,7 @@ import { FIRST_REQUESTS } from '../../../base/model/warm-up.ts';
 import type { NewPodAssessment } from '../comparison/scored-metric.ts';
 import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { canRunControl, findControlBeforePods } from '../control/plan.ts';
+import { computeUnexplainedSlowdown } from '../control/tests.ts';
 import { computeLatencyAllowance, getKnownWarmUp } from './allowance.ts';
 import { listPodHistories, sumPeriods } from './pod-history.ts';
 import { computeRelativeLatency, hasPodWarmedUp, haveFastPodsSlowedDown, measureNewPods } from './trend.ts';
@@ -18,13 +19,17 @@ import { computeRelativeLatency, hasPodWarmedUp, haveFastPodsSlowedDown, measure
  */
 const CONFIRMATION = { standardErrors: 2.5, spread: 2 / 3 } as const;
 
-const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, { canary }: Control): SymptomLevel | null => {
+const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
+  const { canary, measured } = control;
   const periods = listPodHistories(metric).flat();
   const requests = sumPeriods(periods, 'requests');
   if (requests < FIRST_REQUESTS) return null;
   const warmUp = getKnownWarmUp(rollout);
   const allowed = 1 + periods.reduce((sum, period) => sum + computeLatencyAllowance(warmUp, period), 0) / requests;
-  const significantFactor = Math.exp((CONFIRMATION.standardErrors * CONFIRMATION.spread) / Math.sqrt(requests));
+  // A warm-up is measured on few requests too, which adds to the error.
+  const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (measured?.requests ?? 0);
+  const standardError = CONFIRMATION.spread * Math.sqrt(1 / requests + 1 / warmUpRequests);
+  const significantFactor = Math.exp(CONFIRMATION.standardErrors * standardError);
   // The pods must also be nearer to the first ones than to the allowed latency.
   const minLevel = allowed * Math.max(significantFactor, RELEVANT_SLOWDOWN.factor, Math.sqrt(canary.level / allowed));
   const level = computeRelativeLatency(periods);
@@ -39,9 +44,10 @@ export const assessNewPods = (
 ): NewPodAssessment => {
   const control = findControlBeforePods(rollout, 'slowness');
   if (control !== null) {
-    // A higher mean does not count below the user's `bound`, nor if the first pods were only slow on a few requests.
-    // Nor does it if the canary does the work for requests that stable fails.
-    const isMeanAtIssue = spec.bound === null && !hasRepairs && control.canary.level >= RELEVANT_SLOWDOWN.factor;
+    // A few requests can only confirm a slowdown of the first pods that the control has left unexplained.
+    const wereFirstPodsSlow = computeUnexplainedSlowdown(control) >= RELEVANT_SLOWDOWN.factor;
+    // A higher mean does not count below the user's `bound`, nor if the canary does the work that stable fails.
+    const isMeanAtIssue = wereFirstPodsSlow && spec.bound === null && !hasRepairs;
     const repeatedSlowdown = isMeanAtIssue ? findRepeatedSlowdown(rollout, metric, control) : null;
     return { mayWarmUp: false, areSlow: false, ...(repeatedSlowdown && { repeatedSlowdown }) };
   }
