@@ -87,10 +87,13 @@ const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPe
 
 /**
  * True if a new weight in this scrape interval moved only new clients, so that each version's traffic hardly changed.
- * The first weight of a `sticky` rollout moves all clients at once, because none has its cookie yet.
+ * The first weight of a `sticky` rollout moves all clients at once, because none has its cookie yet. A later
+ * round does too, but splitting its scrape by time still keeps the service's total right.
  */
-const didClientsKeepTheirVersion = ({ plan: { target }, record }: Rollout, { from }: ScrapeReading): boolean =>
-  hasStickySessions(target) && (target.sticky === undefined || from >= (record.steps[0]?.verifiedAt ?? 0));
+const didClientsKeepTheirVersion = ({ plan: { target }, record }: Rollout, { from }: ScrapeReading): boolean => {
+  if (target.sticky === undefined) return hasStickySessions(target);
+  return from >= (record.steps.find(({ weight }) => weight > 0)?.verifiedAt ?? 0);
+};
 
 /**
  * Estimates a version's requests in a time range with one canary weight. A scrape interval that spans two weights is

@@ -44,9 +44,9 @@ export const assessNewPods = (
 ): NewPodAssessment => {
   const control = findControlBeforePods(rollout, 'slowness');
   if (control !== null) {
-    // A few requests can only confirm a slowdown of the first pods that the control has left unexplained.
+    // This test uses few requests, so it runs only if the control did not explain the first pods' slowdown.
     const wereFirstPodsSlow = computeUnexplainedSlowdown(control) >= RELEVANT_SLOWDOWN.factor;
-    // A higher mean does not count below the user's `bound`, nor if the canary does the work that stable fails.
+    // A higher mean does not count below the user's `bound`, nor if the canary serves requests that stable fails.
     const isMeanAtIssue = wereFirstPodsSlow && spec.bound === null && !hasRepairs;
     const repeatedSlowdown = isMeanAtIssue ? findRepeatedSlowdown(rollout, metric, control) : null;
     return { mayWarmUp: false, areSlow: false, ...(repeatedSlowdown && { repeatedSlowdown }) };
