@@ -67,3 +67,6 @@ export const getErrorMessage = (error: unknown): string => (error instanceof Err
 export const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 
 export const formatVersionName = (version: VersionRole): string => (version === 'canary' ? 'the canary' : 'stable');
+
+/** Quotes a route and replaces unsafe characters, because it comes from an untrusted metric label. */
+export const quoteRouteLabel = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;

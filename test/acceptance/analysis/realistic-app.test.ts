@@ -31,7 +31,7 @@ describe('a bad release of the realistic application', () => {
       ['hangs-50%', 1, 'metric-failed', 20],
       ['500-for-all-0.05rps', 2, 'metric-failed', 80],
     ]),
-  )('rolls back %s (seed %i) with %s, at %i %% at the latest', async (name, seed, reasonCode, weight) => {
+  )('rolls back %s (seed %i) with %s, at weight %i at the latest', async (name, seed, reasonCode, weight) => {
     const result = parseResultWithLastWeight(await runAppScenario(getScenario(name), seed));
 
     expect(result).toMatchObject({ status: 'rolled-back', reasonCode });

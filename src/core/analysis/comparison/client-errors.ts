@@ -12,13 +12,14 @@ import {
 } from '../../../base/model/readings.ts';
 import type { Symptom } from '../../../base/model/recheck.ts';
 import { isClientError, toStatusGroup } from '../../../base/promql/statuses.ts';
+import { quoteRouteLabel } from '../../../base/util/format.ts';
 import { CLIENT_ERRORS_KEY, countAllRequests, countSymptom, countUnsuccessfulResponses } from '../recheck/symptom.ts';
 import { selectCountedResponses } from './counted-requests.ts';
 import { scoreTotals } from './evidence.ts';
 import { hasFailureRatioRisen } from './poisson.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
-import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
+import { formatFailureRates } from './verdict-text.ts';
 
 const MIN_CLIENT_ERRORS = 5;
 /** The canary may have this multiple of stable's client error rate. */

@@ -6,7 +6,7 @@ import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
 import type { Rollout, StepRecord } from '../../../base/model/rollout.ts';
-import { formatCount, formatRate, formatRatio, formatWeight } from '../../../base/util/format.ts';
+import { formatCount, formatRate, formatRatio, formatWeight, quoteRouteLabel } from '../../../base/util/format.ts';
 import { countAllRequests, sumScrapeReadings } from '../recheck/symptom.ts';
 import { sumRequestCounts } from '../service/overdispersion-estimate.ts';
 import { computeFailureRatio } from './evidence.ts';
@@ -14,7 +14,6 @@ import { getCurrentDispersion, measureRepairedShares } from './metric-input.ts';
 import { type EventRate, scoreHigherRate } from './poisson.ts';
 import { findReportableSlowdown } from './slowdown.ts';
 import { getMetricCalibration } from './verdict.ts';
-import { quoteRouteLabel } from './verdict-text.ts';
 
 /** A rate has changed if it is `factor` times another, and chance is ruled out by a log-likelihood ratio of `logOdds`. */
 const CLEAR_CHANGE = { factor: 3, logOdds: Math.log(10_000) } as const;

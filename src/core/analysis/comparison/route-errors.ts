@@ -4,11 +4,12 @@ import { FAILED_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
 import type { RequestCounts } from '../../../base/model/evidence.ts';
 import type { MetricState, StepResponses } from '../../../base/model/metric.ts';
 import { addRouteCounts, getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
+import { quoteRouteLabel } from '../../../base/util/format.ts';
 import { selectCountedResponses } from './counted-requests.ts';
 import { addRequestCounts, MAX_EVIDENCE_SCORE } from './evidence.ts';
 import { compareResponseCounts, type ResponseComparison } from './responses.ts';
 import type { SignalEvidence } from './signal-evidence.ts';
-import { formatFailureRates, quoteRouteLabel } from './verdict-text.ts';
+import { formatFailureRates } from './verdict-text.ts';
 
 /** A route may fail this many times as often on the canary as on stable. */
 const ROUTE_TOLERANCE = 2;

@@ -32,8 +32,9 @@ import {
   NO_EVIDENCE,
   updateEvidence,
 } from './evidence.ts';
+import { describeMeanLatency, describeSlowRoute, formatMeanLatencies } from './mean-latency-text.ts';
 import type { AnalysisContext, ScoredMetric } from './scored-metric.ts';
-import { compareMeanLatency, getMsPerHistogramUnit, hasOnlyMeanLatency, RELEVANT_SLOWDOWN } from './slowdown.ts';
+import { hasOnlyMeanLatency, RELEVANT_SLOWDOWN } from './slowdown.ts';
 
 const CAPITALISED_VERSION_NAMES: Readonly<Record<VersionRole, string>> = { canary: 'The canary', stable: 'Stable' };
 
@@ -155,35 +156,6 @@ const isDryRunMetric = ({ spec }: ScoredMetric, { analysis }: AnalysisContext): 
 const describeWeightHold = (metric: ScoredMetric, context: AnalysisContext): string =>
   isDryRunMetric(metric, context) ? 'The weight would be held' : 'The weight is held';
 
-/** Quotes a route and replaces unsafe characters, because it comes from an untrusted metric label. */
-export const quoteRouteLabel = (route: string): string => `\`${route.replace(/[^\w/{}:*.()<>-]/g, '_')}\``;
-
-const findMeanSlowdown = ({ slowdown }: ScoredMetric) =>
-  slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
-
-/**
- * Formats the means of the slow route, or else the recent means of all routes: " on `/cart`: canary 80 ms, stable 40
- * ms".
- */
-const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
-  const { spec, state } = metric;
-  const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latencyProfiles?.decayedCounts ?? {});
-  if (spec.kind !== 'latency' || means === null) return ': not measured yet';
-  const ms = getMsPerHistogramUnit(spec);
-  const formatLatency = (value: number): string =>
-    ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
-  const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
-  const [canary, stable] =
-    versionUnderTest === 'canary' ? [means.testedMean, means.referenceMean] : [means.referenceMean, means.testedMean];
-  return `${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
-};
-
-/** Returns a sentence to append to the rates of slow requests, if the mean is also higher. */
-const describeMeanLatency = (metric: ScoredMetric, context: AnalysisContext): string =>
-  metric.isMeanLatencyStrongest || findMeanSlowdown(metric) === null
-    ? ''
-    : `. Mean latency${formatMeanLatencies(metric, context)}`;
-
 // --- Verdicts ---------------------------------------------------------------------
 
 export const buildFailedVerdict = (
@@ -227,7 +199,7 @@ export const buildSlowPodsVerdict = (metric: ScoredMetric, context: AnalysisCont
   const explanation =
     repeated === undefined
       ? `mean latency${formatMeanLatencies(metric, context)}. The canary is not getting faster`
-      : `the canary is slow on new pods too, with ${repeated.level.toFixed(1)}x stable's latency in ${formatCount(repeated.requests)} requests`;
+      : `the canary is slow on new pods too, with ${repeated.level.toFixed(1)}x stable's latency in ${formatCount(repeated.requests)} requests${describeSlowRoute(metric, context)}`;
   return { kind: 'failed', evidenceScore: metric.evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 
