@@ -21,6 +21,8 @@ const { values: options } = parseArgs({
     /** A regular expression that selects scenarios by name. */
     only: { type: 'string', default: '' },
     seeds: { type: 'string', default: '10' },
+    /** Lets a long run be split, or use only seeds that the analysis was not tuned on. */
+    'first-seed': { type: 'string', default: '1' },
     /** Runs the same faults with other exporters, instead of the main scenarios. */
     variants: { type: 'boolean', default: false },
     jobs: { type: 'string', default: String(availableParallelism()) },
@@ -111,7 +113,7 @@ const scenarios = (options.variants ? EXPORTER_SCENARIOS : APP_SCENARIOS).filter
 );
 if (scenarios.length === 0)
   throw new Error(`--only: no scenario matches ${options.only}; see test/sandbox/app/scenarios.ts`);
-const seeds = Array.from({ length: Number(options.seeds) }, (_, index) => index + 1);
+const seeds = Array.from({ length: Number(options.seeds) }, (_, index) => Number(options['first-seed']) + index);
 const tasks = seeds.flatMap((seed) => scenarios.map(({ name }) => ({ scenario: name, seed })));
 const versions = [
   ...(options.before === undefined
