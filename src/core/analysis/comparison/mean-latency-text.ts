@@ -1,18 +1,25 @@
 // Chooses and formats the mean latencies that a verdict shows.
 
-import { formatNumber, quoteRouteLabel } from '../../../base/util/format.ts';
+import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
+import type { LatencySpec } from '../../../base/model/metric-spec.ts';
+import { getRouteCount, listCountedRoutes, type RouteCounts } from '../../../base/model/readings.ts';
+import { formatCount, formatNumber, quoteRouteLabel } from '../../../base/util/format.ts';
+import type { VersionRole } from '../../../base/util/units.ts';
 import type { AnalysisContext, ScoredMetric } from './scored-metric.ts';
-import { compareMeanLatency, findRouteBehindSlowdown, getMsPerHistogramUnit, type MeanLatencies } from './slowdown.ts';
+import {
+  compareMeanLatency,
+  getMsPerHistogramUnit,
+  MIN_SLOWDOWN_REQUESTS,
+  RELEVANT_SLOWDOWN,
+  type Slowdown,
+} from './slowdown.ts';
 
-const findMeanSlowdown = ({ slowdown, newPods, repairedShares, state }: ScoredMetric): MeanLatencies | null => {
-  const finding = slowdown === null || slowdown.kind === 'none' ? null : slowdown.slowdown;
-  if (finding === null && newPods?.repeatedSlowdown === undefined) return null;
-  const means = finding?.kind === 'mean' ? finding : null;
-  if (means !== null && means.route !== '') return means;
-  // After a control, all routes together can fail the analysis before the slow one has enough requests to do so.
-  const slowRoute = findRouteBehindSlowdown(state.latencyProfiles?.settledCounts ?? {});
-  // A route that the canary repairs is slower because stable fails fast on it.
-  return slowRoute === null || repairedShares?.has(slowRoute.route) ? means : slowRoute;
+const findMeanSlowdown = ({ slowdown }: ScoredMetric): Extract<Slowdown, { kind: 'mean' }> | null =>
+  slowdown === null || slowdown.kind === 'none' || slowdown.slowdown.kind !== 'mean' ? null : slowdown.slowdown;
+
+const formatLatency = (spec: LatencySpec, value: number): string => {
+  const ms = getMsPerHistogramUnit(spec);
+  return ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
 };
 
 /**
@@ -23,13 +30,10 @@ export const formatMeanLatencies = (metric: ScoredMetric, { versionUnderTest }: 
   const { spec, state } = metric;
   const means = findMeanSlowdown(metric) ?? compareMeanLatency(state.latencyProfiles?.decayedCounts ?? {});
   if (spec.kind !== 'latency' || means === null) return ': not measured yet';
-  const ms = getMsPerHistogramUnit(spec);
-  const formatLatency = (value: number): string =>
-    ms === null ? formatNumber(value, spec.unit ?? '') : formatNumber(value * ms, 'ms');
   const where = means.route === '' ? '' : ` on ${quoteRouteLabel(means.route)}`;
   const [canary, stable] =
     versionUnderTest === 'canary' ? [means.testedMean, means.referenceMean] : [means.referenceMean, means.testedMean];
-  return `${where}: canary ${formatLatency(canary)}, stable ${formatLatency(stable)}`;
+  return `${where}: canary ${formatLatency(spec, canary)}, stable ${formatLatency(spec, stable)}`;
 };
 
 /** Returns a sentence to append to the rates of slow requests, if the mean is also higher. */
@@ -38,6 +42,58 @@ export const describeMeanLatency = (metric: ScoredMetric, context: AnalysisConte
     ? ''
     : `. Mean latency${formatMeanLatencies(metric, context)}`;
 
-/** Returns a sentence to append if the slowdown is on one route. */
-export const describeSlowRoute = (metric: ScoredMetric, context: AnalysisContext): string =>
-  findMeanSlowdown(metric)?.route ? `. Mean latency${formatMeanLatencies(metric, context)}` : '';
+interface RouteLatency {
+  readonly route: string;
+  readonly canaryRequests: number;
+  readonly canaryMean: number;
+  readonly stableMean: number;
+}
+
+const listRouteLatencies = ({ canary, stable }: Readonly<Record<VersionRole, RouteCounts>>): RouteLatency[] => {
+  const computeMean = (counts: RouteCounts, route: string): number =>
+    getRouteCount(counts, LATENCY_SUM_KEY, route) / getRouteCount(counts, REQUESTS_KEY, route);
+  return listCountedRoutes(canary)
+    .filter((route) =>
+      [canary, stable].every((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_SLOWDOWN_REQUESTS),
+    )
+    .map((route) => ({
+      route,
+      canaryRequests: getRouteCount(canary, REQUESTS_KEY, route),
+      canaryMean: computeMean(canary, route),
+      stableMean: computeMean(stable, route),
+    }))
+    .filter(({ stableMean }) => stableMean > 0);
+};
+
+const computeSlowdownFactor = ({ canaryMean, stableMean }: RouteLatency): number => canaryMean / stableMean;
+
+const computeAddedLatency = ({ canaryRequests, canaryMean, stableMean }: RouteLatency): number =>
+  canaryRequests * Math.max(0, canaryMean - stableMean);
+
+/** Returns the route that has slowed down far more than every other, if it also causes most of the added latency. */
+const findSlowRoute = (routes: readonly RouteLatency[]): RouteLatency | null => {
+  const [slowest, ...others] = routes.toSorted((a, b) => computeSlowdownFactor(b) - computeSlowdownFactor(a));
+  if (slowest === undefined || slowest.route === '' || others.length === 0) return null;
+  const minFactor = RELEVANT_SLOWDOWN.gross * Math.max(1, ...others.map(computeSlowdownFactor));
+  const addedByOthers = others.reduce((sum, route) => sum + computeAddedLatency(route), 0);
+  return computeSlowdownFactor(slowest) >= minFactor && computeAddedLatency(slowest) > addedByOthers ? slowest : null;
+};
+
+/**
+ * Returns a sentence to append if the slowdown is on one route. It uses the counts of the whole rollout, because the
+ * pods after a control can fail the analysis before they have served that route often enough.
+ */
+export const describeSlowRoute = (metric: ScoredMetric, { versionUnderTest }: AnalysisContext): string => {
+  const { spec, state, repairedShares } = metric;
+  if (spec.kind !== 'latency' || versionUnderTest !== 'canary' || state.counts === undefined) return '';
+  // A route that the canary repairs is slower only because stable fails fast on it.
+  const slowRoute = findSlowRoute(listRouteLatencies(state.counts).filter(({ route }) => !repairedShares?.has(route)));
+  if (slowRoute === null) return '';
+  const { route, canaryRequests, canaryMean, stableMean } = slowRoute;
+  const canaryText = `${formatLatency(spec, canaryMean)} (${formatCount(canaryRequests)} requests)`;
+  return `. Mean latency on ${quoteRouteLabel(route)} in this rollout: canary ${canaryText}, stable ${formatLatency(spec, stableMean)}`;
+};
+
+/** Like `describeSlowRoute`, for a verdict whose mean latencies may already name a route. */
+export const describeUnnamedSlowRoute = (metric: ScoredMetric, context: AnalysisContext): string =>
+  findMeanSlowdown(metric)?.route ? '' : describeSlowRoute(metric, context);

@@ -26,7 +26,10 @@ export interface NewPodAssessment {
 /** The spec and state of one metric, as input to the analysis. */
 export interface MetricInput {
   readonly spec: EvidenceSpec;
-  readonly state: Pick<MetricState, 'streams' | 'step' | 'failuresByPod' | 'latencyProfiles' | 'lacksLatencyBound'>;
+  readonly state: Pick<
+    MetricState,
+    'streams' | 'step' | 'counts' | 'failuresByPod' | 'latencyProfiles' | 'lacksLatencyBound'
+  >;
   /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
   readonly hasLowTraffic?: boolean;
   /** The evidence of a preset's further signals. The remaining fields are unset in a forecast or a backtest. */

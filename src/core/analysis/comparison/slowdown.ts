@@ -22,7 +22,7 @@ import { scorePoissonExcess } from './poisson.ts';
 export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;
 /** A slow latency tail only counts as a slowdown if it contains at least this share of the requests. */
 const MIN_TAIL_SHARE = 0.005;
-const MIN_SLOWDOWN_REQUESTS = 5;
+export const MIN_SLOWDOWN_REQUESTS = 5;
 /**
  * The thresholds at which a slowdown is statistically significant. `errors` is the number of standard errors for the
  * mean latency. `tail` and `bound` are log-likelihood ratios, for the latency tail and for the user's `bound`.
@@ -36,15 +36,9 @@ const MIN_RELATIVE_SPREAD = 0.25;
 /** Without buckets the spread is unknown. It is assumed to equal the mean, as in an exponential distribution. */
 const SPREAD_WITHOUT_BUCKETS = 1;
 
-/** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
-export interface MeanLatencies {
-  readonly route: string;
-  readonly testedMean: number;
-  readonly referenceMean: number;
-}
-
 export type Slowdown =
-  | ({ readonly kind: 'mean' } & MeanLatencies)
+  /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
+  | { readonly kind: 'mean'; readonly route: string; readonly testedMean: number; readonly referenceMean: number }
   /** Too many requests exceed a latency bound that the other version's requests stay below. */
   | { readonly kind: 'tail' };
 
@@ -89,8 +83,11 @@ interface SlowdownThreshold {
 type RepairedShares = ReadonlyMap<string, number>;
 const NO_REPAIRS: RepairedShares = new Map();
 
-interface MeanLatencyComparison extends MeanLatencies {
+interface MeanLatencyComparison {
+  readonly route: string;
   readonly requests: number;
+  readonly testedMean: number;
+  readonly referenceMean: number;
   /** The variance of the difference between the two mean latencies. */
   readonly variance: number;
   /** The part of a higher mean that repaired requests can explain. */
@@ -144,24 +141,6 @@ const listRouteMeanLatencies = (profile: RouteCounts): readonly MeanLatencyCompa
 export const compareMeanLatency = (profile: RouteCounts): MeanLatencyComparison | null => {
   const routes = listRouteMeanLatencies(profile);
   return routes.length === 0 ? null : combineRouteLatencies(routes);
-};
-
-const computeAddedLatency = ({ requests, testedMean, referenceMean }: MeanLatencyComparison): number =>
-  requests * (testedMean - referenceMean);
-
-/**
- * Returns the route that causes most of a slowdown, if it is far slower and the other routes are not slow. This is only
- * for messages, because the route may have too few requests for a test of its own.
- */
-export const findRouteBehindSlowdown = (profile: RouteCounts): MeanLatencies | null => {
-  const [slowest, ...otherRoutes] = listRouteMeanLatencies(profile).toSorted(
-    (a, b) => computeAddedLatency(b) - computeAddedLatency(a),
-  );
-  if (slowest === undefined || otherRoutes.length === 0) return null;
-  if (slowest.testedMean < RELEVANT_SLOWDOWN.gross * slowest.referenceMean) return null;
-  const others = combineRouteLatencies(otherRoutes);
-  if (others.testedMean >= RELEVANT_SLOWDOWN.factor * others.referenceMean) return null;
-  return computeAddedLatency(slowest) > computeAddedLatency(others) ? slowest : null;
 };
 
 /**

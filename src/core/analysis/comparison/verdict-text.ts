@@ -32,7 +32,12 @@ import {
   NO_EVIDENCE,
   updateEvidence,
 } from './evidence.ts';
-import { describeMeanLatency, describeSlowRoute, formatMeanLatencies } from './mean-latency-text.ts';
+import {
+  describeMeanLatency,
+  describeSlowRoute,
+  describeUnnamedSlowRoute,
+  formatMeanLatencies,
+} from './mean-latency-text.ts';
 import type { AnalysisContext, ScoredMetric } from './scored-metric.ts';
 import { hasOnlyMeanLatency, RELEVANT_SLOWDOWN } from './slowdown.ts';
 
@@ -176,7 +181,7 @@ export const buildFailedVerdict = (
     };
   const start = findStepWithStrongestEvidence(metric.strongestStream.evidence, context.stepCount, 'reference');
   const sloText = isEvidenceMainlyFromCeiling(metric) ? '' : describeBrokenSlo(metric, start, context);
-  const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}`;
+  const explanation = `${finding}${sloText}${describeSinglePodFailures(metric, context)}${describeFailureBurstAllowance(metric)}${describeMeanLatency(metric, context)}${describeUnnamedSlowRoute(metric, context)}`;
   return { kind: 'failed', evidenceScore, explanation, ...pickDoubt(metric.assessment) };
 };
 

@@ -1,44 +1,48 @@
 import { expect, test } from 'vitest';
 import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
-import { toReferenceVersionCountKey } from '../../../../src/core/analysis/comparison/latency-profiles.ts';
-import { describeSlowRoute } from '../../../../src/core/analysis/comparison/mean-latency-text.ts';
 import type { AnalysisContext, ScoredMetric } from '../../../../src/core/analysis/comparison/scored-metric.ts';
+import { buildSlowPodsVerdict } from '../../../../src/core/analysis/comparison/verdict-text.ts';
 
-const countRoute = (route: string, requests: number, canaryMs: number, stableMs: number) => ({
+const countRoute = (route: string, requests: number, meanMs: number) => ({
   [toCountKey(REQUESTS_KEY, route)]: requests,
-  [toCountKey(LATENCY_SUM_KEY, route)]: requests * canaryMs,
-  [toCountKey(toReferenceVersionCountKey(LATENCY_SUM_KEY), route)]: requests * stableMs,
+  [toCountKey(LATENCY_SUM_KEY, route)]: requests * meanMs,
 });
 
-/** Stable takes 160 ms on `/checkout`, and 40 ms on `/items`. */
-const findNamedRoute = ({ checkoutMs = 1_600, itemsMs = 40, itemRequests = 100, ...fields }) => {
-  const settledCounts = {
-    ...countRoute('/checkout', 3, checkoutMs, 160),
-    ...countRoute('/items', itemRequests, itemsMs, 40),
+const describeNamedRoute = ({
+  route = '/checkout',
+  requests = 8,
+  meanMs = 1_600,
+  stableMs = 160,
+  itemsMs = 40,
+  ...fields
+}) => {
+  const counts = {
+    canary: { ...countRoute(route, requests, meanMs), ...countRoute('/items', 400, itemsMs) },
+    stable: { ...countRoute(route, 150, stableMs), ...countRoute('/items', 7_600, 40) },
   };
   const metric = {
     spec: { kind: 'latency', unit: 'ms' },
-    state: { latencyProfiles: { settledCounts } },
-    slowdown: { kind: 'lasting', slowdown: { kind: 'mean', route: '', testedMean: 85, referenceMean: 43 } },
+    state: { counts },
+    newPods: { repeatedSlowdown: { level: 1.7, requests: 104 } },
+    assessment: { kind: 'certain' },
     ...fields,
   } as unknown as ScoredMetric;
-  return /`(.+)`/.exec(describeSlowRoute(metric, { versionUnderTest: 'canary' } as AnalysisContext))?.[1];
+  const { explanation } = buildSlowPodsVerdict(metric, { versionUnderTest: 'canary' } as AnalysisContext);
+  return /`.*/.exec(explanation)?.[0];
 };
 
-test.each([
-  ['the mean of all routes', {}],
-  ['the latency tail', { slowdown: { kind: 'lasting', slowdown: { kind: 'tail' } } }],
-  ['the pods after a control', { slowdown: { kind: 'none' }, newPods: { repeatedSlowdown: { level: 1.7 } } }],
-])('names a slow route with three requests if the slowdown was found in %s', (_, fields) => {
-  expect(findNamedRoute(fields)).toBe('/checkout');
+test('a rollback after a control names the one route that is ten times as slow', () => {
+  expect(describeNamedRoute({})).toMatch(/^`\/checkout`.*canary 1,600 ms \(8 .*stable 160 ms/);
 });
 
 test.each([
-  ['no slowdown was found', { slowdown: { kind: 'none' } }],
-  ['the other routes are slow too', { itemsMs: 60 }],
-  ['the route is only twice as slow', { checkoutMs: 320 }],
-  ['the other routes add more latency', { itemsMs: 50, itemRequests: 1_000 }],
-  ['the canary repairs the route', { repairedShares: new Map([['/checkout', 1]]) }],
-])('does not name a route if %s', (_, fields) => {
-  expect(findNamedRoute(fields)).toBeUndefined();
+  ['it had only one request', { requests: 1, meanMs: 9_000 }],
+  ['another route is slow too', { requests: 100, itemsMs: 200 }],
+  ['another route adds more latency', { meanMs: 9, stableMs: 1, itemsMs: 80 }],
+  ['it has no latency sum', { meanMs: 0, stableMs: 0 }],
+  ['it is only twice as slow, while another route got faster', { meanMs: 320, itemsMs: 10 }],
+  ['its label is empty', { route: '' }],
+  ['the canary repairs it', { repairedShares: new Map([['/checkout', 1]]) }],
+])('a rollback after a control does not name a route if %s', (_, fields) => {
+  expect(describeNamedRoute(fields)).toBeUndefined();
 });
