@@ -87,8 +87,8 @@ const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPe
 
 /**
  * True if a new weight in this scrape interval moved only new clients, so that each version's traffic hardly changed.
- * The first weight of a `sticky` rollout moves all clients at once, because none has its cookie yet. A later
- * round does too, but splitting its scrape by time still keeps the service's total right.
+ * The first weight of a `sticky` rollout moves all clients at once, because none has its cookie yet. Replacing
+ * stable's cookie later does too, but splitting that scrape by time still keeps the service's total right.
  */
 const didClientsKeepTheirVersion = ({ plan: { target }, record }: Rollout, { from }: ScrapeReading): boolean => {
   if (target.sticky === undefined) return hasStickySessions(target);

@@ -14,7 +14,7 @@ test.each([
   { story: 'the control explained the first pods', extraLatency: SLOW_WARM_UP, first: 2.2, second: 4.5, isSlow: false },
   { story: 'the control may have been lucky', extraLatency: QUICK_WARM_UP, first: 2.73, second: 3.06, isSlow: false },
   { story: 'both far exceed the warm-up', extraLatency: SLOW_WARM_UP, first: 8, second: 8, isSlow: true },
-])('36 requests after a control confirm a slowdown: $isSlow, if $story', ({ extraLatency, first, second, isSlow }) => {
+])('judges 36 slow requests after a control when $story', ({ extraLatency, first, second, isSlow }) => {
   const control = {
     symptom: 'slowness',
     pods: 1,
