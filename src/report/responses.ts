@@ -17,7 +17,13 @@ import { hasStickySessions } from '../base/model/sticky.ts';
 import { isClientAbortStatus, isClientError, isResponseStatus } from '../base/promql/statuses.ts';
 import { formatCount, formatNumber, formatRate, formatRatio } from '../base/util/format.ts';
 import type { VersionRole } from '../base/util/units.ts';
-import { countExpectedRequests, getMsPerHistogramUnit, RELEVANT_SLOWDOWN } from '../core/analysis/figures.ts';
+import {
+  computeAddedLatency,
+  countExpectedRequests,
+  getMsPerHistogramUnit,
+  listRouteLatencies,
+  RELEVANT_SLOWDOWN,
+} from '../core/analysis/figures.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { boldText, type InlineText, inlineCode, inlineText, joinInline, toMarkdown } from './inline.ts';
 import { listRouteDisplayNames } from './subject.ts';
@@ -88,25 +94,18 @@ const describeWorstRoutes = (
 /**
  * Describes the routes whose mean latency is clearly higher on the canary, ordered by the total time that users lost.
  */
-const describeSlowestRoutes = ({ canary, stable }: CountsByVersion, unitMs: number): readonly InlineText[] => {
-  const computeMeanMs: RouteCounter = (counts, route) =>
-    (unitMs * getRouteCount(counts, LATENCY_SUM_KEY, route)) / getRouteCount(counts, REQUESTS_KEY, route);
-  const formatMs = (value: number): string => formatNumber(Number(value.toPrecision(2)), 'ms');
-  return listCountedRoutes(canary)
-    .map((route) => ({
-      route,
-      own: computeMeanMs(canary, route),
-      usual: computeMeanMs(stable, route),
-      requests: getRouteCount(canary, REQUESTS_KEY, route),
-    }))
+const describeSlowestRoutes = (counts: CountsByVersion, unitMs: number): readonly InlineText[] => {
+  const formatMean = (mean: number): string => formatNumber(Number((unitMs * mean).toPrecision(2)), 'ms');
+  const { factor, ms } = RELEVANT_SLOWDOWN;
+  return listRouteLatencies(counts, 1)
+    .filter(({ route }) => route !== '')
     .filter(
-      ({ route, own, usual }) =>
-        route !== '' && own >= RELEVANT_SLOWDOWN.factor * usual && own - usual >= RELEVANT_SLOWDOWN.ms,
+      ({ canaryMean, stableMean }) => canaryMean >= factor * stableMean && unitMs * (canaryMean - stableMean) >= ms,
     )
-    .sort((a, b) => (b.own - b.usual) * b.requests - (a.own - a.usual) * a.requests)
+    .sort((a, b) => computeAddedLatency(b) - computeAddedLatency(a))
     .map(
-      ({ route, own, usual }) =>
-        inlineText`${inlineCode(route)} mean latency canary ${formatMs(own)}, stable ${formatMs(usual)}`,
+      ({ route, canaryMean, stableMean }) =>
+        inlineText`${inlineCode(route)} mean latency canary ${formatMean(canaryMean)}, stable ${formatMean(stableMean)}`,
     );
 };
 

@@ -1,4 +1,5 @@
 // The figures that the log and the reports show about an analysis. No verdict depends on this file.
+export { computeAddedLatency, listRouteLatencies } from './comparison/mean-latency-text.ts';
 export {
   compareMeanLatency,
   getMsPerHistogramUnit,

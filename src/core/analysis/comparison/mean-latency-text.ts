@@ -49,13 +49,15 @@ interface RouteLatency {
   readonly stableMean: number;
 }
 
-const listRouteLatencies = ({ canary, stable }: Readonly<Record<VersionRole, RouteCounts>>): RouteLatency[] => {
+/** Lists the routes on which each version has had at least `minRequests` requests. */
+export const listRouteLatencies = (
+  { canary, stable }: Readonly<Record<VersionRole, RouteCounts>>,
+  minRequests: number,
+): RouteLatency[] => {
   const computeMean = (counts: RouteCounts, route: string): number =>
     getRouteCount(counts, LATENCY_SUM_KEY, route) / getRouteCount(counts, REQUESTS_KEY, route);
   return listCountedRoutes(canary)
-    .filter((route) =>
-      [canary, stable].every((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= MIN_SLOWDOWN_REQUESTS),
-    )
+    .filter((route) => [canary, stable].every((counts) => getRouteCount(counts, REQUESTS_KEY, route) >= minRequests))
     .map((route) => ({
       route,
       canaryRequests: getRouteCount(canary, REQUESTS_KEY, route),
@@ -67,7 +69,7 @@ const listRouteLatencies = ({ canary, stable }: Readonly<Record<VersionRole, Rou
 
 const computeSlowdownFactor = ({ canaryMean, stableMean }: RouteLatency): number => canaryMean / stableMean;
 
-const computeAddedLatency = ({ canaryRequests, canaryMean, stableMean }: RouteLatency): number =>
+export const computeAddedLatency = ({ canaryRequests, canaryMean, stableMean }: RouteLatency): number =>
   canaryRequests * Math.max(0, canaryMean - stableMean);
 
 /** Returns the route that has slowed down far more than every other, if it also causes most of the added latency. */
@@ -87,7 +89,8 @@ export const describeSlowRoute = (metric: ScoredMetric, { versionUnderTest }: An
   const { spec, state, repairedShares } = metric;
   if (spec.kind !== 'latency' || versionUnderTest !== 'canary' || state.counts === undefined) return '';
   // A route that the canary repairs is slower only because stable fails fast on it.
-  const slowRoute = findSlowRoute(listRouteLatencies(state.counts).filter(({ route }) => !repairedShares?.has(route)));
+  const routes = listRouteLatencies(state.counts, MIN_SLOWDOWN_REQUESTS);
+  const slowRoute = findSlowRoute(routes.filter(({ route }) => !repairedShares?.has(route)));
   if (slowRoute === null) return '';
   const { route, canaryRequests, canaryMean, stableMean } = slowRoute;
   const canaryText = `${formatLatency(spec, canaryMean)} (${formatCount(canaryRequests)} requests)`;
