@@ -15,6 +15,7 @@ import { createVisitorPicker, type Visitor } from './sessions.ts';
 
 export const TICK_MS = 500;
 const CLIENT_TIMEOUT_MS = 30_000;
+const MAX_QUEUE_MS = 15_000;
 /** The time that Prometheus takes to discover a new pod. */
 const POD_DISCOVERY_MS = 5_000;
 const STABLE_SERVICE = 'checkout';
@@ -78,6 +79,8 @@ interface Pod {
   startedAt: number;
   firstUserAt: number | null;
   served: number;
+  /** When the pod will have worked off its queue. */
+  busyUntil: number;
 }
 
 interface AppState {
@@ -108,6 +111,7 @@ const syncPods = (state: AppState, now: number): void => {
       ...{ index: state.createdPods++, isFresh: state.ticks > 1, node },
       latencyFactor: 1 + (state.scenario.podSpeedSpread ?? 0) * (2 * state.random.speeds() - 1),
       ...{ target: createScrapeTarget(), isReady, readyAt: null, startedAt: now, firstUserAt: null, served: 0 },
+      busyUntil: now,
     };
     pod.isReady = isReady;
     if (isReady) pod.readyAt ??= now;
@@ -199,12 +203,21 @@ const computeNewVersionShare = ({ pods }: AppState, backends: readonly AppBacken
 const getSecondsSinceNewVersionServed = ({ firstOnNewAt }: AppState, now: number): number =>
   firstOnNewAt === null ? -1 : (now - firstOnNewAt) / 1000;
 
+/** Makes a request wait for the pod's earlier ones. A pod also works on the requests that the router has given up on. */
+const waitInQueue = (pod: Pod, response: Response, arrivedAt: number, timeoutMs: number): Response => {
+  const finishedAt = Math.max(pod.busyUntil, arrivedAt) + response.ms;
+  const ms = finishedAt - arrivedAt;
+  if (ms < MAX_QUEUE_MS) pod.busyUntil = finishedAt;
+  return ms < timeoutMs ? { ...response, ms } : { ...response, code: 504, ms: timeoutMs, harmed: true };
+};
+
 const serveUsers = (state: AppState, backends: readonly AppBackend[], now: number): void => {
   const { scenario, totals } = state;
   const newShare = computeNewVersionShare(state, backends);
   const age = (state.ticks * TICK_MS) / 1000;
   const rps = (scenario.rps ?? 50) * (scenario.rpsFactor?.(age) ?? 1);
-  for (let remaining = drawArrivalCount(state, rps); remaining > 0; remaining -= 1) {
+  const arrivals = drawArrivalCount(state, rps);
+  for (let remaining = arrivals; remaining > 0; remaining -= 1) {
     const visitor = state.visitor(now);
     const destination = pickDestination(state, selectVisitorBackends(visitor, backends));
     if (destination === null) continue;
@@ -231,8 +244,11 @@ const serveUsers = (state: AppState, backends: readonly AppBackend[], now: numbe
     pod.served += 1;
     totals.users += 1;
     totals.onNew += Number(pod.isNew);
-    totals.harmed += Number(change?.harmed === true);
-    recordResponse(state, destination, change == null ? healthy : { ...healthy, ...change }, now);
+    let response = change == null ? healthy : { ...healthy, ...change };
+    if (scenario.queueTimeoutMs !== undefined)
+      response = waitInQueue(pod, response, now - (TICK_MS * remaining) / arrivals, scenario.queueTimeoutMs);
+    totals.harmed += Number(response.harmed === true);
+    recordResponse(state, destination, response, now);
   }
 };
 

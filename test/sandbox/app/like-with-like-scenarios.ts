@@ -18,6 +18,14 @@ import { type Scenario, STATUS_HANGS } from './scenario.ts';
 
 const SERVICE = { rps: 20, errorRate: 0.002 } as const;
 const JVM = { ...SERVICE, exporter: 'spring' } as const;
+/** All traffic keeps the only pod 70% busy when it is warm, so a cold one cannot serve it. */
+const BUSY_POD = {
+  ...SERVICE,
+  exporter: 'traefik',
+  replicas: 1,
+  routes: [{ name: '/invoice', share: 1, ms: 31 }],
+  queueTimeoutMs: 3_000,
+} as const;
 const STICKY_USERS = {
   sessions: { gapSeconds: 5, seconds: 120 },
   inputs: { sticky: 'true', allow: 'sticky-untested-controller' },
@@ -64,6 +72,7 @@ export const LIKE_WITH_LIKE_SCENARIOS: readonly Scenario[] = [
     earlierRelease: { change: warmUpByRequests(500) },
   }),
   buildGoodRelease('jit-warm-up-uneven-pods', { ...JVM, podSpeedSpread: 0.2, change: warmUpByRequests(500) }),
+  buildGoodRelease('jit-warm-up-busy-pod', { ...BUSY_POD, change: warmUpByRequests(500) }),
   buildGoodRelease('cache-warm-up', { ...SERVICE, change: fillLocalCache }),
   buildGoodRelease('fails-first-3-requests', { ...SERVICE, change: failFirstRequests }),
   buildBadRelease(

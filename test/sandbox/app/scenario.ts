@@ -92,6 +92,8 @@ export interface Scenario {
   readonly nodes?: number;
   /** Each pod's latency is multiplied by a factor that differs from 1 by up to this much. */
   readonly podSpeedSpread?: number;
+  /** If set, a pod serves one request at a time, and a request that takes this long fails with 504. */
+  readonly queueTimeoutMs?: number;
   /** The share of requests that fail with 500 on both versions. Defaults to 0.5%. */
   readonly errorRate?: number;
   readonly routes?: readonly Route[];
