@@ -24,6 +24,8 @@ export interface StageStart {
   readonly endOfStepsText: string;
   readonly recheckReason: string;
   readonly isControlDeployed: boolean;
+  /** The latency of the updated stable, as a multiple of the canary's. */
+  readonly stableSlowdown: number;
 }
 
 export interface StageProperties {
@@ -107,6 +109,8 @@ export interface StageProperties {
    * skips it.
    */
   readonly isOutOfSequence?: true;
+  /** True if the stage follows itself for as long as it applies. */
+  readonly mayRepeat?: true;
   /** True if the stage keeps the previous stage's weight, together with the time at which that weight was verified. */
   readonly keepsVerifiedWeight?: true;
   /**

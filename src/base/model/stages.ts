@@ -51,6 +51,17 @@ const CONTROL_STAGE = {
   omitsHoldWarning: true,
 } as const;
 
+const TRAFFIC_RETURN_STAGE = {
+  section: 'trafficReturn',
+  metricsMode: 'analysed',
+  isTrafficReturn: true,
+  resetsStepCounts: true,
+  hasConstantWeight: true,
+  awaitsScrape: true,
+  pollsQuicklyAtStart: true,
+  logsMetricsInHeartbeat: true,
+} as const;
+
 const STAGES = {
   // Stages of the `preparing` phase. `smoke` also runs in the `progressing` phase, after each new weight.
   claim: {
@@ -368,16 +379,17 @@ const STAGES = {
         ? `Reverting Deployment ${plan.target.deployment} to the old version`
         : `Waiting for Deployment ${plan.target.deployment} to be ready`,
   },
-  'return-some': {
+  'drain-stable': {
     section: 'trafficReturn',
-    metricsMode: 'analysed',
+    metricsMode: 'off',
     isTrafficReturn: true,
-    isFirstTrafficReturn: true,
+    isOutOfSequence: true,
     resetsStepCounts: true,
-    hasConstantWeight: true,
-    awaitsScrape: true,
-    pollsQuicklyAtStart: true,
-    logsMetricsInHeartbeat: true,
+    describe: () => 'Shifting all traffic to the canary, so that stable can finish its queued requests',
+  },
+  'return-some': {
+    ...TRAFFIC_RETURN_STAGE,
+    isFirstTrafficReturn: true,
     describe: ({ isUndoing, plan, desiredTraffic, observation }) => {
       const stableWeight = formatWeight(ALL_TRAFFIC - desiredTraffic.canary);
       if (isStableUpdatedInPlace(plan) && !isUndoing)
@@ -387,16 +399,15 @@ const STAGES = {
       return `Stable is ready${versionText}. Shifting ${stableWeight} of traffic back to it`;
     },
   },
+  'return-more': {
+    ...TRAFFIC_RETURN_STAGE,
+    mayRepeat: true,
+    describe: ({ desiredTraffic, stableSlowdown }) =>
+      `Stable's new pods have ${stableSlowdown.toFixed(1)}x the canary's latency. Shifting ${formatWeight(ALL_TRAFFIC - desiredTraffic.canary)} of traffic back to stable`,
+  },
   'return-all': {
-    section: 'trafficReturn',
-    metricsMode: 'analysed',
-    isTrafficReturn: true,
-    resetsStepCounts: true,
+    ...TRAFFIC_RETURN_STAGE,
     precedesDrain: true,
-    hasConstantWeight: true,
-    awaitsScrape: true,
-    pollsQuicklyAtStart: true,
-    logsMetricsInHeartbeat: true,
     describe: () => 'Shifting all traffic back to stable',
   },
   'hand-over-route': {

@@ -5,3 +5,4 @@ export { findFailingControl, findHangingControl, findStalledControl } from './co
 export { countRequestsOfOldestPod, findControlBeforePods, planControl } from './control/plan.ts';
 export { CONTROL_TESTS, computeUnexplainedSlowdown } from './control/tests.ts';
 export { findFailuresAtStart } from './warm-up/allowance.ts';
+export { measureSlowdownOfUpdatedStable } from './warm-up/new-pods.ts';

@@ -2,3 +2,4 @@
 export { canRecheck, getLastRecheckEnd, getRecheckDurationMs, MAX_RECHECK_MS } from './recheck/doubt.ts';
 export { expireBaselines } from './recheck/expiry.ts';
 export { findRecheckOutcome, getRecheckTimeoutMs, hasStableRecoveredToo } from './recheck/outcome.ts';
+export { getRecurringIncidentMs } from './recheck/recurring-incidents.ts';

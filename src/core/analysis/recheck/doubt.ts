@@ -14,9 +14,9 @@ import {
   computeServiceRequestRate,
   countAllRequests,
   countSymptom,
+  sumReferenceCounts,
   sumScrapeReadings,
   sumServiceCounts,
-  sumStableCounts,
 } from './symptom.ts';
 
 export type SymptomAssessment =
@@ -154,7 +154,7 @@ const measureSymptomLevels = (rollout: Rollout, metric: MetricState, symptom: Sy
   const isAfterRecheck = ({ from }: ScrapeReading): boolean => from >= getLastRecheckEnd(rollout);
   const recentStable = sumScrapeReadings(metric.recentScrapes?.readings.stable.filter(isAfterRecheck) ?? []);
   const hasRecentStable = countAllRequests(recentStable) >= MIN_RECENT_STABLE_REQUESTS;
-  const stable = hasRecentStable ? recentStable : sumStableCounts(metric);
+  const stable = hasRecentStable ? recentStable : sumReferenceCounts(metric);
   return {
     ...symptom,
     degradedLevel: computeSymptomLevel(sumCurrentServiceCounts(rollout, metric), symptom),
@@ -187,7 +187,7 @@ export const assessSymptom = (rollout: Rollout, metric: MetricState, symptom: Sy
   const { plan, traffic, step } = rollout;
   const isCanaryTested = metric.versionUnderTest === 'canary';
   if (traffic.desired.canary === (isCanaryTested ? ALL_TRAFFIC : 0) && plan.target.selectors === undefined) {
-    const usualLevel = computeSymptomLevel(sumStableCounts(metric), symptom);
+    const usualLevel = computeSymptomLevel(sumReferenceCounts(metric), symptom);
     const incident = compareWithRecurringIncidents(plan, metric, symptom, usualLevel);
     if (incident !== 'lasts-longer') return { kind: incident === 'may-end' ? 'unmeasured' : 'explained' };
   }

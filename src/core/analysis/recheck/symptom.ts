@@ -43,8 +43,10 @@ const toStreamCounts = (failures: readonly number[]): RouteCounts =>
 export const sumScrapeReadings = (readings: readonly ScrapeReading[]): RouteCounts =>
   addRouteCounts(readings.flatMap(({ counts, failures }) => [counts, toStreamCounts(failures)]));
 
-/** Returns stable's counts of the whole rollout. */
-export const sumStableCounts = ({ counts, streams, sickPod }: MetricState): RouteCounts => {
+/** Returns the whole rollout's counts of the version that is not under test. That is stable, until it is updated. */
+export const sumReferenceCounts = ({ counts, streams, sickPod, versionUnderTest }: MetricState): RouteCounts => {
+  if (versionUnderTest === 'stable')
+    return { ...counts?.canary, ...toStreamCounts(streams.map(({ total }) => total.canary.failures)) };
   const stable = counts?.stable ?? {};
   // The counts start again when a sick pod is found, but the totals of the sequential tests go on.
   const countFailures = ({ total }: EvidenceStream): number =>

@@ -11,13 +11,32 @@ import { canRunControl, findControlBeforePods } from '../control/plan.ts';
 import { computeUnexplainedSlowdown } from '../control/tests.ts';
 import { computeLatencyAllowance, getKnownWarmUp } from './allowance.ts';
 import { listPodHistories, sumPeriods } from './pod-history.ts';
-import { computeRelativeLatency, hasPodWarmedUp, haveFastPodsSlowedDown, measureNewPods } from './trend.ts';
+import {
+  computeRelativeLatency,
+  hasPodWarmedUp,
+  haveFastPodsSlowedDown,
+  listRecentPeriods,
+  MAX_WARM_UP_WAIT_MS,
+  measureNewPods,
+} from './trend.ts';
 
 /**
- * The latency of the pods after a control must be this many standard errors above the allowed one. `spread` is the
+ * The latency of new pods must be this many standard errors above the allowed one. `spread` is the
  * assumed standard deviation of one route's latency, as a share of its mean.
  */
 const CONFIRMATION = { standardErrors: 2.5, spread: 2 / 3 } as const;
+
+const computeSignificantFactor = (requests: number, referenceRequests = Number.POSITIVE_INFINITY): number =>
+  Math.exp(CONFIRMATION.standardErrors * CONFIRMATION.spread * Math.sqrt(1 / requests + 1 / referenceRequests));
+
+/** Returns the recent latency of stable's new pods as a multiple of the canary's, or 1 unless it is clearly higher. */
+export const measureSlowdownOfUpdatedStable = (metric: MetricState): number => {
+  const periods = metric.versionUnderTest === 'stable' ? listRecentPeriods(metric) : [];
+  const requests = sumPeriods(periods, 'requests');
+  if (requests < FIRST_REQUESTS) return 1;
+  const factor = computeRelativeLatency(periods);
+  return factor >= computeSignificantFactor(requests) ? factor : 1;
+};
 
 const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Control): SymptomLevel | null => {
   const { canary, measured } = control;
@@ -28,8 +47,7 @@ const findRepeatedSlowdown = (rollout: Rollout, metric: MetricState, control: Co
   const allowed = 1 + periods.reduce((sum, period) => sum + computeLatencyAllowance(warmUp, period), 0) / requests;
   // A warm-up is measured on few requests too, which adds to the error.
   const warmUpRequests = control.warmUp === undefined ? Number.POSITIVE_INFINITY : (measured?.requests ?? 0);
-  const standardError = CONFIRMATION.spread * Math.sqrt(1 / requests + 1 / warmUpRequests);
-  const significantFactor = Math.exp(CONFIRMATION.standardErrors * standardError);
+  const significantFactor = computeSignificantFactor(requests, warmUpRequests);
   // The pods must also be nearer to the first ones than to the allowed latency.
   const minLevel = allowed * Math.max(significantFactor, RELEVANT_SLOWDOWN.factor, Math.sqrt(canary.level / allowed));
   const level = computeRelativeLatency(periods);
@@ -52,8 +70,12 @@ export const assessNewPods = (
     return { mayWarmUp: false, areSlow: false, ...(repeatedSlowdown && { repeatedSlowdown }) };
   }
   const pods = measureNewPods(metric);
-  // The updated stable runs the canary's image, so its new pods always get the whole time.
-  if (pods === null || metric.versionUnderTest === 'stable') return { mayWarmUp: pods !== null, areSlow: false };
+  if (metric.versionUnderTest === 'stable') {
+    // The updated stable runs the canary's image, so its new pods get the whole time at each weight.
+    const isWeightNew = (metric.sampledAt ?? 0) - rollout.stage.since < MAX_WARM_UP_WAIT_MS;
+    return { mayWarmUp: pods !== null || isWeightNew, areSlow: false };
+  }
+  if (pods === null) return { mayWarmUp: false, areSlow: false };
   if (haveFastPodsSlowedDown(metric)) return { mayWarmUp: false, areSlow: false };
   // A pod that has warmed up speaks for those that follow it, whose own trend a router's counts would hide.
   if (hasPodWarmedUp(metric)) return { mayWarmUp: true, areSlow: false };

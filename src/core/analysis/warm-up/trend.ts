@@ -7,7 +7,7 @@ import { RELEVANT_SLOWDOWN } from '../comparison/slowdown.ts';
 import { isUnnamedPod, sumPeriods } from './pod-history.ts';
 
 /** A pod that is getting faster may hold the weight for this long. So may any new pod if no control is possible. */
-const MAX_WARM_UP_WAIT_MS: Ms = 120_000;
+export const MAX_WARM_UP_WAIT_MS: Ms = 120_000;
 /**
  * A trend compares the two halves of the pods' requests, once they cover `ms` and `requests`. The pods are getting faster
  * if the second half's latency is below `factor` of the first's. That factor applies once for each `ms`, so that an
@@ -41,6 +41,10 @@ const listLivePods = ({
   const newestAt = Math.max(...pods.map(([, periods]) => periods.at(-1)?.to ?? 0));
   return pods.filter(([, periods]) => newestAt - (periods.at(-1)?.to ?? 0) < MAX_WARM_UP_WAIT_MS);
 };
+
+/** Lists the periods that hold the later half of each live pod's requests. */
+export const listRecentPeriods = (metric: Pick<MetricState, 'podHistory'>): readonly PodPeriod[] =>
+  listLivePods(metric).flatMap(([, periods]) => splitInHalves(periods).findLast((half) => half.length > 0) ?? []);
 
 interface PodTrend {
   readonly requests: number;

@@ -304,12 +304,15 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
   // Without a router, no traffic is shifted back to the updated stable, so there is no reason to warn of missing metric
   // data.
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.capabilities.supportsAllTraffic) return rollout;
-  const lateErrors = hasStageFlag(stage, 'isFirstTrafficReturn') ? null : describeLateErrors(rollout);
+  if (getStageProperties(stage).metricsMode === 'off') return rollout;
+  const hasAllTraffic = rollout.traffic.desired.canary === 0;
+  const lateErrors = hasAllTraffic ? describeLateErrors(rollout) : null;
   if (lateErrors !== null) return withWarnings(rollout, lateErrors);
   const missingData = describeMissingData(rollout);
   if (missingData === null) return rollout;
-  const trafficText = hasStageFlag(stage, 'isFirstTrafficReturn') ? 'with part of the traffic' : 'with all traffic';
-  return withWarnings(rollout, `The updated stable was not analysed ${trafficText} (${missingData})`);
+  const trafficText = hasAllTraffic ? 'with all traffic' : 'with part of the traffic';
+  const warning = `The updated stable was not analysed ${trafficText} (${missingData})`;
+  return warnings.includes(warning) ? rollout : withWarnings(rollout, warning);
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {

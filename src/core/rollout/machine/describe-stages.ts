@@ -5,6 +5,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { StageStart } from '../../../base/model/stage-properties.ts';
 import { getStageProperties, hasStageFlag, needsCanaryScaleUp } from '../../../base/model/stages.ts';
 import { formatAllTrafficPhrase } from './bypass-traffic.ts';
+import { measureStableSlowdown } from './slow-start.ts';
 import { hasStepPassedWithoutData } from './steps.ts';
 
 const toStageStart = (rollout: Rollout): StageStart => ({
@@ -20,6 +21,7 @@ const toStageStart = (rollout: Rollout): StageStart => ({
   endOfStepsText: describeEndOfSteps(rollout),
   recheckReason: rollout.analysis.rechecks?.at(-1)?.rollbackReason.text ?? '',
   isControlDeployed: isControlDeployed(rollout.analysis),
+  stableSlowdown: measureStableSlowdown(rollout),
 });
 
 /** Returns the log line for the start of the current stage, or null if the stage has none. */

@@ -3,6 +3,7 @@
 
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
+import { isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
@@ -12,8 +13,8 @@ import { enterStageByName } from './stage.ts';
 import { dropCancellableEffects } from './transitions.ts';
 
 /**
- * Repeats the return of traffic once, if the finding came while the canary had no traffic or with the first requests of
- * stable's new pods. Returns null for any other failure.
+ * Repeats the return of traffic once, if the finding came with the first requests of stable's new pods, or after stable
+ * had passed with less traffic. Returns null for any other failure.
  */
 export const recheckUpdatedStable = (rollout: Rollout, reason: Reason, now: Ms): Rollout | null => {
   const { plan, stage, traffic, promotion, observation, analysis } = rollout;
@@ -25,7 +26,8 @@ export const recheckUpdatedStable = (rollout: Rollout, reason: Reason, now: Ms):
     plan.capabilities.supportsAllTraffic &&
     plan.capabilities.weightGranularity < ALL_TRAFFIC &&
     (observation?.canary?.ready ?? 0) > 0;
-  const isDoubtful = traffic.desired.canary === 0 || (spec.kind === 'counted' && findFailuresAtStart(metric) !== null);
+  const hasPassedFirstWeight = !hasStageFlag(stage, 'isFirstTrafficReturn');
+  const isDoubtful = hasPassedFirstWeight || (spec.kind === 'counted' && findFailuresAtStart(metric) !== null);
   if (!canCanaryServe || !isDoubtful) return null;
 
   const canaryWeight = rollout.record.weightChanges?.findLast(({ weight }) => weight > 0)?.weight ?? 0;
@@ -35,5 +37,8 @@ export const recheckUpdatedStable = (rollout: Rollout, reason: Reason, now: Ms):
     analysis: { metrics: analysis.metrics.map((each) => ({ ...withoutEvidence(each), podAges: each.podAges })) },
   });
   const warning = `The updated stable is compared with the canary again, because an incident or its new pods may have caused this finding. ${reason.metric}: ${metric.verdict.explanation}`;
-  return canaryWeight === 0 ? null : enterStageByName(withWarnings(restarted, warning), 'return-some', now);
+  // Requests that queued up at the higher weight would fail in the second comparison too. With `promote-at: last-step`,
+  // the canary has too few pods to take all traffic meanwhile.
+  const nextStage = hasPassedFirstWeight && !isStableUpdatedInPlace(plan) ? 'drain-stable' : 'return-some';
+  return canaryWeight === 0 ? null : enterStageByName(withWarnings(restarted, warning), nextStage, now);
 };

@@ -144,7 +144,8 @@ export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => 
 export const findNextStageDefinition = (rollout: Rollout): StageDefinition | null => {
   const definitions = STAGES_BY_PHASE[rollout.phase];
   const index = definitions.findIndex(({ name }) => name === rollout.stage.name);
-  return definitions.slice(index + 1).find((definition) => isNextInSequence(definition, rollout)) ?? null;
+  const candidates = definitions.slice(hasStageFlag(rollout.stage, 'mayRepeat') ? index : index + 1);
+  return candidates.find((definition) => isNextInSequence(definition, rollout)) ?? null;
 };
 
 export const enterStageByName = (rollout: Rollout, name: StageName, now: Ms): Rollout => {

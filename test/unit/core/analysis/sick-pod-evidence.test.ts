@@ -7,7 +7,7 @@ import type { EvidenceSpec } from '../../../../src/core/analysis/comparison/verd
 import {
   countAllRequests,
   countSymptom,
-  sumStableCounts,
+  sumReferenceCounts,
   toStreamCountName,
 } from '../../../../src/core/analysis/recheck/symptom.ts';
 import { EMPTY_DISPERSION_SUMS } from '../../../../src/core/analysis/service/overdispersion-estimate.ts';
@@ -41,7 +41,7 @@ describe('when a sick pod of stable is found', () => {
   });
 
   test("stable's counts start again from its healthy pods, and keep their share of slow requests", () => {
-    const counts = sumStableCounts(findSickPodLate());
+    const counts = sumReferenceCounts(findSickPodLate());
 
     expect(countAllRequests(counts)).toBe(200);
     expect(countSymptom(counts, { countKind: toStreamCountName(0), route: null })).toBeCloseTo(20);

@@ -1,57 +1,29 @@
 import type { Plan } from '../../../../base/model/plan.ts';
-import { getStepBucketWaitMs } from '../../../../base/model/provider-delay.ts';
 import type { Rollout, WorkloadStage } from '../../../../base/model/rollout.ts';
-import {
-  doesHelmRunLast,
-  isCanaryAnalysedAtFullLoad,
-  isStableUpdatedUnderTraffic,
-} from '../../../../base/model/serving.ts';
-import type { Traffic } from '../../../../base/model/traffic.ts';
+import { isCanaryAnalysedAtFullLoad, isStableUpdatedUnderTraffic } from '../../../../base/model/serving.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
-import { computeMinStepDuration } from '../../../analysis/timing.ts';
 import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';
 import { cleanupStages } from './cleaning.ts';
 import { controlStages } from './control.ts';
 import { failoverStages } from './failover.ts';
-import {
-  computeCanaryWeightAfterFailedPromotion,
-  getFullCanarySize,
-  isCanaryDownAndStableUp,
-  isStableDeployedByUser,
-} from './in-place.ts';
+import { computeCanaryWeightAfterFailedPromotion, getFullCanarySize, isStableDeployedByUser } from './in-place.ts';
 import { recheckStage } from './recheck.ts';
 import {
   buildDesiredTraffic,
   defineStage,
   hasCanaryAutoscaler,
+  needsStableUpdate,
   type StageDefinition,
-  willCanaryBecomeStable,
 } from './stage-definition.ts';
+import { shouldReturnTrafficInSteps, trafficReturnStages } from './traffic-return.ts';
 import { verifyStableStage } from './verify-stable.ts';
 import { describeCanaryPodsWait, describeWeightWait, describeWriteWait, findFreshObservation } from './waits.ts';
 import { getWholeReleaseStageTimeoutMs, helmHandoverStages, isHandedOverToHelm } from './whole-release.ts';
 
 /** True if all traffic moves to the canary before stable is updated. */
 const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpdatedUnderTraffic(plan);
-/**
- * True if stable is a separate Deployment that must be updated. Otherwise, as on Knative, the canary itself becomes
- * stable when it is promoted.
- */
-const needsStableUpdate = (rollout: Rollout): boolean => !willCanaryBecomeStable(rollout);
-/** True if the updated stable is analysed before it gets all traffic back. */
-const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.capabilities.supportsAllTraffic;
-
-/** The canary's weight when traffic starts to return to the updated stable, which then gets 20%. */
-const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
-
-/**
- * Returns the traffic split with which traffic starts to return to the updated stable, which gets 20%. Stable keeps its
- * share if it already has more, as with `promote-at: last-step`.
- */
-const buildFirstTrafficSplitForUpdatedStable = (rollout: Rollout): Traffic =>
-  buildDesiredTraffic(rollout, Math.min(rollout.traffic.desired.canary, FIRST_RETURN_CANARY_WEIGHT));
 
 const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
   kind: 'revert-stable',
@@ -72,39 +44,6 @@ const describeStableRolloutWait = (rollout: Rollout): string | null => {
   if (observation.progress === null) return 'stable';
   return observation.progress.kind === 'pending' ? observation.progress.waitingFor : null;
 };
-
-/** Describes the wait for the analysis of the updated stable, or returns null once it is over. */
-const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null => {
-  // When a promotion is undone, the reverted stable is not analysed, because its old version served all traffic before
-  // the rollout.
-  if (rollout.promotion.isUndoing) return null;
-  const hasWaitedMinimum = now - (rollout.stage.verifiedAt ?? now) >= rollout.plan.timings.finalHoldMs;
-  return hasWaitedMinimum && isCanaryDownAndStableUp(rollout) ? null : describeWaitForMetricsAtWeight(rollout, now);
-};
-
-/** The updated stable is analysed with all traffic for as long as the canary drains, which costs no extra time. */
-const describeAnalysisDuringDrainWait = (rollout: Rollout, now: Ms): string | null => {
-  const isAnalysed = !rollout.promotion.isUndoing && rollout.plan.metrics.some(({ kind }) => kind !== 'measured');
-  // The canary must also have drained before it leaves the route for Helm.
-  const waitsForDrain = isAnalysed || isHandedOverToHelm(rollout);
-  return describeStableAnalysisWait(rollout, now) ?? (waitsForDrain ? describeDrainWait(rollout, now) : null);
-};
-
-const getTrafficReturnTimeoutMs = (plan: Plan): Ms =>
-  plan.timings.verifyTimeoutMs +
-  computeMinStepDuration(plan, 'return') +
-  2 * getStepBucketWaitMs(plan) +
-  plan.timings.noDataTimeoutMs;
-
-/** True if the user's deploy step reset the route, which removed the canary's backend and its traffic. */
-const wasRouteResetByDeploy = ({ plan, observation }: Rollout): boolean =>
-  plan.policy.until?.kind === 'promotion' &&
-  !isStableUpdatedUnderTraffic(plan) &&
-  observation?.isRouteRestored === true;
-
-/** True if Helm has failed after the route was restored for it, so that stable already has all traffic. */
-const isRouteRestoredForHelm = ({ plan, promotion, observation }: Rollout): boolean =>
-  doesHelmRunLast(plan) && promotion.isUndoing && observation?.isRouteRestored === true;
 
 /**
  * The stages of a promotion: the canary is analysed with all traffic, stable is updated, and the traffic returns. From
@@ -177,34 +116,7 @@ export const promotingStages: readonly StageDefinition[] = [
       getRollingUpdateTimeoutMs(plan) + (plan.target.wholeRelease?.helm === undefined ? 0 : HELM_ROLLBACK_MS),
     onFailure: 'halt',
   }),
-  defineStage('return-some', 'promote-failed', {
-    shouldRun: (rollout) =>
-      needsStableUpdate(rollout) &&
-      shouldReturnTrafficInSteps(rollout) &&
-      rollout.plan.capabilities.weightGranularity < ALL_TRAFFIC &&
-      !isCanaryDownAndStableUp(rollout) &&
-      !wasRouteResetByDeploy(rollout) &&
-      buildFirstTrafficSplitForUpdatedStable(rollout).canary > 0,
-    desiredTraffic: buildFirstTrafficSplitForUpdatedStable,
-    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
-    waitingFor: (rollout, now) => {
-      if (isCanaryDownAndStableUp(rollout)) return null;
-      return describeWeightWait(rollout, now) ?? describeStableAnalysisWait(rollout, now);
-    },
-    deadlineMs: getTrafficReturnTimeoutMs,
-    onFailure: 'halt',
-  }),
-  defineStage('return-all', 'promote-failed', {
-    shouldRun: (rollout) =>
-      needsStableUpdate(rollout) && !wasRouteResetByDeploy(rollout) && !isRouteRestoredForHelm(rollout),
-    desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
-    intent: ({ traffic }) => ({ kind: 'traffic', desired: traffic.desired }),
-    waitingFor: (rollout, now) =>
-      describeWeightWait(rollout, now) ??
-      (shouldReturnTrafficInSteps(rollout) ? describeAnalysisDuringDrainWait(rollout, now) : null),
-    deadlineMs: (plan) => getTrafficReturnTimeoutMs(plan) + plan.timings.drainMs,
-    onFailure: 'halt',
-  }),
+  ...trafficReturnStages,
   ...helmHandoverStages,
   defineStage('drain', 'promote-failed', {
     shouldRun: (rollout) =>

@@ -85,6 +85,12 @@ export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints,
 export const willCanaryBecomeStable = ({ plan }: Rollout): boolean => !getWorkloadKind(plan.target).updatesStable;
 
 /**
+ * True if stable is a separate Deployment that must be updated. Otherwise, as on Knative, the canary itself becomes
+ * stable when it is promoted.
+ */
+export const needsStableUpdate = (rollout: Rollout): boolean => !willCanaryBecomeStable(rollout);
+
+/**
  * True if the canary has its own HorizontalPodAutoscaler. Its minimum must then follow each step's needs, however many
  * pods the canary currently has.
  */

@@ -1,0 +1,63 @@
+// The promotion replaces all of stable's pods, and cold pods may be unable to serve all traffic. The canary's warm pods
+// have just served it. Pods that take twice as long for a request are therefore trusted with about half.
+
+import type { Plan } from '../../../base/model/plan.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../base/util/units.ts';
+import { measureSlowdownOfUpdatedStable, RELEVANT_SLOWDOWN } from '../../analysis/control.ts';
+import { listMetricsThatCanFailRollout } from './step-gate.ts';
+
+/** The updated stable starts with this weight, which rises by as much at a time while its pods are slow. */
+export const RETURN_STEP_WEIGHT: BasisPoints = 2_000;
+const MAX_SLOW_START_STEP_MS: Ms = 60_000;
+
+/** Returns how long stable's slow pods keep one weight at most. They may be on slow nodes, and never get faster. */
+export const getSlowStartStepMs = ({ steps }: Plan): Ms =>
+  Math.min(MAX_SLOW_START_STEP_MS, Math.max(0, ...steps.map(({ intervalMs }) => intervalMs)));
+
+/** Returns the latency of stable's new pods as a multiple of the canary's, or 1 unless it is clearly higher. */
+export const measureStableSlowdown = (rollout: Rollout): number => {
+  if (rollout.promotion.isUndoing) return 1;
+  // A provider that reports late would make every further weight take minutes.
+  const slowdowns = listMetricsThatCanFailRollout(rollout)
+    .filter(([{ kind, provider }]) => kind === 'latency' && provider === undefined)
+    .map(([, metric]) => measureSlowdownOfUpdatedStable(metric));
+  return Math.max(1, ...slowdowns);
+};
+
+const canStableServe = (rollout: Rollout, weight: BasisPoints): boolean =>
+  measureStableSlowdown(rollout) * weight < RELEVANT_SLOWDOWN.factor * ALL_TRAFFIC;
+
+const getNextStableWeight = ({ traffic }: Rollout): BasisPoints =>
+  Math.min(ALL_TRAFFIC, ALL_TRAFFIC - traffic.desired.canary + RETURN_STEP_WEIGHT);
+
+/** Returns the canary's next weight. It is 0 if stable's pods are about as fast as the canary's. */
+export const computeNextCanaryWeight = (rollout: Rollout): BasisPoints =>
+  canStableServe(rollout, ALL_TRAFFIC) ? 0 : ALL_TRAFFIC - getNextStableWeight(rollout);
+
+/** True if an error metric has at least this evidence score against the updated stable. */
+export const hasEvidenceOfErrors = (rollout: Rollout, minScore: number): boolean =>
+  !rollout.promotion.isUndoing &&
+  listMetricsThatCanFailRollout(rollout).some(
+    ([{ kind }, { verdict }]) => kind === 'counted' && (verdict.evidenceScore ?? 0) >= minScore,
+  );
+
+/** True if most of stable's failures are no evidence yet, because the canary's scrape is still to come. */
+const hasUncomparedFailures = (rollout: Rollout): boolean =>
+  listMetricsThatCanFailRollout(rollout).some(([{ kind }, { recentScrapes, streams }]) => {
+    const failures = (recentScrapes?.uncoveredReadings ?? []).reduce(
+      (sum, scrape) => sum + (scrape.failures[0] ?? 0),
+      0,
+    );
+    const comparedFailures = streams[0]?.evidence.subject.failures ?? 0;
+    return kind === 'counted' && failures >= comparedFailures + rollout.plan.analysis.minFailures;
+  });
+
+/** Describes why stable must not get more traffic yet, or returns null once it may. */
+export const describeSlowStartWait = (rollout: Rollout, now: Ms): string | null => {
+  const { plan, stage, promotion } = rollout;
+  if (promotion.isUndoing || now - (stage.verifiedAt ?? now) >= getSlowStartStepMs(plan)) return null;
+  if (hasEvidenceOfErrors(rollout, plan.analysis.holdOdds) || hasUncomparedFailures(rollout))
+    return "more evidence about stable's errors";
+  return canStableServe(rollout, getNextStableWeight(rollout)) ? null : "stable's new pods to warm up";
+};
