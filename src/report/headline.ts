@@ -253,6 +253,7 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
   if (hasStageFlag(stage, 'isReportedAsStableUpdate')) return inlineText`${shareText}updating stable`;
   if (hasStageFlag(stage, 'isFallbackToCanary'))
     return inlineText`${shareText}halting; the canary keeps the traffic that it can serve`;
+  if (stage.name === 'drain-stable') return inlineText`${shareText}draining the updated stable for a second comparison`;
   if (hasStageFlag(stage, 'isTrafficReturn')) return inlineText`${shareText}shifting traffic to the updated stable`;
   if (hasStageFlag(stage, 'isFullLoad')) return inlineText`${shareText}analysing it at full load`;
   if (rollout.promotion.committedAt === null) return inlineText`${shareText}preparing to update stable`;

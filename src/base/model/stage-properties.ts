@@ -83,7 +83,7 @@ export interface StageProperties {
   readonly awaitsUserDeploy?: true;
   /** True if the stage waits for stable to finish its rolling update to the new version. */
   readonly awaitsUpdatedStable?: true;
-  /** True if the stage shifts traffic back to stable after stable was updated or reverted. */
+  /** True if the stage belongs to the return of traffic to stable, after stable was updated or reverted. */
   readonly isTrafficReturn?: true;
   /**
    * True if the stage is the first to shift traffic to the updated stable. Metrics may then still include the old

@@ -59,6 +59,24 @@ test.each([
   }),
 );
 
+test('the report warns of a stable that stays far slower than the canary', () =>
+  runWithRealisticApp(buildQuietService(changeUpdatedStable(({ ms }) => ({ ms: 8 * ms }))), 1, async (app) => {
+    const { run } = await app.release({ interval: '30s' });
+
+    expect(run.outputs['status'], run.stdout).toBe('promoted');
+    expect(Number(/still had ([\d.]+)x/.exec(run.summary)?.[1])).toBeGreaterThan(6);
+  }));
+
+test("with `promote-at: last-step`, a second comparison starts from the last step's weight", () => {
+  const failLater: Change = ({ ms }, { served }) => ({ ms: 3 * ms, ...(served > 900 && { code: 500 }) });
+  const inputs = { weights: '50', 'promote-at': 'last-step' };
+  return runWithRealisticApp({ ...buildQuietService(changeUpdatedStable(failLater)), inputs }, 1, async (app) => {
+    const { status, weights, log } = await releaseAndListWeights(app);
+
+    expect([status, weights], log).toEqual(['halted', [50, 30, 50, 100]]);
+  });
+});
+
 test("an overloaded pod's queue does not count against its second comparison", () =>
   runWithRealisticApp(OVERLOADED_STABLE, 1, async (app) => {
     const { status, weights, log } = await releaseAndListWeights(app);

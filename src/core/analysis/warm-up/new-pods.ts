@@ -73,7 +73,9 @@ export const assessNewPods = (
   if (metric.versionUnderTest === 'stable') {
     // The updated stable runs the canary's image, so its new pods get the whole time at each weight.
     const isWeightNew = (metric.sampledAt ?? 0) - rollout.stage.since < MAX_WARM_UP_WAIT_MS;
-    return { mayWarmUp: pods !== null || isWeightNew, areSlow: false };
+    // A Deployment that has passed must not fail only because another one in its group takes longer.
+    const hasPassed = rollout.stage.waitedForGroupAt !== undefined;
+    return { mayWarmUp: pods !== null || isWeightNew || hasPassed, areSlow: false };
   }
   if (pods === null) return { mayWarmUp: false, areSlow: false };
   if (haveFastPodsSlowedDown(metric)) return { mayWarmUp: false, areSlow: false };

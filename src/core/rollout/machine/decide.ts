@@ -35,6 +35,7 @@ import { finishOrUndoPromotionByStableVersion } from './read-stable.ts';
 import { findBlockedRecheckReason, finishRecheck } from './recheck.ts';
 import { recheckUpdatedStable } from './recheck-stable.ts';
 import { recordRolloutEvent } from './record.ts';
+import { describeSlowStable } from './slow-start.ts';
 import { enterPhase, enterStage, enterStageByName, findNextStageDefinition, findStageDefinition } from './stage.ts';
 import { advanceStepClock, isBlockedBySuspectMetric, listActiveWaits } from './step-clock.ts';
 import { isZeroWeightStep, wereAllMetricsQueriedInStage } from './step-gate.ts';
@@ -304,15 +305,14 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
   // Without a router, no traffic is shifted back to the updated stable, so there is no reason to warn of missing metric
   // data.
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.capabilities.supportsAllTraffic) return rollout;
-  if (getStageProperties(stage).metricsMode === 'off') return rollout;
   const hasAllTraffic = rollout.traffic.desired.canary === 0;
-  const lateErrors = hasAllTraffic ? describeLateErrors(rollout) : null;
-  if (lateErrors !== null) return withWarnings(rollout, lateErrors);
+  if (!hasAllTraffic && !hasStageFlag(stage, 'isFirstTrafficReturn')) return rollout;
+  const lateProblem = hasAllTraffic ? (describeLateErrors(rollout) ?? describeSlowStable(rollout)) : null;
+  if (lateProblem !== null) return withWarnings(rollout, lateProblem);
   const missingData = describeMissingData(rollout);
   if (missingData === null) return rollout;
   const trafficText = hasAllTraffic ? 'with all traffic' : 'with part of the traffic';
-  const warning = `The updated stable was not analysed ${trafficText} (${missingData})`;
-  return warnings.includes(warning) ? rollout : withWarnings(rollout, warning);
+  return withWarnings(rollout, `The updated stable was not analysed ${trafficText} (${missingData})`);
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {

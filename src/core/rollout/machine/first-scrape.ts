@@ -1,5 +1,5 @@
-// After the last step, three stages each set a weight and end as soon as the metrics reflect it: the canary at full
-// load, and the two stages that return traffic to the updated stable.
+// After the last step, some stages set a weight and wait only until the metrics reflect it: the canary at full load, and
+// the stages that return traffic to the updated stable.
 
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { Plan } from '../../../base/model/plan.ts';

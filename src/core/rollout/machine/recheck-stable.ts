@@ -30,7 +30,7 @@ export const recheckUpdatedStable = (rollout: Rollout, reason: Reason, now: Ms):
   const isDoubtful = hasPassedFirstWeight || (spec.kind === 'counted' && findFailuresAtStart(metric) !== null);
   if (!canCanaryServe || !isDoubtful) return null;
 
-  const canaryWeight = rollout.record.weightChanges?.findLast(({ weight }) => weight > 0)?.weight ?? 0;
+  const canaryWeight = isStableUpdatedInPlace(plan) ? (rollout.record.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
   const restarted = updateRollout(dropCancellableEffects(rollout), {
     traffic: { desired: { ...traffic.desired, canary: canaryWeight } },
     promotion: { hasRecheckedStable: true },

@@ -1,5 +1,6 @@
 // The promotion replaces all of stable's pods, and cold pods may be unable to serve all traffic. The canary's warm pods
-// have just served it. Pods that take twice as long for a request are therefore trusted with about half.
+// have just served it. A pod's capacity falls as its latency rises, however few milliseconds that is, so stable's weight
+// follows the ratio of the two latencies.
 
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -60,4 +61,11 @@ export const describeSlowStartWait = (rollout: Rollout, now: Ms): string | null 
   if (hasEvidenceOfErrors(rollout, plan.analysis.holdOdds) || hasUncomparedFailures(rollout))
     return "more evidence about stable's errors";
   return canStableServe(rollout, getNextStableWeight(rollout)) ? null : "stable's new pods to warm up";
+};
+
+/** Returns a warning if stable is still far slower than the canary when it keeps all traffic, or null. */
+export const describeSlowStable = (rollout: Rollout): string | null => {
+  const slowdown = measureStableSlowdown(rollout);
+  if (slowdown < RELEVANT_SLOWDOWN.gross) return null;
+  return `The updated stable still had ${slowdown.toFixed(1)}x the canary's latency with all traffic. Its pods may be cold, or their nodes or config may differ from the canary's. Check that they get faster`;
 };

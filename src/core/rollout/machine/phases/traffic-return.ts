@@ -42,15 +42,21 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
   return hasWaitedMinimum && isCanaryDownAndStableUp(rollout) ? null : describeWaitForMetricsAtWeight(rollout, now);
 };
 
+/** Errors have outlasted the recurring incidents within this time, and the scrapes that show it have been read. */
+const getMaxIncidentWaitMs = (plan: Plan): Ms => {
+  const incidentMs = getRecurringIncidentMs(plan);
+  return incidentMs === 0 ? 0 : 2 * incidentMs + 4 * plan.timings.counterIntervalMs + plan.timings.drainMs;
+};
+
 /**
  * If a service has recurring incidents, errors fail the analysis only once they outlast those. The canary must stay
  * until then, because it may have to take the traffic back.
  */
 const describeIncidentWait = (rollout: Rollout, now: Ms): string | null => {
   const { plan, stage } = rollout;
-  if (getRecurringIncidentMs(plan) === 0 || isCanaryDownAndStableUp(rollout)) return null;
+  if (isCanaryDownAndStableUp(rollout)) return null;
   const hasErrors = hasEvidenceOfErrors(rollout, plan.analysis.rollbackOdds);
-  const isTimeUp = now - (stage.verifiedAt ?? now) >= plan.timings.noDataTimeoutMs;
+  const isTimeUp = now - (stage.verifiedAt ?? now) >= getMaxIncidentWaitMs(plan);
   return hasErrors && !isTimeUp ? "stable's errors to end, as the service's earlier incidents did" : null;
 };
 
@@ -140,7 +146,7 @@ export const trafficReturnStages: readonly StageDefinition[] = [
     waitingFor: (rollout, now) =>
       describeWeightWait(rollout, now) ??
       (shouldReturnTrafficInSteps(rollout) ? describeAnalysisDuringDrainWait(rollout, now) : null),
-    deadlineMs: (plan) => getTrafficReturnTimeoutMs(plan) + plan.timings.drainMs,
+    deadlineMs: (plan) => getTrafficReturnTimeoutMs(plan) + Math.max(plan.timings.drainMs, getMaxIncidentWaitMs(plan)),
     onFailure: 'halt',
   }),
 ];
