@@ -64,7 +64,7 @@ test('the report warns of a stable that stays far slower than the canary', () =>
     const { run } = await app.release({ interval: '30s' });
 
     expect(run.outputs['status'], run.stdout).toBe('promoted');
-    expect(Number(/still had ([\d.]+)x/.exec(run.summary)?.[1])).toBeGreaterThan(6);
+    expect(Number(/updated stable had ([\d.]+)x/.exec(run.summary)?.[1])).toBeGreaterThan(6);
   }));
 
 test("with `promote-at: last-step`, a second comparison starts from the last step's weight", () => {

@@ -290,7 +290,7 @@ const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
     now,
   );
 
-/** Adds a warning if traffic bypassed the route, or if a weight after the last step had errors or no analysis. */
+/** Adds a warning if traffic bypassed the route, or if the promotion had errors, slowness or no analysis. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
   const { stage, plan, promotion } = rollout;
   const { warnings } = rollout.record;
@@ -307,12 +307,14 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.capabilities.supportsAllTraffic) return rollout;
   const hasAllTraffic = rollout.traffic.desired.canary === 0;
   if (!hasAllTraffic && !hasStageFlag(stage, 'isFirstTrafficReturn')) return rollout;
-  const lateProblem = hasAllTraffic ? (describeLateErrors(rollout) ?? describeSlowStable(rollout)) : null;
-  if (lateProblem !== null) return withWarnings(rollout, lateProblem);
   const missingData = describeMissingData(rollout);
-  if (missingData === null) return rollout;
   const trafficText = hasAllTraffic ? 'with all traffic' : 'with part of the traffic';
-  return withWarnings(rollout, `The updated stable was not analysed ${trafficText} (${missingData})`);
+  const dataWarning =
+    missingData === null ? null : `The updated stable was not analysed ${trafficText} (${missingData})`;
+  const warning = hasAllTraffic
+    ? (describeLateErrors(rollout) ?? dataWarning ?? describeSlowStable(rollout))
+    : dataWarning;
+  return warning === null || warnings.includes(warning) ? rollout : withWarnings(rollout, warning);
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {

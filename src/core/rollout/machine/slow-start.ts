@@ -63,9 +63,9 @@ export const describeSlowStartWait = (rollout: Rollout, now: Ms): string | null 
   return canStableServe(rollout, getNextStableWeight(rollout)) ? null : "stable's new pods to warm up";
 };
 
-/** Returns a warning if stable is still far slower than the canary when it keeps all traffic, or null. */
+/** Returns a warning if stable has been far slower than the canary despite its slow start, or null. */
 export const describeSlowStable = (rollout: Rollout): string | null => {
   const slowdown = measureStableSlowdown(rollout);
   if (slowdown < RELEVANT_SLOWDOWN.gross) return null;
-  return `The updated stable still had ${slowdown.toFixed(1)}x the canary's latency with all traffic. Its pods may be cold, or their nodes or config may differ from the canary's. Check that they get faster`;
+  return `The updated stable had ${slowdown.toFixed(1)}x the canary's latency in the later half of its requests. Its pods may be cold, or their nodes or config may differ from the canary's. Check that they get faster`;
 };

@@ -42,10 +42,11 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
   return hasWaitedMinimum && isCanaryDownAndStableUp(rollout) ? null : describeWaitForMetricsAtWeight(rollout, now);
 };
 
-/** Errors have outlasted the recurring incidents within this time, and the scrapes that show it have been read. */
+/** Within this time, the scrapes show whether errors that began during the drain outlast the recurring incidents. */
 const getMaxIncidentWaitMs = (plan: Plan): Ms => {
   const incidentMs = getRecurringIncidentMs(plan);
-  return incidentMs === 0 ? 0 : 2 * incidentMs + 4 * plan.timings.counterIntervalMs + plan.timings.drainMs;
+  const { counterIntervalMs, drainMs, noDataTimeoutMs } = plan.timings;
+  return incidentMs === 0 ? 0 : Math.max(noDataTimeoutMs, drainMs + 2 * incidentMs + 4 * counterIntervalMs);
 };
 
 /**
