@@ -6,6 +6,7 @@ import type { Plan } from '../../../base/model/plan.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../base/util/units.ts';
 import { measureSlowdownOfUpdatedStable, RELEVANT_SLOWDOWN } from '../../analysis/control.ts';
+import { hasSuspiciousStableErrors } from './stable-errors.ts';
 import { listMetricsThatCanFailRollout } from './step-gate.ts';
 
 /** The updated stable starts with this weight, which rises by as much at a time while its pods are slow. */
@@ -36,30 +37,11 @@ const getNextStableWeight = ({ traffic }: Rollout): BasisPoints =>
 export const computeNextCanaryWeight = (rollout: Rollout): BasisPoints =>
   canStableServe(rollout, ALL_TRAFFIC) ? 0 : ALL_TRAFFIC - getNextStableWeight(rollout);
 
-/** True if an error metric has at least this evidence score against the updated stable. */
-export const hasEvidenceOfErrors = (rollout: Rollout, minScore: number): boolean =>
-  !rollout.promotion.isUndoing &&
-  listMetricsThatCanFailRollout(rollout).some(
-    ([{ kind }, { verdict }]) => kind === 'counted' && (verdict.evidenceScore ?? 0) >= minScore,
-  );
-
-/** True if most of stable's failures are no evidence yet, because the canary's scrape is still to come. */
-const hasUncomparedFailures = (rollout: Rollout): boolean =>
-  listMetricsThatCanFailRollout(rollout).some(([{ kind }, { recentScrapes, streams }]) => {
-    const failures = (recentScrapes?.uncoveredReadings ?? []).reduce(
-      (sum, scrape) => sum + (scrape.failures[0] ?? 0),
-      0,
-    );
-    const comparedFailures = streams[0]?.evidence.subject.failures ?? 0;
-    return kind === 'counted' && failures >= comparedFailures + rollout.plan.analysis.minFailures;
-  });
-
 /** Describes why stable must not get more traffic yet, or returns null once it may. */
 export const describeSlowStartWait = (rollout: Rollout, now: Ms): string | null => {
   const { plan, stage, promotion } = rollout;
   if (promotion.isUndoing || now - (stage.verifiedAt ?? now) >= getSlowStartStepMs(plan)) return null;
-  if (hasEvidenceOfErrors(rollout, plan.analysis.holdOdds) || hasUncomparedFailures(rollout))
-    return "more evidence about stable's errors";
+  if (hasSuspiciousStableErrors(rollout)) return "more evidence about stable's errors";
   return canStableServe(rollout, getNextStableWeight(rollout)) ? null : "stable's new pods to warm up";
 };
 

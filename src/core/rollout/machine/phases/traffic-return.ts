@@ -7,7 +7,6 @@ import { doesHelmRunLast, isStableUpdatedUnderTraffic } from '../../../../base/m
 import { hasStageFlag } from '../../../../base/model/stages.ts';
 import type { Traffic } from '../../../../base/model/traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../../base/util/units.ts';
-import { getRecurringIncidentMs } from '../../../analysis/recheck.ts';
 import { computeMinStepDuration } from '../../../analysis/timing.ts';
 import { describeDrainWait } from '../drain.ts';
 import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
@@ -15,9 +14,9 @@ import {
   computeNextCanaryWeight,
   describeSlowStartWait,
   getSlowStartStepMs,
-  hasEvidenceOfErrors,
   RETURN_STEP_WEIGHT,
 } from '../slow-start.ts';
+import { describeIncidentWait, getMaxIncidentWaitMs } from '../stable-errors.ts';
 import { isCanaryDownAndStableUp } from './in-place.ts';
 import { buildDesiredTraffic, defineStage, needsStableUpdate, type StageDefinition } from './stage-definition.ts';
 import { describeWeightWait } from './waits.ts';
@@ -40,25 +39,6 @@ const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null =>
   if (rollout.promotion.isUndoing) return null;
   const hasWaitedMinimum = now - (rollout.stage.verifiedAt ?? now) >= rollout.plan.timings.finalHoldMs;
   return hasWaitedMinimum && isCanaryDownAndStableUp(rollout) ? null : describeWaitForMetricsAtWeight(rollout, now);
-};
-
-/** Within this time, the scrapes show whether errors that began during the drain outlast the recurring incidents. */
-const getMaxIncidentWaitMs = (plan: Plan): Ms => {
-  const incidentMs = getRecurringIncidentMs(plan);
-  const { counterIntervalMs, drainMs, noDataTimeoutMs } = plan.timings;
-  return incidentMs === 0 ? 0 : Math.max(noDataTimeoutMs, drainMs + 2 * incidentMs + 4 * counterIntervalMs);
-};
-
-/**
- * If a service has recurring incidents, errors fail the analysis only once they outlast those. The canary must stay
- * until then, because it may have to take the traffic back.
- */
-const describeIncidentWait = (rollout: Rollout, now: Ms): string | null => {
-  const { plan, stage } = rollout;
-  if (isCanaryDownAndStableUp(rollout)) return null;
-  const hasErrors = hasEvidenceOfErrors(rollout, plan.analysis.rollbackOdds);
-  const isTimeUp = now - (stage.verifiedAt ?? now) >= getMaxIncidentWaitMs(plan);
-  return hasErrors && !isTimeUp ? "stable's errors to end, as the service's earlier incidents did" : null;
 };
 
 /** The updated stable is analysed with all traffic for as long as the canary drains, which costs no extra time. */
