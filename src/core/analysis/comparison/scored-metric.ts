@@ -28,7 +28,7 @@ export interface MetricInput {
   readonly spec: EvidenceSpec;
   readonly state: Pick<
     MetricState,
-    'streams' | 'step' | 'counts' | 'failuresByPod' | 'latencyProfiles' | 'lacksLatencyBound'
+    'streams' | 'step' | 'counts' | 'failuresByPod' | 'latencyProfiles' | 'podHistory' | 'lacksLatencyBound'
   >;
   /** True if the step has too little traffic for `min-requests`, which then applies to the whole rollout instead. */
   readonly hasLowTraffic?: boolean;

@@ -311,6 +311,8 @@ export interface SlowdownContext {
   readonly latencyBounds: readonly (number | null)[];
   /** True while the pods are new, and have not been seen to stay slow. */
   readonly mayStillWarmUp: boolean;
+  /** True if a pod was slow at first, and has since become about as fast as the other version. */
+  readonly hasPodWarmedUp: boolean;
   /** True if a suspect metric has already delayed the next step for the maximum time. */
   readonly hasReachedMaxHold: boolean;
   readonly repairedShares?: RepairedShares | undefined;
@@ -319,7 +321,7 @@ export interface SlowdownContext {
 export const classifySlowdown = (
   spec: LatencySpec,
   { decayedCounts, allCounts, settledCounts }: LatencyProfiles,
-  { latencyBounds, mayStillWarmUp, hasReachedMaxHold, repairedShares = NO_REPAIRS }: SlowdownContext,
+  { latencyBounds, mayStillWarmUp, hasPodWarmedUp, hasReachedMaxHold, repairedShares = NO_REPAIRS }: SlowdownContext,
 ): SlowdownState => {
   const { bound } = spec;
   const relevant = buildSlowdownThreshold(spec, repairedShares);
@@ -333,8 +335,10 @@ export const classifySlowdown = (
   // The weight is also held while it is unclear how large a slowdown is, or whether repaired requests explain it.
   const suspected = hasReachedMaxHold ? relevant : { ...relevant, minConfirmedShare: 0, minUnrepairedScore: 0 };
   const looksSlow = findRelevantSlowdown(decayedCounts, { ...suspected, needsSignificance: false }) !== null;
-  const slowdown =
-    findRelevantSlowdown(decayedCounts, suspected) ?? (looksSlow ? findRelevantSlowdown(allCounts, suspected) : null);
+  const recentSlowdown = findRelevantSlowdown(decayedCounts, suspected);
+  const slowdown = recentSlowdown ?? (looksSlow ? findRelevantSlowdown(allCounts, suspected) : null);
   if (slowdown === null) return { kind: 'none' };
-  return { kind: hasReachedMaxHold && !mayStillWarmUp ? 'lasting' : 'warming', slowdown };
+  // The requests from a finished warm-up cannot show that a slowdown lasts.
+  const mayBeWarmUp = mayStillWarmUp || (recentSlowdown === null && hasPodWarmedUp);
+  return { kind: hasReachedMaxHold && !mayBeWarmUp ? 'lasting' : 'warming', slowdown };
 };

@@ -6,6 +6,7 @@ import type { Doubt, Symptom } from '../../../base/model/recheck.ts';
 import type { SymptomAssessment } from '../recheck/doubt.ts';
 import { toStreamCountName } from '../recheck/symptom.ts';
 import { findEvidenceWithoutBurstAllowance } from '../service/dispersion-learning.ts';
+import { hasPodWarmedUp } from '../warm-up/trend.ts';
 import { findObviousFailure } from './backstop.ts';
 import {
   computeEvidenceOfExceedingCeiling,
@@ -307,6 +308,7 @@ const classifyMetricSlowdown = (
   return classifySlowdown(spec, state.latencyProfiles, {
     latencyBounds: state.streams.map(({ latencyBound }) => latencyBound),
     mayStillWarmUp: newPods?.mayWarmUp === true,
+    hasPodWarmedUp: hasPodWarmedUp(state),
     hasReachedMaxHold,
     repairedShares,
   });

@@ -7,7 +7,7 @@ import type { Rollout } from '../../../base/model/rollout.ts';
 import type { AgedReading, PodPeriod } from '../../../base/model/warm-up.ts';
 import { getOtherVersion, type Ms } from '../../../base/util/units.ts';
 import { createLatencyRater } from '../comparison/latency-profiles.ts';
-import type { EvidenceSpec } from '../comparison/verdict.ts';
+import type { EvidenceSpec } from '../comparison/scored-metric.ts';
 
 /** The entries for pods that the series do not name begin with this character, which no pod name has. */
 const UNNAMED_POD_PREFIX = '#';

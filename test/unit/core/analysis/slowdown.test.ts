@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { LATENCY_SUM_KEY, REQUESTS_KEY, toCountKey } from '../../../../src/base/model/count-keys.ts';
+import type { LatencySpec } from '../../../../src/base/model/metric-spec.ts';
+import { toReferenceVersionCountKey } from '../../../../src/core/analysis/comparison/latency-profiles.ts';
+import { classifySlowdown } from '../../../../src/core/analysis/comparison/slowdown.ts';
+
+const SPEC = { kind: 'latency', unit: 'ms', bound: null } as LatencySpec;
+const AFTER_MAX_HOLD = { latencyBounds: [null], mayStillWarmUp: false, hasReachedMaxHold: true };
+
+/** Stable's mean is 100 ms. */
+const buildProfile = (requests: number, meanMs: number) => ({
+  [toCountKey(REQUESTS_KEY, '')]: requests,
+  [toCountKey(LATENCY_SUM_KEY, '')]: requests * meanMs,
+  [toCountKey(toReferenceVersionCountKey(LATENCY_SUM_KEY), '')]: requests * 100,
+});
+
+test.each([
+  ['a few slow requests of pods that have warmed up', 'warming', buildProfile(20, 140), true],
+  ['many slow requests of pods that have warmed up', 'lasting', buildProfile(200, 200), true],
+  ['a few slow requests of pods that got faster, but never fast', 'lasting', buildProfile(20, 140), false],
+])('after the longest hold, %s are a %s slowdown', (_, kind, decayedCounts, hasPodWarmedUp) => {
+  const profiles = { decayedCounts, settledCounts: {}, allCounts: buildProfile(5_000, 150), updatedAt: 0 };
+
+  expect(classifySlowdown(SPEC, profiles, { ...AFTER_MAX_HOLD, hasPodWarmedUp }).kind).toBe(kind);
+});
