@@ -334,6 +334,8 @@ const CONCERN_TEXTS: Readonly<Record<Concern['kind'], string>> = {
   'route-vanished': 'a route lost its traffic',
   slower: 'the new version may be slower',
   'weak-evidence': 'too little evidence to rule out errors',
+  'late-errors': 'errors rose after stable was updated',
+  'stable-slow': 'the updated stable was slow',
 };
 
 export const formatConcernsSuffix = (members: readonly Rollout[]): string => {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { type Infer, textSchema } from './schema.ts';
 
 export const concernSchema = z.object({
-  kind: z.enum(['stable-degrades', 'route-vanished', 'slower', 'weak-evidence']),
+  kind: z.enum(['stable-degrades', 'route-vanished', 'slower', 'weak-evidence', 'late-errors', 'stable-slow']),
   text: textSchema,
 });
 /** A warning that the headline must name, because it casts doubt on a release that passed. */

@@ -1,17 +1,19 @@
+import type { Concern } from '../../../base/model/concern.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { listConcerns } from '../../analysis/verdicts.ts';
 
-/** Records each kind of concern once, at the end of a step or when the canary's analysis is over. */
+/** Records a concern, unless the rollout has one of its kind. */
+export const withConcern = (rollout: Rollout, concern: Concern): Rollout => {
+  const { concerns = [] } = rollout.analysis;
+  if (concerns.some(({ kind }) => kind === concern.kind)) return rollout;
+  return withWarnings(updateRollout(rollout, { analysis: { concerns: [...concerns, concern] } }), concern.text);
+};
+
+/** Records the concerns about the canary, at the end of a step or when its analysis is over. */
 export const withNewConcerns = (rollout: Rollout): Rollout => {
   const isFinal = hasStageFlag(rollout.stage, 'isPointOfNoReturn');
   if (!isFinal && !hasStageFlag(rollout.stage, 'holdsStep')) return rollout;
-  let current = rollout;
-  for (const concern of listConcerns(rollout, isFinal)) {
-    const { concerns = [] } = current.analysis;
-    if (concerns.some(({ kind }) => kind === concern.kind)) continue;
-    current = withWarnings(updateRollout(current, { analysis: { concerns: [...concerns, concern] } }), concern.text);
-  }
-  return current;
+  return listConcerns(rollout, isFinal).reduce(withConcern, rollout);
 };

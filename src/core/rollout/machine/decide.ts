@@ -10,7 +10,7 @@ import { updateRollout, withWarnings } from '../../../base/model/update-rollout.
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
-import { withNewConcerns } from './concerns.ts';
+import { withConcern, withNewConcerns } from './concerns.ts';
 import {
   abandonControl,
   advanceControl,
@@ -307,14 +307,16 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.capabilities.supportsAllTraffic) return rollout;
   const hasAllTraffic = rollout.traffic.desired.canary === 0;
   if (!hasAllTraffic && !hasStageFlag(stage, 'isFirstTrafficReturn')) return rollout;
+  const lateErrors = hasAllTraffic ? describeLateErrors(rollout) : null;
+  if (lateErrors !== null) return withConcern(rollout, { kind: 'late-errors', text: lateErrors });
   const missingData = describeMissingData(rollout);
-  const trafficText = hasAllTraffic ? 'with all traffic' : 'with part of the traffic';
-  const dataWarning =
-    missingData === null ? null : `The updated stable was not analysed ${trafficText} (${missingData})`;
-  const warning = hasAllTraffic
-    ? (describeLateErrors(rollout) ?? dataWarning ?? describeSlowStable(rollout))
-    : dataWarning;
-  return warning === null || warnings.includes(warning) ? rollout : withWarnings(rollout, warning);
+  if (missingData !== null) {
+    const trafficText = hasAllTraffic ? 'with all traffic' : 'with part of the traffic';
+    const warning = `The updated stable was not analysed ${trafficText} (${missingData})`;
+    return warnings.includes(warning) ? rollout : withWarnings(rollout, warning);
+  }
+  const slowness = hasAllTraffic ? describeSlowStable(rollout) : null;
+  return slowness === null ? rollout : withConcern(rollout, { kind: 'stable-slow', text: slowness });
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {
