@@ -27,11 +27,6 @@ export interface ActionProcess {
  */
 const isPostStepScript = (script: string): boolean => basename(script) === 'post.js';
 
-const describeCancelEffect = ({ values }: InvocationInputs): string =>
-  /keep/i.test(values['on-cancel'] ?? '')
-    ? 'The rollout stays at its current weight, if that is still possible'
-    : 'Shifting all traffic back to stable, if that is still possible';
-
 /**
  * Masks secrets, listens for signals and logs the first line. This must happen before the rest of the action is loaded.
  */
@@ -48,8 +43,7 @@ export const startActionProcess = (): ActionProcess => {
   const cancelController = new AbortController();
   const log = createActionLog(printLine, createSecretFragmentRedactor(selectSecretsForSubstringMasking(secrets)));
   onCancelSignal((signal) => {
-    if (!cancelController.signal.aborted)
-      log.warning(`The run is being cancelled (${signal}). ${describeCancelEffect(inputs)}`);
+    if (!cancelController.signal.aborted) log.warning(`The run is being cancelled (${signal})`);
     cancelController.abort();
   });
   const isPostStep = isPostStepScript(process.argv[1] ?? '');
