@@ -152,8 +152,15 @@ const checkFraction = (
 const EXPLAINED_RATES =
   /^canary \S+ \(([\d,]+)\/([\d,]+)\), stable \S+ \(([\d,]+)\/([\d,]+)\)(?: slower than [\d.]+ ?\w*)?( [^.]+)?/;
 
+/** Each Deployment of a group has its own latency bound. All but the first have their steps under a heading. */
+const findLatencyColumn = ({ summary }: RecordedRun, deployment: string): string => {
+  const start = Math.max(0, summary.indexOf(`Steps of ${deployment}\n`));
+  return /latency > [\d.]+ m?s/.exec(summary.slice(start).replaceAll('\u00a0', ' '))?.[0] ?? '';
+};
+
 const checkStepMetric = (
   run: RecordedRun,
+  column: string,
   step: ClaimedStep,
   metric: ClaimedMetric,
   sent: Readonly<Record<'inStep' | 'soFar', RequestsByRole>> | null,
@@ -161,7 +168,6 @@ const checkStepMetric = (
   const { name, requests, failures, explanation } = metric;
   if (requests === null || failures === null) return [];
   const claim = `at ${step.weight}%, ${name} of`;
-  const column = /latency > [\d.]+ m?s/.exec(run.summary)?.[0] ?? '';
   const isLowerBound = (role: Role): boolean => role === 'canary' && explanation.includes('its rate is a lower bound');
   const faults = ROLES.flatMap((role) =>
     checkFraction(
@@ -249,7 +255,7 @@ const checkStep = (
   );
   const firstAt = Math.max(selectBetween(requests.canary, start, end)[0]?.at ?? start, confirmation?.at ?? start);
   return [
-    ...step.metrics.flatMap((metric) => checkStepMetric(run, step, metric, sent)),
+    ...step.metrics.flatMap((metric) => checkStepMetric(run, findLatencyColumn(run, deployment), step, metric, sent)),
     ...checkObservedShare(step, select(firstAt, end)),
   ];
 };
