@@ -403,7 +403,7 @@ const STAGES = {
     ...TRAFFIC_RETURN_STAGE,
     mayRepeat: true,
     describe: ({ desiredTraffic, stableSlowdown }) =>
-      `Stable's new pods have ${stableSlowdown.toFixed(1)}x the canary's latency. Shifting ${formatWeight(ALL_TRAFFIC - desiredTraffic.canary)} of traffic back to stable`,
+      `Stable's new pods were last measured at ${stableSlowdown.toFixed(1)}x the canary's latency. Shifting ${formatWeight(ALL_TRAFFIC - desiredTraffic.canary)} of traffic back to stable`,
   },
   'return-all': {
     ...TRAFFIC_RETURN_STAGE,

@@ -5,7 +5,7 @@ import { type AppSandbox, runWithRealisticApp } from '../../sandbox/app/release.
 import type { Scenario } from '../../sandbox/app/scenario.ts';
 import { getCanaryWeight, getScenario, signalAfterLogLine } from '../harness/realistic-scenarios.ts';
 
-const SLOW_START_LINE = /Stable's new pods have/;
+const SLOW_START_LINE = /Stable's new pods were last measured/;
 const DRAIN_LINE = /so that stable can finish its queued requests/;
 
 /** The service has one pod, so the second pod of the new version is stable's. */
@@ -36,14 +36,14 @@ const OVERLOADED_STABLE: Scenario = {
 };
 
 /** Releases, and lists the percentages that the router gave the canary. */
-const releaseAndListWeights = async (app: AppSandbox) => {
+const releaseAndListWeights = async (app: AppSandbox, controls = {}) => {
   const weights: number[] = [];
   const timer = setInterval(() => {
     const backends = app.sandbox.cluster.dataPlane.rules.get('httproute/shop/checkout')?.[0]?.backends ?? [];
     const percent = (100 * getCanaryWeight(app)) / backends.reduce((sum, { weight }) => sum + weight, 0);
     if (percent !== (weights.at(-1) ?? 0)) weights.push(percent);
   }, 1_000);
-  const { run, harmed } = await app.release().finally(() => clearInterval(timer));
+  const { run, harmed } = await app.release({}, controls).finally(() => clearInterval(timer));
   return { status: run.outputs['status'], weights, harmed, log: run.stdout };
 };
 
@@ -65,6 +65,18 @@ test('the report warns of a stable that stays far slower than the canary', () =>
 
     expect(run.outputs['status'], run.stdout).toBe('promoted');
     expect(Number(/updated stable had ([\d.]+)x/.exec(run.summary)?.[1])).toBeGreaterThan(6);
+    expect(run.summary.split('\n')[0]).toContain('⚠️');
+  }));
+
+test('a Prometheus outage during the slow start skips no weight, and the report warns of it', () =>
+  runWithRealisticApp(COLD_STABLE, 1, async (app) => {
+    const { signal, onLine } = signalAfterLogLine(SLOW_START_LINE, 3_000);
+    app.sandbox.prometheus.faults.push({ matches: () => signal.aborted, answer: { kind: 'status', code: 503 } });
+
+    const { log, ...outcome } = await releaseAndListWeights(app, { onLine });
+
+    expect(outcome, log).toEqual({ status: 'promoted', weights: [50, 100, 80, 60, 40, 20, 0], harmed: 0 });
+    expect(log).toContain('The updated stable was not analysed');
   }));
 
 test("with `promote-at: last-step`, a second comparison starts from the last step's weight", () => {
@@ -109,3 +121,12 @@ test.each([
     expect([status, harmed], log).toEqual(['promoted', 0]);
   }),
 );
+
+test('the report of a running job follows a long promotion', () =>
+  runWithRealisticApp(COLD_STABLE, 1, async (app) => {
+    const { signal, onLine } = signalAfterLogLine(/Shifting 80% of traffic back/, 3_000);
+
+    const { run } = await app.release({}, { onLine, die: signal });
+
+    expect(run.summary.split('\n')[0]).toMatch(/ [246]0% of traffic on the canary, .*updated stable/);
+  }));

@@ -74,8 +74,8 @@ export interface DeployedApp {
   readonly newImage: string;
   /** The route's key in the data plane, such as `httproute/shop/checkout`. Null if users call the Service directly. */
   readonly route: string | null;
-  /** Further Deployments with their own route and users. All their versions are healthy. */
-  readonly others?: readonly { readonly name: string; readonly route: string }[];
+  /** Further Deployments with their own route and users. They are healthy unless they have a `change`. */
+  readonly others?: readonly { readonly name: string; readonly route: string; readonly change?: Scenario['change'] }[];
 }
 
 const BACKENDS_WITHOUT_ROUTE = [{ service: 'shop/checkout', weight: 1, setCookie: undefined }];
@@ -176,7 +176,9 @@ export const runWithUserTraffic = async <Value>(
   const healthy: Scenario = { name: 'healthy', expect: 'promoted', rps: 10 };
   const apps = [
     app,
-    ...others.map(({ name, route }) => createApp(healthy, createPlatformForRoute(route, name), seed + 1)),
+    ...others.map(({ name, route, change = () => null }) =>
+      createApp({ ...healthy, change }, createPlatformForRoute(route, name), seed + 1),
+    ),
   ];
   const tickAllApps = (at: number): void => {
     for (const runningApp of apps) runningApp.tick(at);

@@ -229,7 +229,10 @@ export const buildHeldVerdict = (
   context: AnalysisContext,
 ): MetricVerdict => {
   if (metric.slowdown?.kind === 'warming') {
-    const waitText = `The pods may still be warming up. ${describeWeightHold(metric, context)} until that is clear`;
+    // The updated stable gets more traffic even if it stays slow.
+    const holdText =
+      context.versionUnderTest === 'canary' ? `. ${describeWeightHold(metric, context)} until that is clear` : '';
+    const waitText = `The pods may still be warming up${holdText}`;
     return {
       kind: 'held',
       evidenceScore,

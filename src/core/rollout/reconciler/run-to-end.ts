@@ -36,7 +36,7 @@ export const runRolloutToEnd = async (
   let rollbackPodReport: Promise<PodReport> | null = null;
   let finalStepPodReport: Promise<PodReport> | null = null;
   let replacedPodReport: Promise<PodReport> = Promise.resolve({ pods: [] });
-  let lastReported = { milestone: '', waits: '', at: 0 };
+  let lastReported = { milestone: '', details: '', at: 0 };
   for await (const next of runReconcileLoop(
     { ...context, store: withNotifierState(context.store) },
     initialRollout,
@@ -55,14 +55,14 @@ export const runRolloutToEnd = async (
         ? replacedPodReport
         : collectPodReport(getMemberContext(context, next), next);
     const milestone = buildProgressReportChangeKey(next);
-    const waits = JSON.stringify(listMembers(next).map((member) => member.control.waits.map(({ kind }) => kind)));
+    const details = JSON.stringify(listMembers(next).map(listReportedDetails));
     const now = context.clock.now();
     const shouldReport =
       milestone !== lastReported.milestone ||
-      (waits !== lastReported.waits && now - lastReported.at >= WAIT_REPORT_INTERVAL_MS);
+      (details !== lastReported.details && now - lastReported.at >= DETAIL_REPORT_INTERVAL_MS);
     if (!shouldReport) continue;
     input.onMilestone(withMessagesOfAllMembers(next));
-    lastReported = { milestone, waits, at: now };
+    lastReported = { milestone, details, at: now };
   }
   // With the record of sent notifications, the post step edits the same chat message and repeats no earlier event.
   const notifierState = input.notifier?.notifierState(rollout) ?? {};
@@ -79,10 +79,16 @@ export const runRolloutToEnd = async (
 };
 
 /**
- * A change in what the rollout waits for is reported at most this often. Flapping data must not edit a pull request
- * comment every few seconds, and GitHub accepts only 1000 statuses for a commit.
+ * A change in the details is reported at most this often. Flapping data must not edit a pull request comment every few
+ * seconds, and GitHub accepts only 1000 statuses for a commit.
  */
-const WAIT_REPORT_INTERVAL_MS = 60_000;
+const DETAIL_REPORT_INTERVAL_MS = 60_000;
+
+/** Lists what the rollout waits for, and how far its promotion is. With cold pods, that takes many minutes. */
+const listReportedDetails = (rollout: Rollout): readonly unknown[] => {
+  const waits = rollout.control.waits.map(({ kind }) => kind);
+  return rollout.phase === 'promoting' ? [waits, rollout.stage.name, rollout.traffic.verified?.canary] : waits;
+};
 
 /**
  * Builds a key that changes whenever progress must be reported at once: for a new phase, step or held weight, a
