@@ -148,6 +148,9 @@ step_spring() {
   cp -r "$HERE/apps/spring" source
   mvn --quiet --batch-mode --file source/pom.xml -Dmaven.test.skip package
   install -D -m 644 source/target/app.jar app/app.jar
+  local documents
+  documents=$(java -Xint -cp source/target/classes shop.DocumentCount)
+  echo "-Dshop.documents=$documents" >app/invoices.options
   rm -r source
   jlink --add-modules java.se,jdk.unsupported,jdk.management,jdk.zipfs --no-header-files --no-man-pages --output opt/java
   layer spring

@@ -66,7 +66,7 @@ const IMAGES = {
   spring: { layers: ['spring'], command: ['/opt/java/bin/java', '-jar', 'app.jar'], tags: ['v1', 'v2'] },
   invoices: {
     layers: ['spring'],
-    command: ['/opt/java/bin/java', '-Dshop.invoices=true', '-jar', 'app.jar'],
+    command: ['/opt/java/bin/java', '@invoices.options', '-jar', 'app.jar'],
     tags: ['v1', 'v2', 'slow'],
   },
   podinfo: {

@@ -12,7 +12,6 @@ import javax.xml.validation.SchemaFactory;
  * first request. This work is spread over many library methods, so the JIT compiler needs hundreds of requests.
  */
 final class Invoice {
-  private static final int DOCUMENTS = 4;
   private static final String ORDER = "<order>" + "<line sku='a-1' quantity='2' price='1.99'/>".repeat(3) + "</order>";
   private static final String SCHEMA = """
       <schema xmlns="http://www.w3.org/2001/XMLSchema">
@@ -34,9 +33,9 @@ final class Invoice {
     return new StreamSource(new StringReader(xml));
   }
 
-  static String render() throws Exception {
+  static String render(int documents) throws Exception {
     StringWriter html = new StringWriter();
-    for (int i = 0; i < DOCUMENTS; i++) {
+    for (int i = 0; i < documents; i++) {
       SchemaFactory.newDefaultInstance().newSchema(read(SCHEMA)).newValidator().validate(read(ORDER));
       TransformerFactory.newDefaultInstance().newTransformer(read(TEMPLATE)).transform(read(ORDER), new StreamResult(html));
     }
