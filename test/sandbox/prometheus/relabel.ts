@@ -1,4 +1,5 @@
 import type { ExposedSample, Labels } from '../counters.ts';
+import { getCachedSeriesKey } from './samples.ts';
 
 /**
  * An entry of `metric_relabel_configs`, with the fields that the scenarios need (prometheus v3.5,
@@ -40,9 +41,15 @@ export const createRelabeller = (
     cache.set(labels, { labels: relabelled });
     return relabelled;
   };
-  return (samples) =>
-    samples.flatMap(({ labels, value }) => {
-      const relabelled = relabel(labels);
-      return relabelled === null ? [] : [{ labels: relabelled, value }];
-    });
+  // The rules imitate another metrics library. If that lacks a label, it exports the sum over the label's values.
+  return (samples) => {
+    const samplesBySeries = new Map<string, ExposedSample>();
+    for (const sample of samples) {
+      const labels = relabel(sample.labels);
+      if (labels === null) continue;
+      const key = getCachedSeriesKey(labels);
+      samplesBySeries.set(key, { labels, value: sample.value + (samplesBySeries.get(key)?.value ?? 0) });
+    }
+    return [...samplesBySeries.values()];
+  };
 };
