@@ -139,7 +139,7 @@ const describeNewSuspectMetric = (before: Rollout, { verdict, dryRunFailure, nam
   if (!startsHolding || before.phase === 'rolling-back' || hasStageFlag(before.stage, 'omitsHoldWarning')) return null;
   // Each further weight of the slow start already logs stable's latency.
   const isLatency = before.plan.metrics.some((spec) => spec.name === name && spec.kind === 'latency');
-  if (isLatency && before.stage.name === 'return-more') return null;
+  if (isLatency && hasStageFlag(before.stage, 'mayRepeat')) return null;
   const isStableAlone = hasStageFlag(before.stage, 'isTrafficReturn') && before.traffic.desired.canary === 0;
   return `${isStableAlone ? 'Keeping the canary running' : 'Holding the weight'}. ${name}: ${verdict.explanation}`;
 };
