@@ -52,3 +52,13 @@ test(
     expectStatus(await release.ended, 'rolled-back', 'weight-not-confirmed', 1);
   }),
 );
+
+test(
+  'a canary is not reported as hanging while the router takes longer than the step to apply its weight',
+  inShop({ rps: 40, prometheus: { scrapeIntervalMs: 2_000 } }, async (shop) => {
+    Object.assign(shop.cluster.pace, { routeApplyDelayMs: 20_000, routeStatusDelayMs: 20_000 });
+    const inputs = { weights: '2, 50', interval: '15s', drain: '25s', metrics: '- preset: auto' };
+
+    expectStatus(await shop.release(inputs, { timeoutMs: 900_000 }), 'promoted', 'completed', 0);
+  }),
+);

@@ -49,7 +49,8 @@ interface WeightPeriod {
 
 /**
  * Lists the period during which each weight applied. The periods before the first step, after the last step and
- * during a recheck have the step -1.
+ * during a recheck have the step -1. So has a weight that is not yet confirmed, because the router may still be sending
+ * the previous one.
  */
 const listCanaryWeightTimeRanges = ({
   record: { steps },
@@ -61,11 +62,11 @@ const listCanaryWeightTimeRanges = ({
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
   let periods: readonly WeightPeriod[] = [
     { step: -1, from: 0, to: starts[0] ?? 0, weight: 0 },
-    ...steps.map(({ weight }, step) => ({
-      step,
+    ...steps.map(({ weight, verifiedAt }, step) => ({
+      step: verifiedAt === null ? -1 : step,
       from: starts[step] ?? 0,
       to: starts[step + 1] ?? end,
-      weight: weight / ALL_TRAFFIC,
+      weight: (verifiedAt === null ? (steps[step - 1]?.weight ?? 0) : weight) / ALL_TRAFFIC,
     })),
     { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.desired.canary === ALL_TRAFFIC) },
   ];
@@ -200,7 +201,7 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
   const periods = listCanaryWeightTimeRanges(rollout);
   const traffic = periods
     .map((period) => ({ ...period, from: Math.max(from, period.from), to: Math.min(countedUntil, period.to) }))
-    .filter((slice) => slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
+    .filter((slice) => slice.step >= 0 && slice.to > slice.from && slice.weight > 0 && slice.weight < 1)
     .reduce(
       (accumulated, slice) =>
         addRequestsToStepTraffic(
