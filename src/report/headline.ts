@@ -159,6 +159,8 @@ const formatStepPosition = (rollout: Rollout): string =>
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { newVersion }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
+  if (hasStageFlag(rollout.stage, 'awaitsReplacedPods') && rollout.record.finishedAt === null)
+    return inlineText`🟠 ${deployment}: waiting for new pods of ${newVersion}: ${toHeadlineClause(rollout.analysis.disruptions?.at(-1)?.reason ?? '', now)}`;
   if (hasStageFlag(rollout.stage, 'isControl') && rollout.record.finishedAt === null)
     return inlineText`🟠 ${deployment}: comparing ${newVersion} with a fresh pod of ${from}, which serves all users meanwhile`;
   if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)

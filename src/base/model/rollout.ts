@@ -4,6 +4,7 @@ import { requestedCheckSchema } from './checks.ts';
 import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
 import { concernSchema } from './concern.ts';
 import type { ControllerState } from './controller.ts';
+import { disruptionSchema } from './disruption.ts';
 import { loadStateSchema } from './load.ts';
 import { logsStateSchema } from './logs.ts';
 import { bypassCountSchema, type MetricState, metricStateSchema, verdictSchema } from './metric.ts';
@@ -247,6 +248,8 @@ const analysisStateSchema = z.object({
   stepExtensionCountedUntil: instantSchema,
   /** The times that the weight was set to 0 to recheck a finding, oldest first. Unset if there were none. */
   rechecks: z.array(recheckSchema).max(100).exactOptional(),
+  /** The times that the cluster took the canary's pods away, oldest first. Unset if there were none. */
+  disruptions: z.array(disruptionSchema).max(100).exactOptional(),
   /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */
   serviceProfile: serviceProfileSchema.exactOptional(),
   /** The warnings that the headline names. Unset if there are none. */

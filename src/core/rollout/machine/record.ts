@@ -272,16 +272,21 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
   return updateRollout(rollout, {
     stage: { ...rollout.stage, verifiedAt: now },
     traffic: { verified: desired, verificationLevel, rollbackDoneAt },
-    analysis: markRechecksRestored(rollout, now),
+    analysis: markWeightRestored(rollout, now),
     promotion: desired.canary === ALL_TRAFFIC ? { hadAllTraffic: true } : {},
     record: { weightChanges: addWeightChange(rollout.record.weightChanges, newVersionWeight, now) },
   });
 };
 
-const markRechecksRestored = (
-  { analysis: { rechecks }, traffic, stage }: Rollout,
-  now: Ms,
-): Partial<Rollout['analysis']> => {
-  if (rechecks === undefined || traffic.desired.canary === 0 || hasStageFlag(stage, 'isControl')) return {};
-  return { rechecks: rechecks.map((recheck) => ({ ...recheck, restoredAt: recheck.restoredAt ?? now })) };
+const markWeightRestored = (rollout: Rollout, now: Ms): Partial<Rollout['analysis']> => {
+  const { rechecks, disruptions } = rollout.analysis;
+  if (!doesCanaryServeUsers(rollout, rollout.traffic.desired) || hasStageFlag(rollout.stage, 'isControl')) return {};
+  const restore = <Period extends { readonly restoredAt: Ms | null }>(period: Period): Period => ({
+    ...period,
+    restoredAt: period.restoredAt ?? now,
+  });
+  return {
+    ...(rechecks && { rechecks: rechecks.map(restore) }),
+    ...(disruptions && { disruptions: disruptions.map(restore) }),
+  };
 };

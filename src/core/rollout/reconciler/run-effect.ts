@@ -16,7 +16,13 @@ import { giveBackFields, shouldGiveBackFields } from './give-back-fields.ts';
 import { pollJobCheck } from './jobs.ts';
 import { isLockStillValid } from './lease.ts';
 import type { LoadGenerator } from './load.ts';
-import { buildClusterPollResult, listObjectsToPoll, readNodesIfDigestsDiffer } from './observe.ts';
+import {
+  buildClusterPollResult,
+  listObjectsToPoll,
+  needsPodsForBlame,
+  readNodesIfDigestsDiffer,
+  withPodWarnings,
+} from './observe.ts';
 import { readLogErrorCounts } from './read-logs.ts';
 import { bindMetricQueries, type RawQueryMode, treatScaledToZeroAsIdle } from './sampling.ts';
 import { runSmokeTests } from './smoke.ts';
@@ -38,6 +44,8 @@ export interface LoopState {
 
 /** A read that takes longer than this counts as failed, so that the next one can start. */
 const READ_TIMEOUT_MS: Ms = 10_000;
+/** Users of a canary without pods get errors, so the rollback does not wait longer than this to learn the cause. */
+const BLAME_TIMEOUT_MS: Ms = 1_000;
 const WRITE_TIMEOUT_MS: Ms = 15_000;
 /** A rollback is confirmed only after the write in flight, so this must be well below the 7.5s that a cancel allows. */
 const PRIMING_MS: Ms = 2_000;
@@ -154,7 +162,15 @@ const executePollEffect = async (
   }
 
   loopState.cache = loopState.cache.merge(read.cache);
-  let observation = buildClusterPollResult(context, rollout, effect, loopState.cache, at);
+  // Events are read only while the rollout waits for pods, so that they do not delay the polls of a step.
+  const awaitsPods = effect.stage !== null && effect.pollDepth === 'pods';
+  const cache = awaitsPods ? await withPodWarnings(context, plan, loopState.cache) : loopState.cache;
+  let observation = buildClusterPollResult(context, rollout, effect, cache, at);
+  if (needsPodsForBlame(rollout, observation, effect)) {
+    const podSignal = AbortSignal.any([abortSignal, AbortSignal.timeout(BLAME_TIMEOUT_MS)]);
+    const withPods = await executePollEffect(context, rollout, { ...effect, pollDepth: 'pods' }, loopState, podSignal);
+    if (withPods.kind === 'observed') return withPods;
+  }
   const cacheWithNodes = await readNodesIfDigestsDiffer(cluster, rollout, observation, effect, loopState.cache, signal);
   if (cacheWithNodes !== null) observation = buildClusterPollResult(context, rollout, effect, cacheWithNodes, at);
   if (rollout.stage.name === 'watchdog') {
