@@ -7,6 +7,7 @@ import type { ControllerState } from './controller.ts';
 import { disruptionSchema } from './disruption.ts';
 import { loadStateSchema } from './load.ts';
 import { logsStateSchema } from './logs.ts';
+import { credentialFailureSchema } from './lost-access.ts';
 import { bypassCountSchema, type MetricState, metricStateSchema, verdictSchema } from './metric.ts';
 import { imageDigestsSchema, type Observation, observationSchema } from './observation.ts';
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
@@ -359,6 +360,8 @@ const rolloutRecordSchema = z.object({
   steps: z.array(stepRecordSchema).max(1000),
   /** The canary's verified weights, oldest first, for the report's charts. Earlier versions did not record them. */
   weightChanges: weightChangesSchema.exactOptional(),
+  /** Set while API requests fail for their credentials. */
+  credentialFailure: credentialFailureSchema.exactOptional(),
   startedAt: instantSchema,
   /** When the rollout ended, halted or was left paused. It is null while a job runs the rollout. */
   finishedAt: instantSchema.nullable(),

@@ -49,7 +49,18 @@ export const recordRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollo
   const withoutEffect = updateRollout(rollout, {
     effects: { pending: rollout.effects.pending.filter(({ id }) => id !== effect.id) },
   });
-  return recordTrafficVerified(recordEffectResult(withoutEffect, effect, event), event.now);
+  return recordTrafficVerified(recordEffectResult(recordClusterAccess(withoutEffect, event), effect, event), event.now);
+};
+
+const recordClusterAccess = (rollout: Rollout, event: EffectResultEvent): Rollout => {
+  const firstAt = rollout.record.credentialFailure?.firstAt;
+  if ('credentialError' in event) {
+    const credentialFailure = { firstAt: firstAt ?? event.now, lastAt: event.now, reason: event.credentialError };
+    return updateRollout(rollout, { record: { credentialFailure } });
+  }
+  if (firstAt === undefined || (event.kind !== 'observed' && event.kind !== 'saved')) return rollout;
+  const { credentialFailure: _ended, ...record } = rollout.record;
+  return { ...rollout, record };
 };
 
 const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResultEvent): Rollout => {

@@ -8,6 +8,7 @@ import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-eve
 import type { Sample, SampleRequest } from '../../../base/model/sample.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
+import type { CallProblem } from '../../../base/ports/cluster.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { shouldReadDrainCounters } from '../machine/drain-counters.ts';
 import type { ReconcileContext } from './context.ts';
@@ -113,6 +114,12 @@ const executeTimerEffect = async (
   return { kind: 'woke', effect: effect.id, now: Math.max(clock.now(), effect.at) };
 };
 
+/** A plugin whose login has ended fails before the API server can reject anything. */
+const pickCredentialError = (problem: CallProblem): { readonly credentialError?: string } => {
+  const hasPluginFailed = problem.kind === 'unreachable' && problem.localFault === 'credential-plugin';
+  return problem.kind === 'unauthorised' || hasPluginFailed ? { credentialError: problem.message } : {};
+};
+
 const executeSaveEffect = async (
   { clock, store }: ReconcileContext,
   rollout: Rollout,
@@ -128,6 +135,7 @@ const executeSaveEffect = async (
     now,
     reason: saved.problem.message,
     ...(saved.problem.kind === 'unauthorised' && { code: 'cluster-unreachable' }),
+    ...pickCredentialError(saved.problem),
   };
 };
 
@@ -158,7 +166,14 @@ const executePollEffect = async (
   if (read.kind === 'failed') {
     const code = read.problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable';
     const reason = `${read.what}: ${read.problem.message}`;
-    return { kind: 'observe-failed', effect: effect.id, now: clock.now(), code, reason };
+    return {
+      kind: 'observe-failed',
+      effect: effect.id,
+      now: clock.now(),
+      code,
+      reason,
+      ...pickCredentialError(read.problem),
+    };
   }
 
   loopState.cache = loopState.cache.merge(read.cache);
