@@ -122,7 +122,7 @@ export const getNextStepAfterRollback = ({
   isClusterFault,
 }: Reason): string | null => {
   if (isClusterFault)
-    return 'The cluster kept the pods from running, so the new version may be fine. Find the cause with `kubectl get events` in their namespace, and release the same version again';
+    return 'The cluster kept the pods from running, so the new version may be fine. Find the cause with `kubectl get events` in their namespace. Unless it is a change to their resources, placement or volumes, release the same version again';
   if (areVersionsMixed)
     return "Each version seems to reject requests that belong to the other, such as those for a page's hashed files. Set `sticky: true` to keep each user on one version, and release again";
   return (

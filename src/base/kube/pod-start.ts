@@ -36,6 +36,8 @@ const isImageOverdue = (pod: KubeObject, { now, timeoutMs, warnings = [] }: PodW
   const { status, metadata } = asBuiltInKind('Pod', pod);
   const startedAt = Date.parse(status?.startTime ?? metadata.creationTimestamp ?? '') || 0;
   const delayMs = Math.min(MAX_IMAGE_DELAY_MS, Math.max(MIN_IMAGE_DELAY_MS, IMAGE_DELAY_SHARE * timeoutMs));
+  // The kubelet drops a pod's Events once it has sent many, so they are not relied on for longer.
+  if (now - startedAt >= 2 * delayMs) return true;
   // The kubelet backs off between pulls, so it gets half as long again. An Event shows whether it has tried since.
   const failedAt = findLastPodWarning(pod, warnings)?.at ?? now;
   return failedAt - startedAt >= delayMs && now - startedAt >= 1.5 * delayMs;

@@ -57,6 +57,14 @@ const REGISTRY_OUTAGE_ERROR = /toomanyrequests|lookup |dial tcp|no such host|tim
 /** The kubelet also evicts a pod for exceeding its own storage limit (pkg/kubelet/eviction/helpers.go). */
 const OWN_LIMIT_EVICTION = /exceeded its local ephemeral storage limit|exceeds the (?:total )?limit/;
 
+/** Under node pressure, the kubelet names the containers that used more than they requested. */
+const OVERUSE_EVICTION = /(?:Container|Pod) \S+ was using/;
+/** The API server's error for a volume's ConfigMap or Secret, and the kubelet's for a key that it lacks. */
+const MISSING_CONFIG_ERROR = /(?:configmap|secret) "[^"]+" not found|references non-existent/;
+
+const wasEvictedForOveruse = (pod: KubeObject): boolean =>
+  OVERUSE_EVICTION.test(asBuiltInKind('Pod', pod).status?.message ?? '');
+
 /**
  * Says how the cluster took a pod away, such as `was evicted (PreemptionByScheduler)`, or returns null if it did not.
  * https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
@@ -136,7 +144,8 @@ const diagnoseWaitingContainer = (status: ContainerStatus, reason: string, conte
     const isSetUp = listContainerStatuses(pod).some((container) => container.state?.running !== undefined);
     if (warning === null || isSetUp) return { kind: 'creating', text: state };
     const cause = formatReasonAndMessage(warning);
-    return { kind: 'blocked', text: cause, pendingCause: cause, reason: warning.reason };
+    const kind = MISSING_CONFIG_ERROR.test(cause) ? 'failing' : 'blocked';
+    return { kind, text: cause, pendingCause: cause, reason: warning.reason };
   }
   return {
     kind: INVALID_IMAGE_REASONS.includes(reason) ? 'invalid-image' : 'failing',
@@ -155,19 +164,22 @@ const diagnoseContainerState = (status: ContainerStatus, context: PodContext): D
     return { kind: 'failing', text: describeExit(terminated), reason: 'CrashLoopBackOff' };
   if (status.ready === true || running === undefined) return null;
   const text = 'running, not ready';
-  if (describeLastTermination(status) !== '') return { kind: 'failing', text, reason: 'CrashLoopBackOff' };
   // A pod that was never ready has been unready since before its containers started.
   const unreadySince = asString(findStatusCondition(context.pod['status'], 'Ready')?.['lastTransitionTime']);
   const wasReady = Date.parse(unreadySince ?? '') > Date.parse(asString(running.startedAt) ?? '');
-  return { kind: wasReady ? 'no-longer-ready' : 'starting', text };
+  if (wasReady) return { kind: 'no-longer-ready', text };
+  if (describeLastTermination(status) !== '') return { kind: 'failing', text, reason: 'CrashLoopBackOff' };
+  return { kind: 'starting', text };
 };
 
 const diagnosePod = (context: PodContext): readonly Diagnosis[] => {
-  const { pod } = context;
+  const { pod, pods } = context;
   const { status } = asBuiltInKind('Pod', pod);
   // The containers of a disrupted pod are killed, so their states say nothing about the version.
   const disruption = describePodDisruption(pod);
-  if (disruption !== null) return [{ kind: 'disrupted', text: disruption }];
+  // One eviction for its usage may be due to a neighbour, but a version that leaks is evicted again.
+  const isLeaking = wasEvictedForOveruse(pod) && pods.filter(wasEvictedForOveruse).length > 1;
+  if (disruption !== null && !isLeaking) return [{ kind: 'disrupted', text: disruption }];
   if (status?.phase === 'Failed' && status.reason)
     return [{ kind: 'failing', text: formatReasonAndMessage(status), reason: 'Failed' }];
 

@@ -138,6 +138,7 @@ const STAGES = {
   watchdog: {
     section: 'canaryStart',
     metricsMode: 'off',
+    checksCanaryWhilePreparing: true,
     describe: ({ plan }) =>
       `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
   },

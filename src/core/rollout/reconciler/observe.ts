@@ -115,15 +115,15 @@ const withoutStalePodData = (version: VersionStatus, { pollDepth }: ObserveEffec
   return { ...status, restartFingerprints: null };
 };
 
-/** Returns the cache with the warning Events of pods that are stuck. */
+/** Returns the cache with the warning Events of pods that are stuck, or null if there are none. */
 export const withPodWarnings = async (
   { cluster, clock, workload }: ReconcileContext,
   { target, timings }: Plan,
   cache: ObjectCache,
-): Promise<ObjectCache> => {
+): Promise<ObjectCache | null> => {
   const pods = [...workload.listPods(cache, target, 'canary'), ...workload.listPods(cache, target, 'stable')];
   const warnings = await readPodWarnings(cluster, pods, { now: clock.now(), timeoutMs: timings.readyTimeoutMs });
-  if (warnings.length === 0) return cache;
+  if (warnings.length === 0) return null;
   const lists = new Map([[toCacheKey(getPodWarningsRef(target.namespace)), warnings]]);
   return cache.merge(new ObjectCache({ objects: new Map(), lists }));
 };

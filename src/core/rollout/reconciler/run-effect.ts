@@ -6,6 +6,7 @@ import { isJobCheck } from '../../../base/model/checks.ts';
 import type { Effect, Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
 import type { Sample, SampleRequest } from '../../../base/model/sample.ts';
+import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
 import type { CallProblem } from '../../../base/ports/cluster.ts';
@@ -177,10 +178,13 @@ const executePollEffect = async (
   }
 
   loopState.cache = loopState.cache.merge(read.cache);
-  // Events are read only while the rollout waits for pods, so that they do not delay the polls of a step.
-  const awaitsPods = effect.stage !== null && effect.pollDepth === 'pods';
-  const cache = awaitsPods ? await withPodWarnings(context, plan, loopState.cache) : loopState.cache;
-  let observation = buildClusterPollResult(context, rollout, effect, cache, at);
+  let observation = buildClusterPollResult(context, rollout, effect, loopState.cache, at);
+  // Events are read only while the rollout waits for pods, and never while users are on a canary that has none.
+  const isUrgent = observation.canary?.ready === 0 && rollout.traffic.desired.canary > 0 && isSplitByRouter(rollout);
+  if (effect.stage !== null && effect.pollDepth === 'pods' && !isUrgent) {
+    const cache = await withPodWarnings(context, plan, loopState.cache);
+    if (cache !== null) observation = buildClusterPollResult(context, rollout, effect, cache, at);
+  }
   if (needsPodsForBlame(rollout, observation, effect)) {
     const podSignal = AbortSignal.any([abortSignal, AbortSignal.timeout(BLAME_TIMEOUT_MS)]);
     const withPods = await executePollEffect(context, rollout, { ...effect, pollDepth: 'pods' }, loopState, podSignal);

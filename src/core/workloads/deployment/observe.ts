@@ -219,7 +219,10 @@ const describeClusterTrouble = (
   trouble: PodTrouble | undefined,
 ): Pick<VersionStatus, 'isBlockedByCluster' | 'disruption'> => {
   if (replicas === 0 || object.metadata.deletionTimestamp !== undefined) return {};
-  const isRejected = findConditionMessage(status, 'ReplicaFailure', 'True') !== null;
+  // Any other rejection of a pod is about its spec.
+  const isRejected = /exceeded quota|failed calling webhook/.test(
+    findConditionMessage(status, 'ReplicaFailure', 'True') ?? '',
+  );
   const isBlocked = trouble === undefined ? isRejected : trouble.blame === 'cluster';
   // The Deployment's status follows its pods with a delay.
   const hasServingPod = pods.some((pod) => isReadyConditionTrue(pod) && pod.metadata.deletionTimestamp === undefined);

@@ -7,6 +7,7 @@ import { findControllerOwnerRef, type ObjectCache } from '../../../base/kube/obj
 import { formatNotDeploymentMessage, KNATIVE_SERVICE, OTHER_WORKLOADS } from '../../../base/kube/other-workloads.ts';
 import { listDeploymentPods } from '../../../base/kube/owned.ts';
 import { listPodTroubles, type PodTrouble } from '../../../base/kube/pod-trouble.ts';
+import { hasPodFinished } from '../../../base/kube/pods.ts';
 import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../../../base/kube/selecting.ts';
 import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
@@ -116,7 +117,9 @@ const mayStableBecomeReadyByItself = ({ request }: Discovery, { object, paused, 
 const MIN_AVAILABLE_SHARE = 0.75;
 
 const findWorstStableTrouble = (discovery: Discovery, stable: Deployment): PodTrouble | undefined =>
-  listPodTroubles(listDeploymentPods(stable, discovery.replicaSets, discovery.pods))[0];
+  listPodTroubles(
+    listDeploymentPods(stable, discovery.replicaSets, discovery.pods).filter((pod) => !hasPodFinished(pod)),
+  )[0];
 
 const isFailingByItself = (trouble: PodTrouble | undefined): boolean =>
   trouble?.blame === 'version' && trouble.reason !== undefined;

@@ -257,7 +257,7 @@ const waitForMigrationEnd = async (
   if (disruption != null)
     return createTaskFailure(
       'migration-failed',
-      `${name} was interrupted by the cluster: ${disruption}. It was not started again, because it may have done part of its work`,
+      `${name} did not complete: ${disruption}. It was not started again, because it may have done part of its work`,
     );
   if (state === 'failed') {
     const logs = `. See \`kubectl logs ${ref.kind.toLowerCase()}/${ref.name} --namespace ${ref.namespace}\``;

@@ -107,3 +107,18 @@ test.each<[string, boolean, string, string, KubeObject[]]>([
 
   expect(describeJobDisruption(job, pods) !== null).toBe(isDisrupted);
 });
+
+test('the second pod that is evicted for its memory use is the fault of the version', () => {
+  const pod = buildPod(
+    evictedByNode('The node was low on resource: memory. Container web was using 3Gi, request is 0'),
+  );
+
+  expect(describeLossOfPods([pod])).not.toBeNull();
+  expect(describeLossOfPods([pod, pod])).toBeNull();
+});
+
+test('a volume whose Secret does not exist is the fault of the version', () => {
+  const warning = buildWarning('FailedMount', 'MountVolume.SetUp failed for volume "tls" : secret "tls" not found');
+
+  expect(listPodTroubles([buildPod(waitingFor('ContainerCreating'))], [warning])).toMatchObject([{ blame: 'version' }]);
+});

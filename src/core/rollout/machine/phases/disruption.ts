@@ -6,8 +6,9 @@ import type { Ms } from '../../../../base/util/units.ts';
 import { buildDesiredTraffic, defineStage } from './stage-definition.ts';
 import { describeCanaryPodsWait, describeWeightWait } from './waits.ts';
 
-/** The canary keeps its size, so it waits for as many pods as it has lost. */
-const getCanarySize = ({ observation }: Rollout): number => Math.max(1, observation?.canary?.replicas ?? 0);
+/** With `route: replicas`, the first ready pod gets users, so the analysis must not wait for the others. */
+const countPodsToAwait = (rollout: Rollout): number =>
+  isSplitByRouter(rollout) ? Math.max(1, rollout.observation?.canary?.replicas ?? 0) : 1;
 
 /** A router counts the requests that found no pod as the canary's errors. They must be scraped before analysis resumes. */
 const describeLostRequestsWait = (rollout: Rollout, now: Ms): string | null => {
@@ -29,9 +30,9 @@ export const disruptionStage = defineStage('disruption', 'canary-not-ready', {
     return hasMatchStep(rollout.plan.target) ? toTrafficSplit(0) : buildDesiredTraffic(rollout, 0);
   },
   intent: (rollout) => (isSplitByRouter(rollout) ? { kind: 'traffic', desired: rollout.traffic.desired } : null),
-  getPolledOperation: (rollout) => ({ kind: 'canary', replicas: getCanarySize(rollout) }),
+  getPolledOperation: (rollout) => ({ kind: 'canary', replicas: countPodsToAwait(rollout) }),
   waitingFor: (rollout, now) =>
-    describeCanaryPodsWait(rollout, getCanarySize(rollout)) ??
+    describeCanaryPodsWait(rollout, countPodsToAwait(rollout)) ??
     (isSplitByRouter(rollout) ? describeLostRequestsWait(rollout, now) : null),
   deadlineMs: (plan) => Math.max(plan.timings.readyTimeoutMs, plan.timings.verifyTimeoutMs + getScrapeWaitMs(plan)),
 });
