@@ -1,11 +1,11 @@
 // Releases on a cluster that evicts pods, scales stable and gets images late.
 
 import { describe, expect, test } from 'vitest';
-import { getNextStepAfterRollback } from '../../../src/base/findings/advice-by-reason.ts';
 import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { buildManifest } from '../../sandbox/manifests.ts';
 import { servePodApp } from '../../sandbox/pod-app.ts';
 import { evictAppPods, LONG_TIMEOUT, listLiveAppPods, waitMs } from '../harness/lifecycle.ts';
+import { CLUSTER_BLAMED, HOLDING_WEIGHT } from '../harness/log-lines.ts';
 import { expectStatus, readRouteWeights, startShopRelease } from '../harness/rollout-control.ts';
 import {
   BAD_IMAGE,
@@ -21,15 +21,8 @@ import {
 const WITHOUT_USERS = { prometheus: { scrapeIntervalMs: 3_000 } } as const;
 const WITH_USERS = { ...WITHOUT_USERS, rps: 20 } as const;
 const INPUTS = { weights: '25', interval: '30s', metrics: '- preset: auto' } as const;
-const HOLDING = /Holding for/;
-const CLUSTER_ADVICE = getNextStepAfterRollback({
-  code: 'canary-not-ready',
-  text: '',
-  metric: null,
-  isClusterFault: true,
-});
 
-const isClusterBlamed = ({ annotations }: ReleaseRun) => JSON.stringify(annotations).includes(CLUSTER_ADVICE ?? '');
+const isClusterBlamed = ({ summary }: ReleaseRun) => CLUSTER_BLAMED.test(summary);
 const start = (shop: Shop, inputs: StepInputs = {}) => startShopRelease(shop, { ...INPUTS, ...inputs }, LONG_TIMEOUT);
 const listCanaryPods = ({ cluster }: Shop) =>
   cluster.list('v1', 'Pod', 'shop').filter(({ metadata }) => metadata.name.includes('canary'));
@@ -45,7 +38,7 @@ describe('a canary whose only pod is evicted', () => {
     'has weight 0 until its new pod is ready, repeats the step and is promoted',
     inShop(WITH_USERS, async (shop) => {
       const running = start(shop);
-      await running.waitForLogLine(HOLDING);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       await waitMs(20_000);
       const evictedAt = Date.now();
       evictAppPods(shop, 'checkout-canary', 40_000);
@@ -63,9 +56,9 @@ describe('a canary whose only pod is evicted', () => {
   );
 
   test.for<[string, StepInputs, RegExp]>([
-    ['with `route: replicas`', { route: 'replicas' }, HOLDING],
-    ['with `sticky`', { sticky: 'true', allow: 'sticky-untested-controller' }, HOLDING],
-    ['in the `match` step', { match: 'header x-plan=beta', 'match-for': '10s', metrics: '' }, HOLDING],
+    ['with `route: replicas`', { route: 'replicas' }, HOLDING_WEIGHT],
+    ['with `sticky`', { sticky: 'true', allow: 'sticky-untested-controller' }, HOLDING_WEIGHT],
+    ['in the `match` step', { match: 'header x-plan=beta', 'match-for': '10s', metrics: '' }, HOLDING_WEIGHT],
     ['under `load`, before it has users', { load: '/api/orders', metrics: '' }, /under load/],
     ['at full load', {}, /at full load/],
   ])('is promoted %s', ([, inputs, moment]) =>
@@ -86,7 +79,7 @@ describe('a canary whose only pod is evicted', () => {
     'is still rolled back for its own errors',
     inShop(WITH_USERS, async (shop) => {
       const running = start(shop, { image: BAD_IMAGE });
-      await running.waitForLogLine(HOLDING);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       evictAppPods(shop, 'checkout-canary', 5_000);
       const release = await running.ended;
 
@@ -99,7 +92,7 @@ describe('a canary whose only pod is evicted', () => {
     'is rolled back with the cluster as the cause if no new pod starts within `ready-timeout`',
     inShop(WITHOUT_USERS, async (shop) => {
       const running = start(shop, { metrics: '', 'ready-timeout': '2m' });
-      await running.waitForLogLine(HOLDING);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       evictAppPods(shop, 'checkout-canary', 3_600_000);
       const release = await running.ended;
 
@@ -114,7 +107,7 @@ describe('a canary whose only pod is evicted', () => {
     inShop(WITHOUT_USERS, async (shop) => {
       let evictions = 0;
       const onLine = (line: string) => {
-        if (!HOLDING.test(line)) return;
+        if (!HOLDING_WEIGHT.test(line)) return;
         evictions += 1;
         evictAppPods(shop, 'checkout-canary', 2_000);
       };
@@ -129,7 +122,7 @@ describe('a canary whose only pod is evicted', () => {
     'is promoted by the next run if the runner is lost during the wait',
     inShop(WITHOUT_USERS, async (shop) => {
       const running = start(shop, { metrics: '' });
-      await running.waitForLogLine(HOLDING);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       evictAppPods(shop, 'checkout-canary', 20_000);
       await waitMs(3_000);
       await running.die();

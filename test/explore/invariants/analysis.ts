@@ -1,4 +1,4 @@
-import { getNextStepAfterRollback } from '../../../src/base/findings/advice-by-reason.ts';
+import { CLUSTER_BLAMED } from '../../acceptance/harness/log-lines.ts';
 import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
 import { CLUSTER_CHANGES, hasBadVersion, type NewVersionBehaviour, type ReleaseShape } from '../schedule.ts';
 import { getImageForBehaviour, SHOP_STABLE_IMAGE } from '../shop.ts';
@@ -94,13 +94,6 @@ const goodVersionSurvivesShortFaults: Invariant = {
   },
 };
 
-const CLUSTER_ADVICE = getNextStepAfterRollback({
-  code: 'canary-not-ready',
-  text: '',
-  metric: null,
-  isClusterFault: true,
-});
-
 const goodVersionSurvivesBusyCluster: Invariant = {
   description: 'on a busy cluster, a good version is promoted, or the cluster is named as the cause',
   findViolation: ({ schedule, runs }) => {
@@ -109,9 +102,7 @@ const goodVersionSurvivesBusyCluster: Invariant = {
     );
     // An approval is scheduled for a fixed time, which a delayed release misses.
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || schedule.shape.approval || !isOnlyBusy) return null;
-    const isRight = runs.some(
-      (run) => getRunStatusOutput(run) === 'promoted' || run.everything.includes(CLUSTER_ADVICE ?? ''),
-    );
+    const isRight = runs.some((run) => getRunStatusOutput(run) === 'promoted' || CLUSTER_BLAMED.test(run.everything));
     return isRight ? null : `the release ended with: ${runs.at(-1)?.outputs['reason']}`;
   },
 };
