@@ -66,7 +66,10 @@ const getUnfinishedJobOutcome = (
   const [trouble] = listPodTroubles(pods);
   if (trouble?.kind === 'invalid-image') return createJobOutcome('unasked', trouble.pendingCause);
   const isSuspended = asBuiltInKind('Job', job).spec?.suspend === true;
-  const why = isSuspended ? 'the Job is suspended' : describeWhyPodIsPending(pods, warnings);
+  // The Job controller replaces a pod only once it has stopped, which a lost node never reports.
+  const areAllDisrupted = pods.length > 0 && pods.every((pod) => describePodDisruption(pod) !== null);
+  const podProblem = areAllDisrupted ? describeLossOfPods(pods) : describeWhyPodIsPending(pods, warnings);
+  const why = isSuspended ? 'the Job is suspended' : podProblem;
   const hasStarted = pods.some((pod) => getPodPhase(pod) !== 'Pending');
   return createJobOutcome(hasStarted ? 'started' : 'asked', why);
 };
