@@ -111,7 +111,6 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
       };
       return fetchResponseText(sender, buildApiGetRequest(buildPodLogPath(pod, query), '*/*'), signal);
     },
-    findExpiringLogin: () => sender.session().cloudLogin,
     credentialsExpireAt: () => sender.session().expiresAt,
   });
 };

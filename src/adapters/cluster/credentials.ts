@@ -214,9 +214,12 @@ const capturePluginOutput = (exec: ExecPlugin, env: NodeJS.ProcessEnv): Promise<
     });
   });
 
-/** These install hints match docs/guides/cloud-authentication.md. */
+/** These install hints match the section "EKS, GKE and AKS" in docs/reference/rbac.md. */
 const INSTALL_HINTS: ReadonlyMap<string, string> = new Map([
-  ['kubelogin', 'for AKS, use `azure/use-kubelogin`, and then `kubelogin convert-kubeconfig --login workloadidentity`'],
+  [
+    'kubelogin',
+    'for AKS, use `azure/use-kubelogin`, and `azure/aks-set-context` with `use-kubelogin` for a non-interactive kubeconfig',
+  ],
   ['aws-iam-authenticator', 'for EKS, `aws eks update-kubeconfig` writes a kubeconfig that does not need it'],
   [
     'gke-gcloud-auth-plugin',

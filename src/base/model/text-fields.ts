@@ -4,7 +4,6 @@
 export const TEXT_FIELDS = {
   activity: 'message',
   advice: 'message',
-  disruption: 'message',
   explanation: 'message',
   firstMessage: 'log-line',
   haltMessage: 'message',

@@ -10,7 +10,6 @@ import {
   formatReleaseOutcome,
   getReportedHarm,
 } from './assertions.ts';
-import { BUSY_CASES } from './busy.ts';
 import { CLI_CASES } from './cli.ts';
 import { renderManifestFile } from './cluster.ts';
 import { GROUP_CASE } from './group.ts';
@@ -177,7 +176,6 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   ...CLI_CASES,
   ...LOAD_CASES,
   ...LOGS_CASES,
-  ...BUSY_CASES,
   ...POD_CASES,
   ...LIBRARY_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: runGoodReleaseCase },

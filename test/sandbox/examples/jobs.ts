@@ -1,8 +1,6 @@
 // Runs the jobs of a workflow in file order, with `needs`, `if`, `outputs`, `environment`, `run` steps and a matrix,
 // whose jobs run in parallel.
-
 import type { RunResult } from '../runner/index.ts';
-import { dropOutputsWithSecrets, REGISTRY_SECRETS } from '../runner/secrets.ts';
 import {
   type ExpressionContexts,
   evaluateIfCondition,
@@ -107,12 +105,7 @@ const runJob = async (job: ExampleJob, baseContexts: ExpressionContexts, runner:
       if (step.id !== undefined) steps[step.id] = run;
     } else throw new Error(`test/sandbox/examples/jobs.ts cannot simulate this step: ${JSON.stringify(step)}`);
   }
-  const secrets = [
-    ...REGISTRY_SECRETS,
-    ...Object.values<string>(Object(baseContexts['secrets'])),
-    ...runs.flatMap(({ masks }) => masks),
-  ];
-  return { runs, outputs: dropOutputsWithSecrets(interpolateAll(job.outputs, contexts), secrets) };
+  return { runs, outputs: interpolateAll(job.outputs, contexts) };
 };
 
 export const runWorkflow = async (

@@ -24,15 +24,14 @@ import { createStageState, enterPhase, enterStageByName } from './stage.ts';
 export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   const phase = findPhaseToResume(saved);
   if (phase === null) return saved;
-  const { analysis, control, effects, traffic } = saved;
-  const { credentialFailure: _ofEarlierRun, ...record } = saved.record;
+  const { analysis, control, effects, record, traffic } = saved;
   const pausedMs = saved.phase === 'left' ? Math.max(0, now - (record.finishedAt ?? now)) : 0;
   const metrics = analysis.metrics.map((metric) => ({
     ...withUncountedGap(saved, withoutRecentScrapes(metric)),
     cursors: {},
     nextQueryAt: now,
   }));
-  let rollout = updateRollout(withHaltReason(withImageDigests({ ...saved, record })), {
+  let rollout = updateRollout(withHaltReason(withImageDigests(saved)), {
     phase,
     stage: createStageState(saved.stage.name, now),
     reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,

@@ -1,7 +1,7 @@
 import { type Deployment, findConditionMessage } from '../../../base/kube/deployment.ts';
 import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
-import { findPermanentStartFailure, type PodWait } from '../../../base/kube/pod-start.ts';
+import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
 import { hasReleasedVersion } from '../../../base/kube/pod-template.ts';
 import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { toSanitizedPodError } from '../../../base/kube/untrusted-text.ts';
@@ -83,12 +83,7 @@ const describePendingCanaryUpdate = (deployment: Deployment, target: Target, rep
     : describeRemainingOldPods(deployment);
 };
 
-const getCanaryScalingProgress = (
-  cache: ObjectCache,
-  target: Target,
-  replicas: number,
-  wait: PodWait | undefined,
-): StageProgress => {
+const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: number): StageProgress => {
   const deployment = findVersionDeployment(cache, target, 'canary');
   const versionStatus = readVersionStatus(cache, target, 'canary');
   if (deployment === null || versionStatus === null)
@@ -97,7 +92,7 @@ const getCanaryScalingProgress = (
     target.existingCanary === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
   if (waitingFor === null && deployment.replicas >= replicas) return PROGRESS_DONE;
-  const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'), wait);
+  const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'));
   if (startFailure !== null)
     return {
       kind: 'failed',
@@ -118,7 +113,6 @@ const getPodReplacementProgress = (
   cache: ObjectCache,
   target: Target,
   { version }: ReplacePodsStage,
-  wait: PodWait | undefined,
 ): StageProgress => {
   const deployment = findVersionDeployment(cache, target, 'canary');
   const versionStatus = readVersionStatus(cache, target, 'canary');
@@ -133,9 +127,9 @@ const getPodReplacementProgress = (
   if (waitingFor === null) return PROGRESS_DONE;
   const currentUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'canary'))?.metadata.uid;
   const newPods = listVersionPods(cache, target, 'canary').filter((pod) => getControllerUid(pod) === currentUid);
-  // The release can do without a control, so it does not wait for a quota or an image.
+  // The release can do without a control, so it does not wait for a quota to free up.
   const creationFailure = version === 'old' ? findConditionMessage(status, 'ReplicaFailure', 'True') : null;
-  const failure = findPermanentStartFailure(newPods, version === 'old' ? null : wait) ?? creationFailure;
+  const failure = findPermanentStartFailure(newPods) ?? creationFailure;
   if (failure === null) return createPending(waitingFor);
   const reason = `The ${version} version cannot start: ${toSanitizedPodError(failure)}`;
   return { kind: 'failed', code: 'canary-not-ready', reason };
@@ -184,12 +178,7 @@ const getStableUpdateProgress = (
  * Returns the progress of one stage of the rollout, such as scaling the canary, from the cached objects. A pending
  * result names the unmet condition, with pod counts and the most serious pod problem.
  */
-export const getDeploymentStageProgress = (
-  cache: ObjectCache,
-  target: Target,
-  stage: WorkloadStage,
-  wait?: PodWait,
-): StageProgress => {
+export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
   switch (stage.kind) {
     case 'canary-service': {
       if (target.canaryService === null) return PROGRESS_DONE;
@@ -199,9 +188,9 @@ export const getDeploymentStageProgress = (
         : createPending(`${formatObjectRef(ref)} to be created`);
     }
     case 'canary':
-      return getCanaryScalingProgress(cache, target, stage.replicas, wait);
+      return getCanaryScalingProgress(cache, target, stage.replicas);
     case 'replace-canary-pods':
-      return getPodReplacementProgress(cache, target, stage, wait);
+      return getPodReplacementProgress(cache, target, stage);
     case 'update-stable':
       return getStableUpdateProgress(cache, target, 'released');
     case 'revert-stable':

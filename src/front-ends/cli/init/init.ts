@@ -110,12 +110,11 @@ const generateInitFiles = async (
   const { apply, ...withoutApply } = values;
   const isApplyDiscovered = apply !== undefined && !('apply' in cli.run.inputs.values);
   const actionRef = getActionRef(cli);
-  const branch = readDefaultGitBranch(cli.workspace);
   const workflow = buildInitWorkflowFile(values, {
     name: chooseWorkflowName(cli, target),
     actionRef,
     secretReferences: references,
-    branch,
+    branch: readDefaultGitBranch(cli.workspace),
     loginSteps: login.value?.workflowSteps,
     imageSteps: setup.imageSteps,
     extraInputs: isApplyDiscovered ? { apply } : {},
@@ -145,7 +144,6 @@ const generateInitFiles = async (
     pinnedTag,
     actionRef,
     login: login.value,
-    branch,
     workflowPath: workflow.path,
   });
 };
