@@ -16,7 +16,7 @@ rules:
   - { apiGroups: [""], resources: ["configmaps"], verbs: [get, watch, create, patch, delete] }
   - { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: [get, create, patch, delete] }
   - { apiGroups: [""], resources: ["pods/log"], verbs: [get] }
-  - { apiGroups: [""], resources: ["events"], verbs: [create] }
+  - { apiGroups: [""], resources: ["events"], verbs: [list, create] }
   - { apiGroups: ["apps"], resources: ["deployments"], verbs: [get, list, watch, create, patch, delete] }
   - { apiGroups: [""], resources: ["services"], verbs: [get, list, create, patch, delete] }
   - { apiGroups: ["apps"], resources: ["replicasets"], verbs: [list] }

@@ -11,11 +11,10 @@ ca=$(kubectl config view --minify --raw --flatten -o jsonpath='{.clusters[0].clu
 kubectl -n "$namespace" wait secret/canary-rollout --for=jsonpath='{.data.token}' --timeout=30s >&2
 token=$(kubectl -n "$namespace" get secret canary-rollout -o go-template='{{ .data.token | base64decode }}')
 
-cat <<END
-apiVersion: v1
-kind: Config
-clusters: [{ name: cluster, cluster: { server: "$server", certificate-authority-data: "$ca" } }]
-users: [{ name: canary-rollout, user: { token: "$token" } }]
-contexts: [{ name: canary-rollout, context: { cluster: cluster, user: canary-rollout, namespace: "$namespace" } }]
-current-context: canary-rollout
+# GitHub's runner masks each line of a secret wherever it appears, so the kubeconfig is a single line.
+tr -d '\n' <<END
+{ "apiVersion": "v1", "kind": "Config", "current-context": "canary-rollout",
+  "clusters": [{ "name": "cluster", "cluster": { "server": "$server", "certificate-authority-data": "$ca" } }],
+  "users": [{ "name": "canary-rollout", "user": { "token": "$token" } }],
+  "contexts": [{ "name": "canary-rollout", "context": { "cluster": "cluster", "user": "canary-rollout", "namespace": "$namespace" } }] }
 END

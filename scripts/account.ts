@@ -32,7 +32,7 @@ const NETWORK_POLICY_PERMISSIONS = networkPoliciesCheck.permissions.map((permiss
 const listQuickStartPermissions = (): readonly Permission[] =>
   mergePermissions([
     ...BASE_PERMISSIONS.map((permission) =>
-      permission.resource === 'events' ? { ...permission, verbs: ['create'] } : permission,
+      permission.resource === 'events' ? { ...permission, verbs: permission.optional ?? [] } : permission,
     ),
     ...deploymentWorkload.permissions.filter(({ verbs, optional }) => verbs.length > 0 || optional?.includes('watch')),
     ...NETWORK_POLICY_PERMISSIONS,

@@ -74,7 +74,8 @@ jobs:
           TAG: ${{ github.ref_name }}
         run: |
           awk -v heading="## ${TAG#v} " 'index($0, heading) == 1 { on = 1; next } /^## / { on = 0 } on' CHANGELOG.md > "$RUNNER_TEMP/notes.md"
-          gh release create "$TAG" --verify-tag --title "$TAG" --notes-file "$RUNNER_TEMP/notes.md"
+          tarball=$(npm pack --silent --ignore-scripts)
+          gh release create "$TAG" "$tarball" --verify-tag --title "$TAG" --notes-file "$RUNNER_TEMP/notes.md"
       - name: move the major tag
         env:
           GH_TOKEN: ${{ github.token }}

@@ -25,7 +25,7 @@ rules:
   - { apiGroups: [""], resources: [services], verbs: [get, list, create, patch, delete] }
   - { apiGroups: [""], resources: [pods], verbs: [list, create] }
   - { apiGroups: [""], resources: [pods/log], verbs: [get] }
-  - { apiGroups: [""], resources: [events], verbs: [create] }
+  - { apiGroups: [""], resources: [events], verbs: [list, create] }
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list] }
   # Pre-flight checks
   - { apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list] }

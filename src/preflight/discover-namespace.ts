@@ -1,4 +1,4 @@
-// Reads the namespace, and waits up to two minutes for transient errors to clear.
+// Reads the namespace, and waits for transient errors to clear.
 
 import { readObjects } from '../base/calls/read-objects.ts';
 import type { Finding } from '../base/findings/finding.ts';
@@ -29,7 +29,7 @@ export const discoverObjectsInNamespace = async (
     spec.clusterOptions.allow,
     signal,
   );
-  const discovery = await readNamespaceUntilTransientErrorsClear(input, request);
+  const discovery = await readNamespaceUntilTransientErrorsClear(input, request, spec.readyTimeoutMs);
   if (discovery.kind === 'failed') return problem(toApiErrorFinding(discovery.problem, discovery.what, cluster.server));
   const { cache } = discovery;
   const namespaceFinding = await checkEmptyNamespace(cluster, cache, namespace, signal, spec.manifest !== null);
@@ -47,8 +47,8 @@ interface DiscoveryInput {
 
 type DiscoveryResult = Awaited<ReturnType<typeof readObjects>>;
 
-/** The longest wait for transient errors to clear. Most pods become ready within this time. */
-const MAX_TRANSIENT_WAIT_MS: Ms = 120_000;
+/** Transient errors get this long to clear even with a shorter `ready-timeout`, because a deletion may need it. */
+const MIN_TRANSIENT_WAIT_MS: Ms = 120_000;
 const DISCOVERY_POLL_MS: Ms = 5_000;
 
 /** Returns the first error if all errors are transient, and otherwise null. */
@@ -67,16 +67,18 @@ const findTransientError = (cache: ObjectCache, workload: Workload, request: Wor
 export const readNamespaceUntilTransientErrorsClear = async (
   { cluster, workload, signal, clock, log }: DiscoveryInput,
   request: WorkloadRequest,
+  readyTimeoutMs: Ms,
 ): Promise<DiscoveryResult> => {
   const readNamespace = (): Promise<DiscoveryResult> => readObjects(cluster, workload.discoveryReads(request), signal);
   let discovery = await readNamespace();
   if (clock === undefined || log === undefined) return discovery;
-  const deadline = clock.now() + MAX_TRANSIENT_WAIT_MS;
+  const waitMs = Math.max(MIN_TRANSIENT_WAIT_MS, readyTimeoutMs);
+  const deadline = clock.now() + waitMs;
   for (let isLogged = false; discovery.kind === 'read' && !signal.aborted; isLogged = true) {
     const transientError = findTransientError(discovery.cache, workload, request);
     const now = clock.now();
     if (transientError === null || now >= deadline) return discovery;
-    const text = `${transientError.message.replace(/\.$/, '')}. Waiting up to ${MAX_TRANSIENT_WAIT_MS / 1000}s`;
+    const text = `${transientError.message.replace(/\.$/, '')}. Waiting up to ${waitMs / 1000}s`;
     if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
     await clock.sleepUntil(now + DISCOVERY_POLL_MS, signal).catch(() => undefined);
     discovery = await readNamespace();

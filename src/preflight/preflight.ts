@@ -23,7 +23,11 @@ import {
   resolveWorkload,
 } from './resolve-target.ts';
 import { withCompleteRbacRoleInAdvice } from './role-advice.ts';
-import { checkCredentialExpiry, checkMetricsCredentialsExpiry } from './rules/cluster/credentials-expiry.ts';
+import {
+  checkCloudLoginExpiry,
+  checkCredentialExpiry,
+  checkMetricsCredentialsExpiry,
+} from './rules/cluster/credentials-expiry.ts';
 import { checkSuspectImageNames } from './rules/cluster/manifest-pods.ts';
 import { checkMetricsConfigured } from './rules/metrics/no-metrics.ts';
 import { runClusterChecks, withNeighbourCheck } from './run-rules.ts';
@@ -146,7 +150,9 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   // 7. Check what the rollout relies on: ConfigMaps and Secrets, credentials, and the requests in `checks` and `load`.
   if (target.template !== null) await checkPodTemplate(input, target.template, report);
   if (plan === null) return reject(findings);
-  checkCredentialExpiry(cluster.credentialsExpireAt(), input.now, plan, report);
+  const cloudLogin = cluster.findExpiringLogin?.() ?? null;
+  if (cloudLogin === null) checkCredentialExpiry(cluster.credentialsExpireAt(), input.now, plan, report);
+  else checkCloudLoginExpiry(cloudLogin, input.now, plan, report);
   checkMetricsCredentialsExpiry(input, plan, metrics.counterIntervalMs !== null, report);
   await runSmokeTestsOnStable(input, plan, cache, report);
   await checkLoadRequests(input, plan, cache, report);

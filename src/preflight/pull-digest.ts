@@ -1,14 +1,15 @@
 // Resolves an image's digest by having a kubelet pull it. The node uses stable's pull credentials, so the runner needs
 // no access to the registry.
 
+import { readPodWarnings } from '../base/calls/read-pod-warnings.ts';
 import { asBuiltInKind } from '../base/kube/built-in.ts';
 import type { ContainerEntry, Deployment } from '../base/kube/deployment.ts';
 import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../base/kube/fencing-tokens.ts';
 import { findRegistryDigest } from '../base/kube/image-id.ts';
-import { describeWhyPodIsPending } from '../base/kube/job-outcome.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../base/kube/managed.ts';
 import { CONFIG_MAP, type KubeObject, POD } from '../base/kube/objects.ts';
-import { findContainerThatCannotStart } from '../base/kube/pod-start.ts';
+import { findContainerThatCannotStart, type PodWait } from '../base/kube/pod-start.ts';
+import { describeWhyPodIsPending } from '../base/kube/pod-trouble.ts';
 import { hasPodFinished, listContainerStatuses } from '../base/kube/pods.ts';
 import { createListRef, createObjectRef, type ObjectRef } from '../base/kube/refs.ts';
 import { toSanitizedLine } from '../base/kube/untrusted-text.ts';
@@ -135,12 +136,12 @@ const deleteLeftoverImagePullPods = async (context: DigestPullContext, selector:
  * Returns the pulled digest, an error, or null while the pull is in progress. containerd reports the digest even if the
  * image has no `true` binary and the container fails to start.
  */
-export const readPulledDigest = (pod: KubeObject): Result<string, string> | null => {
+export const readPulledDigest = (pod: KubeObject, wait?: PodWait): Result<string, string> | null => {
   const status = listContainerStatuses(pod).find(({ name }) => name === 'pull');
   const id = status?.imageID ?? '';
   const digest = findRegistryDigest(id);
   if (digest !== null) return ok(digest);
-  const failedContainer = findContainerThatCannotStart([pod]);
+  const failedContainer = findContainerThatCannotStart([pod], wait);
   if (failedContainer !== null) {
     // A webhook may have injected a container, whose failure must not read as one of the release's image.
     const prefix = failedContainer.name === 'pull' ? '' : `container ${failedContainer.name}: `;
@@ -161,11 +162,13 @@ const waitForPulledDigest = async (
   for (;;) {
     const podList = await cluster.list(createListRef(POD, namespace, selector), createRequestTimeout());
     const pods = podList.kind === 'ok' ? podList.value.filter(({ metadata }) => metadata.name === name) : [];
-    const digest = pods[0] === undefined ? null : readPulledDigest(pods[0]);
+    const wait = { now: clock.now(), timeoutMs };
+    const warnings = await readPodWarnings(cluster, pods, wait);
+    const digest = pods[0] === undefined ? null : readPulledDigest(pods[0], { ...wait, warnings });
     if (digest !== null) return digest;
     if (podList.kind === 'forbidden') return problem(podList.message);
     if (cancelSignal.aborted || clock.now() >= deadline) {
-      const reason = podList.kind === 'ok' ? describeWhyPodIsPending(pods) : podList.message;
+      const reason = podList.kind === 'ok' ? describeWhyPodIsPending(pods, warnings) : podList.message;
       return problem(
         `the pull did not finish within ${formatDuration(timeoutMs)}${reason === null ? '' : ` (${toSanitizedLine(reason)})`}`,
       );

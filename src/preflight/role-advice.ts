@@ -17,7 +17,8 @@ const RULES_THAT_PRINT_ROLE: readonly RuleId[] = ['rbac-missing', 'rbac-autoscal
 const selectErrors = (findings: readonly Finding[]): readonly Finding[] =>
   findings.filter(({ severity }) => severity === 'error');
 
-const hasRoleAdvice = ({ rule }: Finding): boolean => RULES_THAT_PRINT_ROLE.includes(rule);
+/** A 403 inside Helm keeps its own message. Without the rendered chart, a Role could only guess the chart's kinds. */
+const hasRoleAdvice = ({ rule, where }: Finding): boolean => RULES_THAT_PRINT_ROLE.includes(rule) && where !== 'helm';
 
 const isRouteListForbidden = ({ rule, code }: Finding): boolean => rule === 'route-none-found' && code === 'forbidden';
 

@@ -93,7 +93,8 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
   const { target, metrics } = rollout.plan;
   const providerInput = metrics.some(({ provider }) => provider !== undefined) ? 'store' : 'prometheus';
   const settings = metrics.length === 0 ? inlineText`cluster` : inlineText`cluster and ${inlineCode(providerInput)}`;
-  const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: ${target.namespace}`)}, and the ${settings} settings of the release`;
+  // Without its quotes, the namespace would equal a line of the kubeconfig, and the runner masks each line of a secret.
+  const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: "${target.namespace}"`)}, and the ${settings} settings of the release`;
   const choices = rollout.promotion.committedAt === null ? PAUSED_COMMANDS : AWAITING_DEPLOY_COMMANDS;
   const lines = choices.map(
     ([command, purpose]) => `- ${toMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command)}`)}`,

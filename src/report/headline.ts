@@ -2,6 +2,7 @@ import { hasConfigPosition } from '../base/findings/position.ts';
 import type { Concern } from '../base/model/concern.ts';
 import { listMembers } from '../base/model/group.ts';
 import { LOGS_METRIC_NAME } from '../base/model/logs.ts';
+import { findLostAccess } from '../base/model/lost-access.ts';
 import { isCountingMatchStep } from '../base/model/matched-users.ts';
 import type { MetricSpec } from '../base/model/metric-spec.ts';
 import type { FirstRelease, PlanDetails, RunOutcome } from '../base/model/outcome.ts';
@@ -159,6 +160,11 @@ const formatStepPosition = (rollout: Rollout): string =>
 const buildRunningHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatDeploymentNameFromPlan(rollout.plan);
   const [from, { newVersion }] = [formatRollbackTarget(rollout), formatOldAndNewVersion(rollout.plan)];
+  const lostAccess = findLostAccess(rollout.record);
+  if (lostAccess !== null && rollout.record.finishedAt === null)
+    return inlineText`⛔ ${deployment}: this run lost access to the cluster at ${formatWeight(rollout.traffic.verified?.canary ?? 0)} on ${newVersion}, and cannot roll back. Run ${inlineCode('command: abort')} in a new job. Cause: ${inlineMessage(lostAccess.reason)}`;
+  if (hasStageFlag(rollout.stage, 'awaitsReplacedPods') && rollout.record.finishedAt === null)
+    return inlineText`🟠 ${deployment}: waiting for new pods of ${newVersion}: ${toHeadlineClause(rollout.analysis.disruptions?.at(-1)?.reason ?? '', now)}`;
   if (hasStageFlag(rollout.stage, 'isControl') && rollout.record.finishedAt === null)
     return inlineText`🟠 ${deployment}: comparing ${newVersion} with a fresh pod of ${from}, which serves all users meanwhile`;
   if (hasStageFlag(rollout.stage, 'isRecheck') && rollout.record.finishedAt === null)

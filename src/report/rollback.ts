@@ -56,6 +56,9 @@ const describeTrafficAfterRollback = (rollout: Rollout): InlineText | null => {
   const recheck = rollout.analysis.rechecks?.at(-1);
   if (recheck?.outcome != null && recheck.restoredAt === null && isTrafficConfirmedOnStable(rollout))
     return inlineText`All traffic is on ${from} again, since the recheck at ${formatTime(recheck.startedAt)}.`;
+  const disruption = rollout.analysis.disruptions?.at(-1);
+  if (disruption?.restoredAt === null && isTrafficConfirmedOnStable(rollout))
+    return inlineText`All traffic is on ${from} again. The canary lost its pods at ${formatTime(disruption.startedAt)}.`;
   // A step that passed had ended before the verdict.
   const step = getLatestStepRecord(rollout);
   const start = step?.verdict === 'passed' ? traffic.rollbackSentAt : (step?.endedAt ?? traffic.rollbackSentAt);

@@ -1,5 +1,7 @@
-import { cpSync, existsSync, readdirSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { CLI_CHECKOUT_PATH, type Laptop, runOnLaptop } from './laptop.ts';
 
@@ -13,9 +15,13 @@ const runExpectingSuccess = async (laptop: Laptop, command: readonly string[], c
  * Installs the package offline with an empty cache, so the test fails if npm needs a dependency or tries to prepare the
  * package.
  */
-const expectPackageInstalls = async (laptop: Laptop, source: string): Promise<void> => {
+const expectPackageInstalls = async (
+  laptop: Laptop,
+  source: string,
+  install = ['npm', 'install', '--global'],
+): Promise<void> => {
   const prefix = join(laptop.folder, '../prefix');
-  await runExpectingSuccess(laptop, ['npm', 'install', '--global', '--offline', '--prefix', prefix, source]);
+  await runExpectingSuccess(laptop, [...install, '--offline', '--prefix', prefix, source]);
   const packageFolder = join(prefix, 'lib/node_modules/canary-rollout');
 
   expect(readdirSync(join(packageFolder, 'dist'))).toEqual(['cli']);
@@ -30,6 +36,14 @@ const expectPackageInstalls = async (laptop: Laptop, source: string): Promise<vo
   );
 };
 
+const README_PATH = join(import.meta.dirname, '../../README.md');
+
+/** Uses this machine's registry, which the laptop does not know. Returns the command that runs the new npm. */
+const installLatestNpm = async (prefix: string): Promise<string[]> => {
+  await promisify(execFile)('npm', ['install', '--no-audit', '--prefix', prefix, 'npm@latest']);
+  return [process.execPath, join(prefix, 'node_modules/npm/bin/npm-cli.js')];
+};
+
 describe.concurrent('the npm package', () => {
   test('the CLI installs from an `npm pack` tarball', () =>
     runOnLaptop({}, async (laptop) => {
@@ -37,7 +51,7 @@ describe.concurrent('the npm package', () => {
       await expectPackageInstalls(laptop, `./${file.trim()}`);
     }));
 
-  test('the CLI installs from a git URL', () =>
+  test.each(['installed', 'latest'])("the README's command installs the CLI with the %s npm", (version) =>
     runOnLaptop({}, async (laptop) => {
       const origin = join(laptop.folder, '../origin');
       for (const name of ['package.json', 'package-lock.json', 'bin', 'dist'])
@@ -45,8 +59,11 @@ describe.concurrent('the npm package', () => {
       const git = ['git', '-c', 'user.name=test', '-c', 'user.email=test@example.invalid'];
       for (const args of ['init', 'add .', 'commit -m release', 'tag v1'])
         await runExpectingSuccess(laptop, [...git, ...args.split(' ')], origin);
-      await expectPackageInstalls(laptop, `git+file://${origin}#v1`);
-    }));
+      const npm = version === 'latest' ? await installLatestNpm(join(laptop.folder, '../npm')) : ['npm'];
+      const [, words = ''] = /^npm (install .*) github:/m.exec(readFileSync(README_PATH, 'utf8')) ?? [];
+      await expectPackageInstalls(laptop, `git+file://${origin}#v1`, [...npm, ...words.split(' ')]);
+    }),
+  );
 
   test('the CLI exits with 2 and a one-line message if Node.js is too old', () =>
     runOnLaptop({}, async (laptop) => {

@@ -60,7 +60,7 @@ describe('whole workflows in the documentation', () => {
 
 describe('the quick start', () => {
   test('examples/kubeconfig.sh writes a kubeconfig that the action can load', () => {
-    const [, template = ''] = /cat <<END\n([\s\S]*?)\nEND/.exec(readRepositoryFile('examples/kubeconfig.sh')) ?? [];
+    const [, template = ''] = /<<END\n([\s\S]*?)\nEND/.exec(readRepositoryFile('examples/kubeconfig.sh')) ?? [];
     const values: Readonly<Record<string, string>> = {
       server: 'https://203.0.113.7:6443',
       ca: Buffer.from('-----BEGIN CERTIFICATE-----').toString('base64'),

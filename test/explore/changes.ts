@@ -54,21 +54,29 @@ const freezeGateway = ({ cluster: { pace } }: Sandbox): Promise<void> => {
 
 const STABLE = ['apps/v1', 'Deployment', 'checkout'] as const;
 const SLOW_START_MS = 12_000;
+const IMAGE_DELAY_MS = 5_000;
 const PAUSE_MS = 30_000;
 
-/**
- * Simulates a node drain. Every canary pod is deleted, and pods that start within the next second must wait for a new
- * node.
- */
-const evictCanary = (sandbox: Sandbox): Promise<void> => {
-  const { cluster } = sandbox;
-  const { startDelayMs } = cluster.pace;
-  cluster.pace.startDelayMs = SLOW_START_MS;
-  for (const { metadata } of listMatchingPods(sandbox, (pod) => pod.metadata.name.startsWith(`${CANARY}-`)))
-    cluster.delete('v1', 'Pod', SHOP_NAMESPACE, metadata.name);
-  return runAfterDelay(1_000, () => {
-    cluster.pace.startDelayMs = startDelayMs;
+/** Makes the pods that are created within `forMs` wait for a new node. */
+const slowDownNodes = ({ cluster: { pace } }: Sandbox, forMs: number): Promise<void> => {
+  const { startDelayMs } = pace;
+  if (startDelayMs === SLOW_START_MS) return Promise.resolve();
+  pace.startDelayMs = SLOW_START_MS;
+  return runAfterDelay(forMs, () => {
+    pace.startDelayMs = startDelayMs;
   });
+};
+
+/** Simulates a node drain, after which the replacements must wait for a new node. */
+const evictPods = (sandbox: Sandbox, pods: readonly KubeObject[]): Promise<void> => {
+  const drain = slowDownNodes(sandbox, 1_000);
+  for (const { metadata } of pods) sandbox.cluster.delete('v1', 'Pod', SHOP_NAMESPACE, metadata.name);
+  return drain;
+};
+
+const delayImage = ({ cluster: { goneImages } }: Sandbox, image: string): Promise<void> => {
+  goneImages.add(image);
+  return runAfterDelay(IMAGE_DELAY_MS, () => goneImages.delete(image));
 };
 
 const pauseStable = (sandbox: Sandbox): Promise<void> => {
@@ -117,7 +125,19 @@ export const applyExternalChange = async (
     case 'stable paused':
       return pauseStable(sandbox);
     case 'canary evicted':
-      return evictCanary(sandbox);
+      return evictPods(
+        sandbox,
+        listMatchingPods(sandbox, ({ metadata }) => metadata.name.startsWith(`${CANARY}-`)),
+      );
+    case 'stable pod evicted':
+      return evictPods(
+        sandbox,
+        listMatchingPods(sandbox, ({ metadata }) => /^checkout-\w+-\w+$/.test(metadata.name)).slice(0, 1),
+      );
+    case 'nodes are slow':
+      return slowDownNodes(sandbox, SLOW_START_MS);
+    case 'image is late':
+      return delayImage(sandbox, getImageForBehaviour(app));
     case 'tag moved':
       return void cluster.movedImages.set(getImageForBehaviour(app), 'another build');
     case 'stable scaled':

@@ -28,6 +28,12 @@ export const DEFECTS: readonly Defect[] = [
     needsSecondService: true,
   },
   {
+    name: 'an eviction is blamed on the version',
+    file: 'src/base/kube/pod-trouble.ts',
+    find: "listPodTroubles(pods).some(({ blame }) => blame === 'version')",
+    put: 'true',
+  },
+  {
     name: 'followers are left behind',
     file: 'src/releases/whole-release/tasks/steps.ts',
     find: 'if (failure !== undefined) return [recordTask];',

@@ -2,6 +2,7 @@ import { createRandomStream } from '../sandbox/random.ts';
 import type { FaultyServer, ReleaseShape, Schedule } from './schedule.ts';
 import {
   BASIC_RELEASE_SHAPE,
+  CLUSTER_CHANGES,
   type EventAction,
   type ExternalChange,
   FAST_CONFIRMATION_MS,
@@ -238,6 +239,27 @@ const drawLifecycleEvents = (random: Random, isWaiting: boolean): readonly Sched
     : [];
 };
 
+/** Draws what a busy cluster does during half of the releases that nothing else disturbs. */
+const drawClusterEvents = (random: Random): readonly ScheduledEvent[] =>
+  Array.from({ length: random() < 0.5 ? drawIntegerBetween(random, 1, 3) : 0 }, () => ({
+    moment: pickWeighted(random, CLUSTER_MOMENT_CHOICES),
+    afterMs: drawIntegerBetween(random, 0, 3_000),
+    action: {
+      kind: 'change',
+      change: pickWeighted(
+        random,
+        CLUSTER_CHANGES.map((change) => [change, 1]),
+      ),
+    },
+  }));
+
+const CLUSTER_MOMENT_CHOICES: WeightedChoices<ScheduledEvent['moment']> = [
+  ['checking', 1],
+  ['preparing', 1],
+  ['progressing', 3],
+  ['promoting', 1],
+];
+
 /** By this time even the slowest router has confirmed the first weight, and it has been held and analysed. */
 const APPROVAL_DELAY_MS = 14_000;
 
@@ -261,7 +283,7 @@ const POLLED_INTERVAL_MS = 10_000;
 const ALWAYS_DETECTED_CHANGES: readonly ExternalChange[] = ['weights edited', 'entry removed'];
 
 /**
- * Draws a random schedule. The same seed gives the same schedule on every machine. A fifth of the releases are not
+ * Draws a random schedule. The same seed gives the same schedule on every machine. A tenth of the releases are not
  * disturbed at all.
  */
 export const drawSchedule = (seed: number): Schedule => {
@@ -291,6 +313,7 @@ export const drawSchedule = (seed: number): Schedule => {
     ...randomEvents,
     ...lifecycle,
   ];
+  if (events.length === 0) events.push(...drawClusterEvents(createRandomStream(seed * 7_919 + 97)));
   const load = createRandomStream(seed * 7_919 + 53)() < 0.125 && ({ hasLoad: true } as const);
   const hold =
     createRandomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);

@@ -22,11 +22,23 @@ export type ExternalChange =
   | 'canary deleted'
   | 'canary pod dies'
   | 'canary evicted'
+  | 'stable pod evicted'
+  | 'nodes are slow'
+  | 'image is late'
   | 'tag moved'
   | 'stable paused'
   | 'stable restarted'
   | 'incident'
   | 'router stands still';
+
+/** What a busy cluster does by itself. None of it is the fault of a version. */
+export const CLUSTER_CHANGES: readonly ExternalChange[] = [
+  'canary evicted',
+  'stable pod evicted',
+  'stable scaled',
+  'nodes are slow',
+  'image is late',
+];
 
 export type EventAction =
   | { readonly kind: 'trouble'; readonly side: FaultyServer; readonly fault: string; readonly forMs: number }

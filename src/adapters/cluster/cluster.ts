@@ -111,6 +111,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
       };
       return fetchResponseText(sender, buildApiGetRequest(buildPodLogPath(pod, query), '*/*'), signal);
     },
+    findExpiringLogin: () => sender.session().cloudLogin,
     credentialsExpireAt: () => sender.session().expiresAt,
   });
 };

@@ -214,12 +214,9 @@ const capturePluginOutput = (exec: ExecPlugin, env: NodeJS.ProcessEnv): Promise<
     });
   });
 
-/** These install hints match the section "EKS, GKE and AKS" in docs/reference/rbac.md. */
+/** These install hints match docs/guides/cloud-authentication.md. */
 const INSTALL_HINTS: ReadonlyMap<string, string> = new Map([
-  [
-    'kubelogin',
-    'for AKS, use `azure/use-kubelogin`, and `azure/aks-set-context` with `use-kubelogin` for a non-interactive kubeconfig',
-  ],
+  ['kubelogin', 'for AKS, use `azure/use-kubelogin`, and then `kubelogin convert-kubeconfig --login workloadidentity`'],
   ['aws-iam-authenticator', 'for EKS, `aws eks update-kubeconfig` writes a kubeconfig that does not need it'],
   [
     'gke-gcloud-auth-plugin',

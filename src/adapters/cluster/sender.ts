@@ -1,10 +1,11 @@
 import { listKubeconfigCredentials } from '../../base/kubeconfig/credentials.ts';
 import type { KubeconfigProblem } from '../../base/kubeconfig/document.ts';
 import { type KubeconfigOptions, type LoadedKubeconfig, loadKubeconfig } from '../../base/kubeconfig/load.ts';
-import type { LocalFault } from '../../base/ports/cluster.ts';
+import type { ExpiringLogin, LocalFault } from '../../base/ports/cluster.ts';
 import { readJwtExpiry } from '../../base/util/jwt.ts';
 import { createSecretRedactor } from '../../base/util/redact.ts';
 import { ok, type Result } from '../../base/util/units.ts';
+import { findExpiringLogin } from './cloud-login.ts';
 import {
   createCredentialReader,
   readCertificateExpiry,
@@ -57,6 +58,8 @@ export interface ApiSession {
    * The credentials' expiry time in epoch milliseconds. Null if it is unknown, or if the credentials renew themselves.
    */
   readonly expiresAt: number | null;
+  /** Set if `expiresAt` comes from the kind of cloud login, and not from a JWT or a certificate. */
+  readonly cloudLogin: ExpiringLogin | null;
   readonly redact: (text: string) => string;
 }
 
@@ -74,6 +77,7 @@ export const createApiRequestSender = (options: ClusterOptions): Result<ApiSende
   if (!initialSession.ok) return initialSession;
   let session = initialSession.value;
   let reloadAt = 0;
+  let wasAccepted = false;
   // Another job on this machine may switch the kubeconfig's current context. A reload is accepted only if it has the
   // same API server, so that a rollout stays in its cluster.
   const { server, contextName } = session.kubeconfig;
@@ -88,11 +92,15 @@ export const createApiRequestSender = (options: ClusterOptions): Result<ApiSende
     if (expiresSoon && Date.now() > reloadAt) reloadKubeconfig();
     const usedSession = session;
     const outcome = await sendRequestOnce(call, usedSession, options, signal);
+    if (outcome.kind === 'answer' && outcome.answer.status < 300) wasAccepted = true;
     if (outcome.kind !== 'answer' || outcome.answer.status !== 401) return outcome;
     // If several concurrent requests get a 401, only the first reloads the kubeconfig.
     if (session === usedSession) reloadKubeconfig();
     // A 401 means that the API server did not process the request, so even a write is safe to resend.
-    return session === usedSession ? outcome : sendRequestOnce(call, session, options, signal);
+    const resent = session === usedSession ? outcome : await sendRequestOnce(call, session, options, signal);
+    if (resent.kind !== 'answer' || resent.answer.status !== 401) return resent;
+    const authHint = explainRejectedCredentials(session, wasAccepted);
+    return authHint === null ? resent : { ...resent, answer: { ...resent.answer, authHint } };
   };
   return ok({
     session: () => session,
@@ -104,10 +112,7 @@ export const createApiRequestSender = (options: ClusterOptions): Result<ApiSende
   });
 };
 
-/**
- * Loads the kubeconfig, and prepares its credentials for API requests. The session has an expiry time only with a
- * static token or client certificate. An exec plugin or a token file keeps supplying new credentials.
- */
+/** Loads the kubeconfig, and prepares its credentials for API requests. */
 const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<ApiSession, KubeconfigProblem> => {
   const result = loadKubeconfig(options);
   if (!result.ok) return result;
@@ -131,9 +136,11 @@ const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<Ap
       return credential;
     });
   }
+  const cloudLogin = findExpiringLogin(kubeconfig, options.env, Date.now());
   return ok({
     kubeconfig,
-    expiresAt: getStaticCredentialExpiry(kubeconfig),
+    expiresAt: cloudLogin?.expiresAt ?? getStaticCredentialExpiry(kubeconfig),
+    cloudLogin,
     redact: (text) => createSecretRedactor([...secrets])(text),
   });
 };
@@ -145,15 +152,18 @@ const getStaticCredentialExpiry = ({ config, renewableCredential }: LoadedKubeco
   return user?.certData ? readCertificateExpiry(Buffer.from(user.certData, 'base64')) : null;
 };
 
-/**
- * Describes when the kubeconfig's credentials expired, or returns null if they are not known to have expired. The API
- * server itself reports only "Unauthorized".
- */
-const describeExpiredCredentials = ({ expiresAt }: ApiSession): string | null => {
+/** Returns the likely cause of a 401, or null. The API server itself reports only "Unauthorized". */
+const explainRejectedCredentials = (
+  { expiresAt, cloudLogin, kubeconfig }: ApiSession,
+  wasAccepted: boolean,
+): string | null => {
   const expiry = new Date(expiresAt ?? Number.NaN);
-  return expiry.getTime() <= Date.now()
-    ? `The kubeconfig's credentials expired on ${expiry.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Update the secret with new credentials`
-    : null;
+  const hasExpired = expiry.getTime() <= Date.now();
+  if (cloudLogin !== null && (hasExpired || wasAccepted))
+    return `The login has probably expired. ${cloudLogin.description}. ${cloudLogin.advice}`;
+  if (hasExpired)
+    return `The kubeconfig's credentials expired on ${expiry.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Update the secret with new credentials`;
+  return wasAccepted ? 'They worked earlier, so they have probably expired or been revoked' : kubeconfig.authHint;
 };
 
 const sendRequestOnce = async (
@@ -165,12 +175,7 @@ const sendRequestOnce = async (
   options.onRequest?.(/\/(?:services|pods)\/[^/]+\/proxy\//.test(call.path) ? 'proxied' : 'api');
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(options.attemptTimeoutMs ?? REQUEST_TIMEOUT_MS)]);
   try {
-    const response = await fetchApiResponse(session.kubeconfig, call, options.userAgent, deadline);
-    const authHint = describeExpiredCredentials(session) ?? session.kubeconfig.authHint;
-    return {
-      kind: 'answer',
-      answer: response.status === 401 && authHint !== null ? { ...response, authHint } : response,
-    };
+    return { kind: 'answer', answer: await fetchApiResponse(session.kubeconfig, call, options.userAgent, deadline) };
   } catch (error) {
     const reason = error instanceof TransportError ? error : new TransportError('the connection failed', true);
     const message = session.redact(`${session.kubeconfig.server}: ${reason.message}`);

@@ -159,10 +159,15 @@ const checkCommentCommand = (body: string, command: string): CommandRefusal | nu
   return null;
 };
 
-const isCommentEdited = ({ createdAt, updatedAt }: IssueComment): boolean =>
-  createdAt === null || createdAt !== updatedAt;
+/** GitHub can date a new comment's update a second after its creation: https://github.com/palantir/policy-bot/issues/459 */
+const MAX_CREATION_DELAY_MS = 2_000;
 
-/** GitHub's timestamps have whole seconds, so an edit within the first second is only visible in the comment's body. */
+const isCommentEdited = ({ createdAt, updatedAt }: IssueComment): boolean => {
+  const delayMs = Date.parse(updatedAt ?? '') - Date.parse(createdAt ?? '');
+  return Number.isNaN(delayMs) || Math.abs(delayMs) > MAX_CREATION_DELAY_MS;
+};
+
+/** An edit within the first seconds is only visible in the comment's body. */
 const isCommentUnchanged = (currentComment: IssueComment, eventComment: IssueComment): boolean =>
   !isCommentEdited(currentComment) &&
   !currentComment.isByApp &&

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { summary } from '@actions/core';
 import { isJobCheck } from '../../base/model/checks.ts';
+import { findLostAccess } from '../../base/model/lost-access.ts';
 import type { RunOutcome } from '../../base/model/outcome.ts';
 import type { RunInfo } from '../../base/model/plan.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
@@ -22,15 +23,18 @@ import type { ReportTarget, UnnamedClusterHooks } from './report-target.ts';
 import { createCommitStatusReporter } from './status.ts';
 
 /**
- * Builds a key that changes when an approval is awaited, a user gives a command, or the rollout pauses, rolls back or
- * ends. A change of this key is always reported to GitHub, even if little of the rate limit is left.
+ * Builds a key that changes when an approval is awaited, a user gives a command, or the rollout loses its canary pods
+ * or its cluster access, pauses, rolls back or ends. A change of this key is always reported to GitHub, even if little
+ * of the rate limit is left.
  */
-const buildRolloutMilestoneKey = ({ phase, control }: Rollout): string =>
+const buildRolloutMilestoneKey = ({ phase, control, record, analysis }: Rollout): string =>
   JSON.stringify([
     ['preparing', 'progressing', 'promoting'].includes(phase) || phase,
     control.commands.length,
     control.paused,
     control.approval,
+    analysis.disruptions,
+    findLostAccess(record)?.firstAt,
   ]);
 
 /**

@@ -1,9 +1,9 @@
 // Decides whether a new watchdog has started, and explains a delay or a failure.
 
 import { isReadyConditionTrue } from '../../base/kube/conditions.ts';
-import { describeWhyPodIsPending } from '../../base/kube/job-outcome.ts';
 import type { KubeObject } from '../../base/kube/objects.ts';
-import { findPermanentStartFailure } from '../../base/kube/pod-start.ts';
+import { findPermanentStartFailure, type PodWait } from '../../base/kube/pod-start.ts';
+import { describeWhyPodIsPending } from '../../base/kube/pod-trouble.ts';
 import { formatObjectRef } from '../../base/kube/refs.ts';
 import type { StageProgress } from '../../base/model/observation.ts';
 import type { Plan } from '../../base/model/plan.ts';
@@ -16,11 +16,17 @@ const MAX_MESSAGE_LENGTH = 300;
 const toShortSingleLine = (text: string): string =>
   truncateWithEllipsis(text.replace(/[\s\p{C}]+/gu, ' '), MAX_MESSAGE_LENGTH);
 
-const describeWatchdogStartDelay = ({ watchdog }: Plan, pods: readonly KubeObject[], lastLine: string): string => {
+const describeWatchdogStartDelay = (
+  { watchdog }: Plan,
+  pods: readonly KubeObject[],
+  lastLine: string,
+  { warnings }: PodWait,
+): string => {
   if (pods.length === 0)
     return `the Job has no pod. Check that the ServiceAccount ${watchdog?.serviceAccount} exists, and that no quota or admission policy rejects the pod`;
   return toShortSingleLine(
-    describeWhyPodIsPending(pods) ?? (lastLine === '' ? 'its pod is not ready' : `its log ends with: ${lastLine}`),
+    describeWhyPodIsPending(pods, warnings) ??
+      (lastLine === '' ? 'its pod is not ready' : `its log ends with: ${lastLine}`),
   );
 };
 
@@ -28,7 +34,12 @@ const describeWatchdogStartDelay = ({ watchdog }: Plan, pods: readonly KubeObjec
  * Reports whether the watchdog has read the Lease, is still starting, or has failed. Its readiness probe passes only
  * after a successful read.
  */
-export const evaluateStartup = (plan: Plan, health: WatchdogHealth, { pods, log }: WatchdogPods): StageProgress => {
+export const evaluateStartup = (
+  plan: Plan,
+  health: WatchdogHealth,
+  { pods, log }: WatchdogPods,
+  wait: PodWait,
+): StageProgress => {
   // The readiness of the watchdog's pods is also checked directly, because a Job reports its ready pods only from
   // Kubernetes 1.24 on (feature gate JobReadyPods, KEP-2879).
   if (health.kind === 'alive' || (health.kind === 'unready' && pods.some(isReadyConditionTrue)))
@@ -42,7 +53,7 @@ export const evaluateStartup = (plan: Plan, health: WatchdogHealth, { pods, log 
   if (health.kind === 'absent') return buildStartupFailure('was deleted before it read the Lease');
   if (health.kind === 'dead')
     return buildStartupFailure(`stopped before it read the Lease: ${toShortSingleLine(health.reason)}`);
-  const startError = findPermanentStartFailure(pods);
+  const startError = findPermanentStartFailure(pods, wait);
   if (startError !== null) return buildStartupFailure(`cannot start: ${toShortSingleLine(startError)}`);
   const lastLine = toShortSingleLine(log.trimEnd().split('\n').at(-1) ?? '');
   if (lastLine.includes('(Forbidden)'))
@@ -51,6 +62,6 @@ export const evaluateStartup = (plan: Plan, health: WatchdogHealth, { pods, log 
     );
   return {
     kind: 'pending',
-    waitingFor: `the ${name} to read the Lease: ${describeWatchdogStartDelay(plan, pods, lastLine)}`,
+    waitingFor: `the ${name} to read the Lease: ${describeWatchdogStartDelay(plan, pods, lastLine, wait)}`,
   };
 };

@@ -114,7 +114,15 @@ const NEXT_STEP_BY_METRIC: ReadonlyMap<string, string> = new Map([
  * Returns the advice to show after a rollback. Advice for the specific cause or metric takes precedence over advice for
  * the reason code.
  */
-export const getNextStepAfterRollback = ({ code, cause, metric, areVersionsMixed }: Reason): string | null => {
+export const getNextStepAfterRollback = ({
+  code,
+  cause,
+  metric,
+  areVersionsMixed,
+  isClusterFault,
+}: Reason): string | null => {
+  if (isClusterFault)
+    return 'The cluster kept the pods from running, so the new version may be fine. Find the cause with `kubectl get events` in their namespace. Unless it is a change to their resources, placement or volumes, release the same version again';
   if (areVersionsMixed)
     return "Each version seems to reject requests that belong to the other, such as those for a page's hashed files. Set `sticky: true` to keep each user on one version, and release again";
   return (

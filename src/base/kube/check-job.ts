@@ -64,6 +64,14 @@ const readUserLabelsAndAnnotations = ({
 };
 
 /**
+ * Lets the Job controller replace an evicted pod without counting a failure. Servers before 1.26 drop the field.
+ * https://kubernetes.io/docs/concepts/workloads/controllers/job/#pod-failure-policy
+ */
+const RETRY_AFTER_DISRUPTION = {
+  rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
+} as const;
+
+/**
  * Builds the spec of a check's Job from the user's manifest. `ttlSecondsAfterFinished` is dropped, because Kubernetes
  * could otherwise delete the Job before its result has been read.
  */
@@ -72,16 +80,21 @@ const buildJobSpec = (
   maxDeadlineSeconds: number,
 ): UnknownRecord => {
   const template = asRecord(spec['template']);
+  const podSpec = { restartPolicy: 'Never', ...asRecord(template['spec']) };
+  // The API server rejects a failure policy beside other values of these two fields.
+  const allowsFailurePolicy =
+    podSpec.restartPolicy === 'Never' && spec['podReplacementPolicy'] !== 'TerminatingOrFailed';
   const userDeadline = spec['activeDeadlineSeconds'];
   return {
     // With the default `backoffLimit`, Kubernetes would retry a failed test six times.
     ...(spec['backoffLimitPerIndex'] === undefined && { backoffLimit: 0 }),
+    ...(allowsFailurePolicy && { podFailurePolicy: RETRY_AFTER_DISRUPTION }),
     ...spec,
     activeDeadlineSeconds:
       typeof userDeadline === 'number' ? Math.min(userDeadline, maxDeadlineSeconds) : maxDeadlineSeconds,
     template: {
       metadata: readUserLabelsAndAnnotations(template),
-      spec: { restartPolicy: 'Never', ...asRecord(template['spec']) },
+      spec: podSpec,
     },
   };
 };

@@ -4,13 +4,10 @@ import { truncateWithEllipsis } from '../util/shorten.ts';
 import { asBuiltInKind, type ContainerStatus } from './built-in.ts';
 import { findStatusCondition, formatReasonAndMessage, isConditionTrue } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
+import { describeLossOfPods, describePodDisruption, describeWhyPodIsPending, listPodTroubles } from './pod-trouble.ts';
 import { getPodPhase, getPodSpec, listContainerStatuses, listObjectItems } from './pods.ts';
 
 const MAX_REASON_LENGTH = 300;
-/** Container waiting reasons that are normal while a pod starts. */
-const STARTING_REASONS: readonly unknown[] = ['ContainerCreating', 'PodInitializing'];
-/** Container waiting reasons that never resolve without a change to the pod. */
-const PERMANENT_WAITING_REASONS: readonly unknown[] = ['InvalidImageName', 'ErrImageNeverPull'];
 
 const createJobOutcome = (state: JobOutcome['state'], why: string | null = null): JobOutcome => ({
   kind: 'job',
@@ -47,7 +44,7 @@ const findOutcomeIgnoringSidecars = (job: KubeObject, pods: readonly KubeObject[
   const { completions = 1, parallelism = 1 } = asBuiltInKind('Job', job).spec ?? {};
   const { length } = listContainerNames(getJobPodTemplate(job));
   const pod = pods.find(
-    (candidate) => candidate.metadata.deletionTimestamp === undefined && getPodPhase(candidate) === 'Running',
+    (candidate) => describePodDisruption(candidate) === null && getPodPhase(candidate) === 'Running',
   );
   if (pod === undefined || completions !== 1 || parallelism !== 1 || listContainerNames(pod).length <= length)
     return null;
@@ -60,32 +57,33 @@ const findOutcomeIgnoringSidecars = (job: KubeObject, pods: readonly KubeObject[
     : null;
 };
 
-const findStuckWaitingState = (pods: readonly KubeObject[]): { readonly reason?: string } | undefined =>
-  pods
-    .flatMap(listContainerStatuses)
-    .map((status) => status.state?.waiting ?? {})
-    .find(({ reason }) => reason !== undefined && !STARTING_REASONS.includes(reason));
-
-/**
- * Returns the reason why a Job's pod is not running, from a container's waiting state or from the scheduler. The result
- * is untrusted text.
- */
-export const describeWhyPodIsPending = (pods: readonly KubeObject[]): string | null => {
-  const unschedulableCondition = pods
-    .map(({ status }) => findStatusCondition(status, 'PodScheduled'))
-    .find((condition) => condition?.['status'] === 'False');
-  const cause = findStuckWaitingState(pods) ?? unschedulableCondition ?? null;
-  return cause && formatReasonAndMessage(cause);
-};
-
 /** A Job whose pods never started is not reported as failed, because it has not tested the canary. */
-const getUnfinishedJobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
-  const waitingState = findStuckWaitingState(pods);
-  if (waitingState !== undefined && PERMANENT_WAITING_REASONS.includes(waitingState.reason))
-    return createJobOutcome('unasked', formatReasonAndMessage(waitingState));
-  const why = asBuiltInKind('Job', job).spec?.suspend === true ? 'the Job is suspended' : describeWhyPodIsPending(pods);
+const getUnfinishedJobOutcome = (
+  job: KubeObject,
+  pods: readonly KubeObject[],
+  warnings: readonly KubeObject[],
+): JobOutcome => {
+  const [trouble] = listPodTroubles(pods);
+  if (trouble?.kind === 'invalid-image') return createJobOutcome('unasked', trouble.pendingCause);
+  const isSuspended = asBuiltInKind('Job', job).spec?.suspend === true;
+  // The Job controller replaces a pod only once it has stopped, which a lost node never reports.
+  const areAllDisrupted = pods.length > 0 && pods.every((pod) => describePodDisruption(pod) !== null);
+  const podProblem = areAllDisrupted ? describeLossOfPods(pods) : describeWhyPodIsPending(pods, warnings);
+  const why = isSuspended ? 'the Job is suspended' : podProblem;
   const hasStarted = pods.some((pod) => getPodPhase(pod) !== 'Pending');
   return createJobOutcome(hasStarted ? 'started' : 'asked', why);
+};
+
+/** Says how the cluster took away the pods of a failed Job, or returns null if one of them failed by itself. */
+export const describeJobDisruption = (job: KubeObject, pods: readonly KubeObject[]): string | null => {
+  const isOutOfRetries = ['Failed', 'FailureTarget'].some(
+    (type) => findStatusCondition(job['status'], type)?.['reason'] === 'BackoffLimitExceeded',
+  );
+  // With `restartPolicy: OnFailure`, the Job controller itself deletes the pod that failed.
+  const keepsFailedPods = getPodSpec(getJobPodTemplate(job)).restartPolicy === 'Never';
+  const unsuccessfulPods = pods.filter((pod) => getPodPhase(pod) !== 'Succeeded');
+  const areAllDisrupted = unsuccessfulPods.every((pod) => describePodDisruption(pod) !== null);
+  return isOutOfRetries && keepsFailedPods && areAllDisrupted ? describeLossOfPods(unsuccessfulPods) : null;
 };
 
 export const hasJobEnded = (job: KubeObject): boolean => ['passed', 'failed'].includes(getJobOutcome(job, []).state);
@@ -94,19 +92,30 @@ export const hasJobEnded = (job: KubeObject): boolean => ['passed', 'failed'].in
  * Derives the outcome of a Job in `checks` from its conditions and its pods. The conditions are defined in k8s.io/api
  * v0.36.3, batch/v1/types.go.
  */
-export const getJobOutcome = (job: KubeObject, pods: readonly KubeObject[]): JobOutcome => {
+export const getJobOutcome = (
+  job: KubeObject,
+  pods: readonly KubeObject[],
+  warnings: readonly KubeObject[] = [],
+): JobOutcome => {
   const findTrueCondition = (...types: readonly string[]): UnknownRecord | null =>
     types
       .map((type) => findStatusCondition(job['status'], type))
       .find((condition) => condition !== null && isConditionTrue(condition)) ?? null;
   const failure = findTrueCondition('Failed', 'FailureTarget');
   if (failure !== null) {
+    // The exit code of a pod that the cluster killed would hide that of the pod which failed.
+    const failedPods = pods.toSorted(
+      (a, b) => Number(describePodDisruption(a) !== null) - Number(describePodDisruption(b) !== null),
+    );
     const exitMessage =
       failure['reason'] === 'DeadlineExceeded'
         ? null
-        : describeFailedExit([...listJobContainerStatuses(job, pods), ...pods.flatMap(listContainerStatuses)]);
+        : describeFailedExit([
+            ...listJobContainerStatuses(job, failedPods),
+            ...failedPods.flatMap(listContainerStatuses),
+          ]);
     return createJobOutcome('failed', `failed: ${exitMessage ?? formatReasonAndMessage(failure)}`);
   }
   if (findTrueCondition('Complete') !== null) return createJobOutcome('passed');
-  return findOutcomeIgnoringSidecars(job, pods) ?? getUnfinishedJobOutcome(job, pods);
+  return findOutcomeIgnoringSidecars(job, pods) ?? getUnfinishedJobOutcome(job, pods, warnings);
 };

@@ -1,24 +1,21 @@
+// Decides when waiting for a pod is useless, so that a version's own fault is reported before `ready-timeout`.
+
 import { asCount } from '../util/shape.ts';
-import { truncateWithEllipsis } from '../util/shorten.ts';
-import type { ContainerStatus } from './built-in.ts';
+import type { Ms } from '../util/units.ts';
+import { asBuiltInKind } from './built-in.ts';
 import { isReadyConditionTrue } from './conditions.ts';
 import type { KubeObject } from './objects.ts';
-import { listContainerStatuses } from './pods.ts';
+import { IMAGE_NOT_FOUND_ERROR, listPodTroubles, type PodTrouble, PULL_DENIED_ERROR } from './pod-trouble.ts';
+import { findLastPodWarning } from './pod-warnings.ts';
+import { toSanitizedPodError } from './untrusted-text.ts';
 
-/**
- * The waiting reasons that the kubelet reports when it cannot pull an image (kubernetes, pkg/kubelet/images/types.go).
- */
-const IMAGE_PULL_REASONS: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePullBackOff']);
-
-/**
- * These two patterns match registry errors that a retry cannot fix: the image does not exist, or access is denied. The
- * wording comes from containerd and from
- * https://github.com/opencontainers/distribution-spec/blob/main/spec.md#error-codes
- */
-const IMAGE_NOT_FOUND_ERROR = /manifest unknown|name unknown|not ?found|does not exist/i;
-const PULL_DENIED_ERROR = /unauthorized|authentication required|denied|no basic auth/i;
-/** Matches pull errors that a retry may fix, because the registry is unreachable or rate-limiting. */
-const TRANSIENT_PULL_ERROR = /toomanyrequests|lookup |dial tcp|no such host|timeout|50\d /i;
+export interface PodWait {
+  readonly now: Ms;
+  /** How long the pods may take to become ready. */
+  readonly timeoutMs: Ms;
+  /** The namespace's warning Events, if they were read. */
+  readonly warnings?: readonly KubeObject[];
+}
 
 /**
  * A crash loop counts as permanent after this many restarts. The kubelet backs off for 10, 20, 40 and 80s before them,
@@ -27,53 +24,65 @@ const TRANSIENT_PULL_ERROR = /toomanyrequests|lookup |dial tcp|no such host|time
  */
 const MIN_CRASH_LOOP_RESTARTS = 4;
 
-export const MAX_POD_ERROR_LENGTH = 1_000;
-
 /**
- * Describes an image pull error that a retry cannot fix, or returns null for any other error. Some registries return
- * the same error for a missing image and for denied access, and the description then names both causes.
+ * A replicated registry, or the login of a new node, may be late by this share of the timeout. That is a minute by
+ * default. The kubelet first retries after 10s, and a long timeout must not delay the report of a mistyped tag.
  */
-const describePermanentPullError = (message: string): string | null => {
-  if (PULL_DENIED_ERROR.test(message))
-    return IMAGE_NOT_FOUND_ERROR.test(message)
-      ? 'does not exist, or the nodes are not authorized to pull it'
-      : 'cannot be pulled: check `imagePullSecrets`';
-  return IMAGE_NOT_FOUND_ERROR.test(message) ? 'does not exist: push it first, or fix the image name' : null;
+const IMAGE_DELAY_SHARE = 0.2;
+const MIN_IMAGE_DELAY_MS: Ms = 10_000;
+const MAX_IMAGE_DELAY_MS: Ms = 2 * 60_000;
+
+const isImageOverdue = (pod: KubeObject, { now, timeoutMs, warnings = [] }: PodWait): boolean => {
+  const { status, metadata } = asBuiltInKind('Pod', pod);
+  const startedAt = Date.parse(status?.startTime ?? metadata.creationTimestamp ?? '') || 0;
+  const delayMs = Math.min(MAX_IMAGE_DELAY_MS, Math.max(MIN_IMAGE_DELAY_MS, IMAGE_DELAY_SHARE * timeoutMs));
+  // The kubelet drops a pod's Events once it has sent many, so they are not relied on for longer.
+  if (now - startedAt >= 2 * delayMs) return true;
+  // The kubelet backs off between pulls, so it gets half as long again. An Event shows whether it has tried since.
+  const failedAt = findLastPodWarning(pod, warnings)?.at ?? now;
+  return failedAt - startedAt >= delayMs && now - startedAt >= 1.5 * delayMs;
 };
 
-const describePermanentContainerError = (status: ContainerStatus, hasReadyPod: boolean): string | null => {
-  const { reason = '', message = '' } = status.state?.waiting ?? {};
-  const image = status.image || 'its image';
+/** Some registries return the same error for a missing image and for denied access. */
+const describeRefusedPull = (error: string): string => {
+  if (!PULL_DENIED_ERROR.test(error)) return 'does not exist: push it first, or fix the image name';
+  return IMAGE_NOT_FOUND_ERROR.test(error)
+    ? 'does not exist, or the nodes are not authorized to pull it'
+    : 'cannot be pulled: check `imagePullSecrets`';
+};
+
+const describeFinalTrouble = (trouble: PodTrouble, hasReadyPod: boolean, wait: PodWait | null): string | null => {
+  const { kind, pod, container, reason, pendingCause = '' } = trouble;
+  const image = container?.image || 'its image';
   if (reason === 'InvalidImageName') return `${image} is not a valid image name`;
-  if (IMAGE_PULL_REASONS.has(reason)) {
-    const why = TRANSIENT_PULL_ERROR.test(message) ? null : describePermanentPullError(message);
-    return why === null ? null : `${image} ${why} (${reason}: ${message})`;
-  }
-  const restarts = status.restartCount ?? 0;
-  if (reason !== 'CrashLoopBackOff' || restarts < MIN_CRASH_LOOP_RESTARTS || hasReadyPod) return null;
-  const code = asCount(status.lastState?.terminated?.exitCode);
+  if (kind === 'missing-image' && (wait === null || isImageOverdue(pod, wait)))
+    return `${image} ${describeRefusedPull(pendingCause)} (${pendingCause})`;
+  const restarts = container?.restartCount ?? 0;
+  const isBackingOff = container?.state?.waiting?.reason === 'CrashLoopBackOff';
+  if (!isBackingOff || restarts < MIN_CRASH_LOOP_RESTARTS || hasReadyPod) return null;
+  const code = asCount(container.lastState?.terminated?.exitCode);
   return `${reason}: exited ${restarts + 1} times${code === null ? '' : `, last exit code ${code}`}`;
 };
 
 /**
  * Finds a container that will never start, or returns null. Its image is invalid, missing or denied, or it is in a
- * crash loop while no pod is ready. `reason` is one line of untrusted text.
+ * crash loop while no pod is ready. Without `wait`, a late image is not waited for. `reason` is one line of untrusted
+ * text.
  */
 export const findContainerThatCannotStart = (
   pods: readonly KubeObject[],
+  wait: PodWait | null = null,
 ): { readonly name: string; readonly reason: string } | null => {
-  const livePods = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  const hasReadyPod = livePods.some(isReadyConditionTrue);
-  for (const container of livePods.flatMap(listContainerStatuses)) {
-    const reason = describePermanentContainerError(container, hasReadyPod);
-    if (reason !== null) return { name: container.name ?? '?', reason: reason.replace(/\s+/g, ' ') };
+  const hasReadyPod = pods.some((pod) => pod.metadata.deletionTimestamp === undefined && isReadyConditionTrue(pod));
+  for (const trouble of listPodTroubles(pods, wait?.warnings)) {
+    const reason = describeFinalTrouble(trouble, hasReadyPod, wait);
+    if (reason !== null) return { name: trouble.container?.name ?? '?', reason: reason.replace(/\s+/g, ' ') };
   }
   return null;
 };
 
 /** Returns one line of untrusted text that explains why a pod will never start, or null if all may still start. */
-export const findPermanentStartFailure = (pods: readonly KubeObject[]): string | null => {
-  const container = findContainerThatCannotStart(pods);
-  if (container === null) return null;
-  return truncateWithEllipsis(`container ${container.name}: ${container.reason}`, MAX_POD_ERROR_LENGTH);
+export const findPermanentStartFailure = (pods: readonly KubeObject[], wait: PodWait | null = null): string | null => {
+  const container = findContainerThatCannotStart(pods, wait);
+  return container && toSanitizedPodError(`container ${container.name}: ${container.reason}`);
 };

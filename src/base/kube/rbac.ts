@@ -16,6 +16,7 @@ export const BASE_PERMISSIONS: readonly Permission[] = [
   },
   { group: '', resource: 'pods/log', verbs: ['get'], why: 'show the last log lines of failing canary pods' },
   { group: '', resource: 'events', verbs: [], optional: ['create'], why: 'show the release in `kubectl describe`' },
+  { group: '', resource: 'events', verbs: [], optional: ['list'], why: 'report why a pod is stuck' },
   {
     group: 'metrics.k8s.io',
     resource: 'pods',

@@ -1,5 +1,6 @@
 // Makes text from a Kubernetes object safe to put into a message.
-import { MAX_POD_ERROR_LENGTH } from './pod-start.ts';
+
+const MAX_POD_ERROR_LENGTH = 1_000;
 
 /**
  * Turns untrusted text into one line of at most 300 characters, without control or format characters. The result is not

@@ -62,12 +62,21 @@ export type NotificationBlock =
 export interface ReleaseEvent {
   /** Identifies the event. Every job that works on the release computes the same key. */
   readonly key: string;
-  readonly kind: 'started' | 'step' | 'approval' | 'paused' | 'halted' | 'promoted' | 'rolled-back' | 'aborted';
+  readonly kind:
+    | 'started'
+    | 'step'
+    | 'approval'
+    | 'paused'
+    | 'access-lost'
+    | 'halted'
+    | 'promoted'
+    | 'rolled-back'
+    | 'aborted';
   readonly at: Ms;
   readonly text: string;
   /**
-   * True if the event needs attention: a rollback, an abort, a halt, a pending approval, or a pause caused by a
-   * cancelled run. False for a rollout that was superseded.
+   * True if the event needs attention: a rollback, an abort, a halt, lost access, a pending approval, or a pause
+   * caused by a cancelled run. False for a rollout that was superseded.
    */
   readonly needsAttention: boolean;
   /** For a `step` event, the step's number (starting at 1) and its weight in percent. */

@@ -75,6 +75,13 @@ const versionStatusSchema = z.object({
    * or if no cause is known.
    */
   problem: textSchema.nullable(),
+  /** True if the cluster, and not the version, keeps pods from becoming ready. Never set for stable. */
+  isBlockedByCluster: flagSchema,
+  /**
+   * How the cluster took the canary's pods away. It is set only if no pod is serving, and this poll read the pods. It
+   * means nothing before the canary has been ready.
+   */
+  disruption: textSchema.exactOptional(),
   /**
    * The Kubernetes reason why the canary's pods fail to start, such as `ImagePullBackOff`. Unset if they are ready or
    * still starting normally. Never set for stable.

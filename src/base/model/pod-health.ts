@@ -1,6 +1,7 @@
 import { asBuiltInKind, type ContainerStatus } from '../kube/built-in.ts';
-import { findStatusCondition, isConditionTrue, isReadyConditionTrue } from '../kube/conditions.ts';
+import { findStatusCondition, isConditionTrue } from '../kube/conditions.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { describePodDisruption, listPodTroubles } from '../kube/pod-trouble.ts';
 import { getPodSpec, listContainerStatuses, listObjectItems } from '../kube/pods.ts';
 import { asString } from '../util/shape.ts';
 import type { Ms } from '../util/units.ts';
@@ -60,43 +61,19 @@ export const mayPodBeRunning = (pod: KubeObject): boolean =>
  * False for a pod that was deleted, evicted or shut down with its node. Such a disruption is not the fault of the pod's
  * version, so it must not count against it.
  */
-const isPodUndisrupted = (pod: KubeObject): boolean =>
-  pod.metadata.deletionTimestamp === undefined &&
-  mayPodBeRunning(pod) &&
-  !isConditionTrue(findStatusCondition(asBuiltInKind('Pod', pod).status, 'DisruptionTarget'));
-
-/** The waiting reasons of a container that is starting normally. */
-const NORMAL_STARTUP_REASONS: readonly string[] = ['ContainerCreating', 'PodInitializing'];
-
-/**
- * Returns why a container fails to start, or null. The kubelet alternates between a failure and its back-off, such as
- * `ErrImagePull` and `ImagePullBackOff`, so both are reported under the back-off's name.
- */
-const findContainerFailureReason = ({ state, lastState, ready }: ContainerStatus): string | null => {
-  const waitingReason = asString(state?.waiting?.reason);
-  if (waitingReason !== null && !NORMAL_STARTUP_REASONS.includes(waitingReason))
-    return waitingReason === 'ErrImagePull' ? 'ImagePullBackOff' : waitingReason.slice(0, 100);
-  const hasCrashed =
-    (state?.terminated?.exitCode ?? 0) !== 0 || (state?.terminated == null && lastState?.terminated != null);
-  return hasCrashed && ready !== true ? 'CrashLoopBackOff' : null;
-};
-
-const findPodFailureReason = (pod: KubeObject): string | null => {
-  const { status } = asBuiltInKind('Pod', pod);
-  if (status?.phase === 'Failed') return 'Failed';
-  if (findStatusCondition(status, 'PodScheduled')?.['reason'] === 'Unschedulable') return 'Unschedulable';
-  const reasons = listContainerStatuses(pod).map(findContainerFailureReason);
-  return reasons.find((reason) => reason !== null) ?? null;
-};
+const isPodUndisrupted = (pod: KubeObject): boolean => mayPodBeRunning(pod) && describePodDisruption(pod) === null;
 
 /**
  * Returns the Kubernetes reason why a workload's pods fail to start, or null if they are ready or starting normally.
  */
-export const findStartFailureReason = (workload: KubeObject | null, pods: readonly KubeObject[]): string | null => {
+export const findStartFailureReason = (
+  workload: KubeObject | null,
+  pods: readonly KubeObject[],
+  warnings?: readonly KubeObject[],
+): string | null => {
   // A quota or an admission policy rejected the pods, so there are no pods to inspect.
   if (isConditionTrue(findStatusCondition(workload?.['status'], 'ReplicaFailure'))) return 'ReplicaFailure';
-  const unreadyPods = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReadyConditionTrue(pod));
-  return unreadyPods.map(findPodFailureReason).find((reason) => reason !== null) ?? null;
+  return listPodTroubles(pods, warnings)[0]?.reason?.slice(0, 100) ?? null;
 };
 
 export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[] =>
@@ -106,9 +83,7 @@ export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[]
     .map((pod) => {
       const { metadata, status } = asBuiltInKind('Pod', pod);
       const containers = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
-      // `ContainersReady` is preferred to `Ready`, so that a lost node does not look like a failing readiness probe.
-      // Losing a node clears only the `Ready` condition of its pods (Kubernetes 1.36.3, `MarkPodsNotReady` in
-      // pkg/controller/util/node/controller_utils.go).
+      // `ContainersReady` is preferred to `Ready`, so that a readiness gate does not look like a failing probe.
       const readyCondition = findStatusCondition(status, 'ContainersReady') ?? findStatusCondition(status, 'Ready');
       return {
         name: metadata.name,

@@ -93,6 +93,8 @@ export const reasonSchema = z.object({
   cause: z.enum([...PRESET_FAILURE_CAUSES, 'oom-killed']).exactOptional(),
   /** With the cause `client-errors`, true if stable returned the status too, but only while both versions served. */
   areVersionsMixed: flagSchema,
+  /** True if the cluster kept the pods from running, so that the failure says nothing about the version. */
+  isClusterFault: flagSchema,
   /**
    * With the code `superseded`, true if the newer release requests the version that stable already runs. It is only set
    * if the user's own deploy step updates stable.

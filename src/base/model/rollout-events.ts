@@ -36,10 +36,22 @@ export type WriteOutcome =
 export type RolloutEvent = { readonly now: Ms } & (
   | { readonly kind: 'started' }
   | { readonly kind: 'observed'; readonly effect: number; readonly observation: Observation }
-  | { readonly kind: 'observe-failed'; readonly effect: number; readonly code: ReasonCode; readonly reason: string }
+  | {
+      readonly kind: 'observe-failed';
+      readonly effect: number;
+      readonly code: ReasonCode;
+      readonly reason: string;
+      readonly credentialError?: string;
+    }
   | { readonly kind: 'written'; readonly effect: number; readonly outcome: WriteOutcome }
   | { readonly kind: 'saved'; readonly effect: number; readonly revision: number }
-  | { readonly kind: 'save-failed'; readonly effect: number; readonly reason: string; readonly code?: ReasonCode }
+  | {
+      readonly kind: 'save-failed';
+      readonly effect: number;
+      readonly reason: string;
+      readonly code?: ReasonCode;
+      readonly credentialError?: string;
+    }
   | { readonly kind: 'sampled'; readonly effect: number; readonly samples: readonly Sample[] }
   | { readonly kind: 'logs-read'; readonly effect: number; readonly reading: LogsReading }
   | { readonly kind: 'smoked'; readonly effect: number; readonly outcome: SmokeOutcome }

@@ -4,8 +4,10 @@ import { requestedCheckSchema } from './checks.ts';
 import { type RecordedCommand, ROLLOUT_COMMANDS, type RolloutCommand } from './command.ts';
 import { concernSchema } from './concern.ts';
 import type { ControllerState } from './controller.ts';
+import { disruptionSchema } from './disruption.ts';
 import { loadStateSchema } from './load.ts';
 import { logsStateSchema } from './logs.ts';
+import { credentialFailureSchema } from './lost-access.ts';
 import { bypassCountSchema, type MetricState, metricStateSchema, verdictSchema } from './metric.ts';
 import { imageDigestsSchema, type Observation, observationSchema } from './observation.ts';
 import { type ContainerImage, type Plan, planSchema } from './plan.ts';
@@ -247,6 +249,8 @@ const analysisStateSchema = z.object({
   stepExtensionCountedUntil: instantSchema,
   /** The times that the weight was set to 0 to recheck a finding, oldest first. Unset if there were none. */
   rechecks: z.array(recheckSchema).max(100).exactOptional(),
+  /** The times that the cluster took the canary's pods away, oldest first. Unset if there were none. */
+  disruptions: z.array(disruptionSchema).max(100).exactOptional(),
   /** The service's warm-up and routed share, as this rollout has measured them. Unset until one has been measured. */
   serviceProfile: serviceProfileSchema.exactOptional(),
   /** The warnings that the headline names. Unset if there are none. */
@@ -356,6 +360,8 @@ const rolloutRecordSchema = z.object({
   steps: z.array(stepRecordSchema).max(1000),
   /** The canary's verified weights, oldest first, for the report's charts. Earlier versions did not record them. */
   weightChanges: weightChangesSchema.exactOptional(),
+  /** Set while API requests fail for their credentials. */
+  credentialFailure: credentialFailureSchema.exactOptional(),
   startedAt: instantSchema,
   /** When the rollout ended, halted or was left paused. It is null while a job runs the rollout. */
   finishedAt: instantSchema.nullable(),

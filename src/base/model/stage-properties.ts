@@ -64,6 +64,8 @@ export interface StageProperties {
   readonly isRecheck?: true;
   /** True if the stage belongs to a control, which is a recheck in which the old version takes the canary's place. */
   readonly isControl?: true;
+  /** True if the stage waits for new canary pods after a disruption. The analysis treats it as a recheck. */
+  readonly awaitsReplacedPods?: true;
   /**
    * True if the stage ends automatic rollback, by removing the annotations that the rollback patch requires.
    * `Rollout.committedAt` shows whether that has happened.

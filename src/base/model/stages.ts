@@ -114,7 +114,8 @@ const STAGES = {
     metricsMode: 'off',
     readsPods: true,
     reportsCanaryStartErrors: true,
-    describe: ({ plan }) => describeCanaryStart(plan.target),
+    describe: ({ plan, observation }) =>
+      observation?.canary?.disruption === undefined ? describeCanaryStart(plan.target) : 'Waiting for new canary pods',
   },
   smoke: {
     section: 'canaryStart',
@@ -137,6 +138,7 @@ const STAGES = {
   watchdog: {
     section: 'canaryStart',
     metricsMode: 'off',
+    checksCanaryWhilePreparing: true,
     describe: ({ plan }) =>
       `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
   },
@@ -229,6 +231,19 @@ const STAGES = {
     readsPodsIfSplitByPods: true,
     omitsHoldWarning: true,
     describe: ({ recheckReason }) => `Rechecking at weight 0 whether the canary is the cause. ${recheckReason}`,
+  },
+  disruption: {
+    section: 'fullLoad',
+    metricsMode: 'queried',
+    isRecheck: true,
+    awaitsReplacedPods: true,
+    needsUnchangedRoute: true,
+    isOutOfSequence: true,
+    readsPods: true,
+    pollsQuicklyAtStart: true,
+    omitsHoldWarning: true,
+    reportsCanaryStartErrors: true,
+    describe: () => 'Sending all users to stable until the canary has new pods. The step is then repeated',
   },
   'control-drain': {
     ...CONTROL_STAGE,

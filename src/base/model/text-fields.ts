@@ -4,6 +4,7 @@
 export const TEXT_FIELDS = {
   activity: 'message',
   advice: 'message',
+  disruption: 'message',
   explanation: 'message',
   firstMessage: 'log-line',
   haltMessage: 'message',

@@ -10,6 +10,16 @@ export interface FieldConflict {
   readonly manager: string;
 }
 
+/** A cloud login that ends during a job. */
+export interface ExpiringLogin {
+  /** States the kind of login and its lifetime, without a final full stop. */
+  readonly description: string;
+  readonly expiresAt: number;
+  /** False if `expiresAt` assumes the usual lifetime, counted from now. */
+  readonly isKnown: boolean;
+  readonly advice: string;
+}
+
 /**
  * The reason why a Kubernetes API call failed. Reads and writes share these `kind` values, and a `message` never
  * contains credentials.
@@ -152,8 +162,10 @@ export interface Cluster {
     seconds?: number,
   ): Promise<CallResult<string>>;
   /**
-   * Returns when the cluster credentials expire, in epoch milliseconds, from a static token's `exp` or a client
-   * certificate. Returns null if that is unknown, or if an exec plugin or a token file renews the credentials.
+   * Returns when the cluster credentials expire, in epoch milliseconds. Returns null if that is unknown, or if the
+   * credentials are renewed.
    */
   credentialsExpireAt(): number | null;
+  /** Returns the cloud login from whose kind that time is derived, if any. */
+  findExpiringLogin?(): ExpiringLogin | null;
 }

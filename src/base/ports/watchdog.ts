@@ -1,5 +1,6 @@
 import type { FencingGuard } from '../kube/fencing-tokens.ts';
 import type { KubeObject, ObjectCache, Permission, WriteRequest } from '../kube/objects.ts';
+import type { PodWait } from '../kube/pod-start.ts';
 import type { ObjectRef } from '../kube/refs.ts';
 import type { StageProgress } from '../model/observation.ts';
 import type { Plan } from '../model/plan.ts';
@@ -77,7 +78,7 @@ export interface Watchdog {
   /** Reads the watchdog's health from the Job's status. A Job left by an earlier rollout counts as `absent`. */
   readHealth(cache: ObjectCache, target: Target): WatchdogHealth;
   /** Reports whether a newly started watchdog has read the Lease, and the reason if it has not. */
-  readStartupProgress(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): StageProgress;
+  readStartupProgress(plan: Plan, health: WatchdogHealth, pods: WatchdogPods, wait: PodWait): StageProgress;
   /**
    * Returns the Role and RoleBinding that the watchdog's ServiceAccount needs, as YAML. Returns null if no watchdog is
    * configured.

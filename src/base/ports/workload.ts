@@ -1,6 +1,7 @@
 import type { Finding } from '../findings/finding.ts';
 import type { FencingGuard } from '../kube/fencing-tokens.ts';
 import type { KubeObject, ObjectCache, Permission, WriteRequest } from '../kube/objects.ts';
+import type { PodWait } from '../kube/pod-start.ts';
 import type { ListRef, ObjectRef, ReadRef } from '../kube/refs.ts';
 import type { StageProgress, VersionStatus } from '../model/observation.ts';
 import type { PeakResources } from '../model/outcome.ts';
@@ -144,7 +145,8 @@ export interface Workload {
    * run.
    */
   computePeakResources(cache: ObjectCache, plan: Plan): PeakResources | null;
-  readProgress(cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress;
+  /** Without `wait`, an image that the registry lacks is not waited for. */
+  readProgress(cache: ObjectCache, target: Target, stage: WorkloadStage, wait?: PodWait): StageProgress;
   observe(cache: ObjectCache, target: Target): Readonly<Record<VersionRole, VersionStatus | null>>;
   /**
    * Returns each version's RE2 pattern for `{{pods}}`. A Deployment's pattern is built from its ReplicaSets' names. It

@@ -1,5 +1,6 @@
 import type { ClusterCheck } from '../../base/ports/rule.ts';
 import { gitopsCheck } from './gitops/ownership.ts';
+import { cloudAccessCheck } from './policies/cloud-access.ts';
 import { disruptionBudgetsCheck, networkPoliciesCheck } from './policies/copied.ts';
 import { meshPoliciesCheck } from './policies/mesh.ts';
 import { monitorsCheck } from './policies/monitors.ts';
@@ -43,6 +44,7 @@ export const CLUSTER_CHECKS: readonly ClusterCheck[] = [
   meshPoliciesCheck,
   consulRegistrationCheck,
   networkPluginsCheck,
+  cloudAccessCheck,
   previewPoliciesCheck,
   existingCanaryCheck,
   roundingCheck,

@@ -1,8 +1,8 @@
 import { readObjects } from '../../base/calls/read-objects.ts';
 import { parseDeployment } from '../../base/kube/deployment.ts';
 import { DEPLOYMENT, type KubeObject, ObjectCache, POD } from '../../base/kube/objects.ts';
-import { arePodsOnlyStarting, describeWorstPodProblem } from '../../base/kube/pod-problem.ts';
 import { hashPodTemplate } from '../../base/kube/pod-template.ts';
+import { listPodTroubles } from '../../base/kube/pod-trouble.ts';
 import { createListRef, createObjectRef, type ListRef, type ReadRef, toCacheKey } from '../../base/kube/refs.ts';
 import { buildRestartFingerprintsByPod } from '../../base/kube/restart-fingerprints.ts';
 import { MATCH_NO_PODS_SELECTOR, toLabelSelectorQuery } from '../../base/kube/selecting.ts';
@@ -195,7 +195,7 @@ const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): Ver
     templateHash: hashPodTemplate(template),
     images: listPodTemplateImages(owner),
     imageIds: [],
-    problem: arePodsOnlyStarting(pods) ? null : describeWorstPodProblem(pods),
+    problem: listPodTroubles(pods).find(({ reason }) => reason !== undefined)?.text ?? null,
     restartFingerprints: buildRestartFingerprintsByPod(pods),
   };
 };

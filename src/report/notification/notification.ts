@@ -1,4 +1,5 @@
 import { getStateOwner } from '../../base/model/group.ts';
+import { findLostAccess } from '../../base/model/lost-access.ts';
 import {
   type Notification,
   type ReleaseEvent,
@@ -125,6 +126,9 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
       text,
       needsAttention: true,
     });
+  const lostAt = findLostAccess(rollout.record)?.firstAt;
+  if (lostAt !== undefined)
+    events.push({ key: `access-lost-${lostAt}`, kind: 'access-lost', at: lostAt, text, needsAttention: true });
   return events;
 };
 

@@ -50,6 +50,16 @@ const getAllClustersStatus = (shop: Shop): string | undefined =>
 
 describe.concurrent("the guide's multi-cluster workflows", () => {
   test(
+    'the second wave follows although the registry is a secret',
+    inThreeShops(async (shops) => {
+      expect(await runGuideWorkflow('waves', shops, {})).toEqual({
+        first: ['promoted'],
+        rest: ['promoted', 'promoted'],
+      });
+    }),
+  );
+
+  test(
     'a rollback in the first wave stops the next wave, even if its job succeeds',
     inThreeShops(async (shops) => {
       const jobs = await runGuideWorkflow('waves', shops, {

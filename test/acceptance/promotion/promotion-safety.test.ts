@@ -112,22 +112,6 @@ describe('a version that loses all its pods past the point of no return', () => 
   );
 });
 
-test(
-  'rolls back when the only canary pod is evicted, and names the eviction as the reason',
-  inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
-    const run = startShopRelease(shop, { ...TWO_STEP_INPUTS, interval: '10m' }, LONG_TIMEOUT);
-    await run.waitForLogLine(HOLDING_WEIGHT);
-    await waitMs(30_000);
-    shop.cluster.pace.stopDelayMs = 30_000;
-    evictAppPods(shop, 'checkout-canary', 20_000);
-    const release = await run.ended;
-
-    expectStatus(release, 'rolled-back', 'canary-not-ready', 1);
-    expect(release.outputs['reason']).toContain('EvictionByEvictionAPI');
-    expect(shop.traffic.report().lost).toBeLessThan(MAX_LOST_REQUESTS);
-  }),
-);
-
 describe.each([2, 3])('load that triples on the canary, with minReplicas %i', (minReplicas) => {
   const HPA = {
     apiVersion: 'autoscaling/v2',

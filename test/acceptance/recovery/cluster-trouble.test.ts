@@ -67,11 +67,11 @@ describe.concurrent('the stable Deployment', () => {
     'waits for a stable that has just been scaled up',
     inShop({}, async (shop) => {
       shop.cluster.pace.startDelayMs = 20_000;
-      editShopObject(shop, 'Deployment', withSpec({ replicas: 4 }));
+      editShopObject(shop, 'Deployment', withSpec({ replicas: 5 }));
       const release = await shop.release();
 
       expect(release.outputs['status']).toBe('promoted');
-      expect(release.shown.join('\n')).toMatch(/has 3 of 4 pods ready.*Waiting up to 120s/);
+      expect(release.shown.join('\n')).toMatch(/has 3 of 5 pods ready.*Waiting up to 300s/);
     }),
   );
 
@@ -80,7 +80,7 @@ describe.concurrent('the stable Deployment', () => {
     inShop({ pace: { startDelayMs: 100 } }, async (shop) => {
       shop.cluster.pace.startDelayMs = 60_000;
       shop.cluster.apply(buildShopObjects({ image: 'registry.example/checkout:1.4.0' }));
-      const release = await shop.release({}, { timeoutMs: 200_000 });
+      const release = await shop.release({ 'ready-timeout': '2m' }, { timeoutMs: 200_000 });
 
       expectRejected(shop, release, 'stable-not-healthy');
       expectFinding(release, 'stable-rolling-out', 'error', /\d of 3 pods/);

@@ -29,6 +29,21 @@ describe('findings of a release with `helm`', () => {
       expectFinding(run, 'helm-failed', 'error', 'does not exist');
     }));
 
+  test('reports a 403 inside Helm as the missing permission', () =>
+    inWholeReleaseShop('helm', async (shop) => {
+      const { program } = shop.app.helm ?? expect.fail('no Helm');
+      const error =
+        'poddisruptionbudgets.policy "shop" is forbidden: User "ci" cannot get resource "poddisruptionbudgets" in API group "policy" in the namespace "shop"';
+      registerMockProgram(shop.app.run.workspace, 'helm', async (args, readFile) =>
+        args.includes('--dry-run=server') ? { error } : program(args, readFile),
+      );
+      const run = await shop.deploy(GOOD_IMAGE);
+
+      expectRejected(shop, run, 'forbidden');
+      expectFinding(run, 'rbac-missing', 'error', 'poddisruptionbudgets.policy: get');
+      expect(run.summary).toContain('canary-rollout rbac');
+    }));
+
   test('rejects a chart whose server-side apply would conflict with another field manager', () =>
     inWholeReleaseShop('helm', async (shop) => {
       enableServerSideApply(shop);

@@ -25,6 +25,7 @@ export const CUSTOM_KINDS: readonly KindDescriptor[] = [
   defineNamespacedKind('PodMonitor', 'monitoring.coreos.com/v1', 'podmonitors'),
   defineNamespacedKind('ScaledObject', 'keda.sh/v1alpha1', 'scaledobjects'),
   defineNamespacedKind('VerticalPodAutoscaler', 'autoscaling.k8s.io/v1', 'verticalpodautoscalers'),
+  defineNamespacedKind('SecurityGroupPolicy', 'vpcresources.k8s.aws/v1beta1', 'securitygrouppolicies'),
   defineNamespacedKind('DestinationRule', 'networking.istio.io/v1', 'destinationrules'),
   defineNamespacedKind('Sidecar', 'networking.istio.io/v1', 'sidecars'),
   defineNamespacedKind('EnvoyFilter', 'networking.istio.io/v1alpha3', 'envoyfilters'),

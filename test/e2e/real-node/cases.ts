@@ -10,6 +10,7 @@ import {
   formatReleaseOutcome,
   getReportedHarm,
 } from './assertions.ts';
+import { BUSY_CASES } from './busy.ts';
 import { CLI_CASES } from './cli.ts';
 import { renderManifestFile } from './cluster.ts';
 import { GROUP_CASE } from './group.ts';
@@ -176,6 +177,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   ...CLI_CASES,
   ...LOAD_CASES,
   ...LOGS_CASES,
+  ...BUSY_CASES,
   ...POD_CASES,
   ...LIBRARY_CASES,
   { name: 'good', title: 'a good release', app: 'express', isShort: true, play: runGoodReleaseCase },

@@ -40,7 +40,7 @@ export const prepareWatchdogAccount = async (
   return role;
 };
 
-const readCanaryWeight = async (scene: CaseNamespace): Promise<number> => {
+export const readCanaryWeight = async (scene: CaseNamespace): Promise<number> => {
   const path = '{.spec.rules[0].backendRefs[?(@.name=="checkout-canary")].weight}';
   return Number(await scene.kubectl(['get', 'httproute/checkout', '-o', `jsonpath=${path}`]));
 };

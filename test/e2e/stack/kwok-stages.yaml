@@ -188,3 +188,23 @@ spec:
     durationFrom: { expressionFrom: '.metadata.annotations["farm/stop-delay"]' }
   next:
     delete: true
+---
+# The kubelet gives a deleted pod a final phase, for which the Job controller waits before it removes its finalizer.
+# https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-phase
+apiVersion: kwok.x-k8s.io/v1alpha1
+kind: Stage
+metadata:
+  name: pod-stop
+spec:
+  resourceRef: { apiGroup: v1, kind: Pod }
+  selector:
+    matchExpressions:
+      - { key: ".metadata.deletionTimestamp", operator: Exists }
+      - { key: ".metadata.finalizers", operator: Exists }
+      - { key: ".status.phase", operator: In, values: [Pending, Running] }
+  delay:
+    durationMilliseconds: 5000
+    durationFrom: { expressionFrom: '.metadata.annotations["farm/stop-delay"]' }
+  next:
+    statusTemplate: |
+      phase: Failed

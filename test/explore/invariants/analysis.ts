@@ -1,5 +1,6 @@
+import { CLUSTER_BLAMED } from '../../acceptance/harness/log-lines.ts';
 import { getImageTag } from '../../sandbox/cluster/behaviour.ts';
-import { hasBadVersion, type NewVersionBehaviour, type ReleaseShape } from '../schedule.ts';
+import { CLUSTER_CHANGES, hasBadVersion, type NewVersionBehaviour, type ReleaseShape } from '../schedule.ts';
 import { getImageForBehaviour, SHOP_STABLE_IMAGE } from '../shop.ts';
 import type { ScheduleTrace } from '../trace.ts';
 import {
@@ -93,6 +94,19 @@ const goodVersionSurvivesShortFaults: Invariant = {
   },
 };
 
+const goodVersionSurvivesBusyCluster: Invariant = {
+  description: 'on a busy cluster, a good version is promoted, or the cluster is named as the cause',
+  findViolation: ({ schedule, runs }) => {
+    const isOnlyBusy = listDisturbances(schedule).every(
+      (action) => action.kind === 'change' && CLUSTER_CHANGES.includes(action.change),
+    );
+    // An approval is scheduled for a fixed time, which a delayed release misses.
+    if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || schedule.shape.approval || !isOnlyBusy) return null;
+    const isRight = runs.some((run) => getRunStatusOutput(run) === 'promoted' || CLUSTER_BLAMED.test(run.everything));
+    return isRight ? null : `the release ended with: ${runs.at(-1)?.outputs['reason']}`;
+  },
+};
+
 const goodVersionIsNotBlamed: Invariant = {
   description: "a version whose error rate is no higher than stable's never fails canary analysis",
   findViolation: ({ schedule, runs, users }) => {
@@ -149,6 +163,7 @@ export const ANALYSIS_INVARIANTS: readonly Invariant[] = [
   badVersionLosesTrafficQuickly,
   goodVersionIsPromoted,
   goodVersionSurvivesShortFaults,
+  goodVersionSurvivesBusyCluster,
   goodVersionIsNotBlamed,
   noWeightIncreaseWithoutMetrics,
 ];

@@ -37,6 +37,8 @@ const stickyClientDoesNotFlap: Invariant = {
   findViolation: (trace) => {
     if (!trace.schedule.shape.sticky || schedulesAnyChange(trace.schedule, 'weights edited', 'entry removed'))
       return null;
+    // The clients of a canary without pods have to wait on stable.
+    if (schedulesAnyChange(trace.schedule, 'canary evicted', 'canary pod dies')) return null;
     const until = getFirstRolloutEnd(trace);
     const requests = trace.users.filter(({ at }) => at < until);
     return findFirstViolation([...Map.groupBy(requests, ({ client }) => client)], ([client, clientRequests]) => {

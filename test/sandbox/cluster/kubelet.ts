@@ -100,7 +100,7 @@ const buildPodStatus = (pod: KubeObject, ip: string, phase: 'creating' | 'starte
     hostIP: '10.244.255.254',
     podIP: ip,
     podIPs: [{ ip }],
-    startTime: now,
+    startTime: pod.metadata.creationTimestamp,
     qosClass: 'BestEffort',
     conditions: [
       { type: 'PodScheduled', status: 'True', lastTransitionTime: now },
@@ -131,6 +131,10 @@ const updatePodStatus = (context: ClusterContext, pod: KubeObject, status: Json)
     updateStoredObject(context.store, PODS, livePod, { ...livePod, status }, { statusOnly: true, manager: 'kubelet' });
 };
 
+/** https://kubernetes.io/docs/concepts/containers/images/#imagepullbackoff */
+const FIRST_PULL_BACK_OFF_MS = 10_000;
+const MAX_PULL_BACK_OFF_MS = 300_000;
+
 /** Starts a scheduled pod. It is in ContainerCreating until its start delay has passed. */
 export const startPod = (
   context: ClusterContext,
@@ -142,10 +146,14 @@ export const startPod = (
   addresses.next += 1;
   const { startDelayMs } = getCombinedPodBehaviour(pod);
   updatePodStatus(context, pod, buildPodStatus(pod, ip, 'creating', images));
-  scheduleAfter(context, startDelayMs ?? context.pace.startDelayMs, () => {
-    if (findCurrentPod(context, pod)?.metadata.deletionTimestamp === undefined)
-      updatePodStatus(context, pod, buildPodStatus(pod, ip, 'started', images));
-  });
+  const startContainers = (backOffMs: number): void => {
+    const livePod = findCurrentPod(context, pod);
+    if (livePod === null || livePod.metadata.deletionTimestamp !== undefined) return;
+    updatePodStatus(context, pod, buildPodStatus(pod, ip, 'started', images));
+    if (viewSpec<PodTemplate['spec']>(pod).containers.some(({ image }) => images.gone.has(image)))
+      scheduleAfter(context, backOffMs, () => startContainers(Math.min(2 * backOffMs, MAX_PULL_BACK_OFF_MS)));
+  };
+  scheduleAfter(context, startDelayMs ?? context.pace.startDelayMs, () => startContainers(FIRST_PULL_BACK_OFF_MS));
 };
 
 interface RunningContainerStatus {

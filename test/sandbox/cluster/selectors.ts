@@ -55,7 +55,7 @@ export const serviceSelects = (selector: Labels | undefined, labels: Labels = {}
   Object.keys(selector).length > 0 &&
   Object.entries(selector).every(([key, value]) => labels[key] === value);
 
-const EVENT_SELECTOR_FIELDS: readonly unknown[] = ['type', 'involvedObject.uid'];
+const EVENT_SELECTOR_FIELDS: readonly unknown[] = ['type', 'involvedObject.kind', 'involvedObject.uid'];
 
 export const parseFieldSelector = (text: string, plural: string): ((object: object) => boolean) => {
   const parts = text.split(',').filter((part) => part !== '');

@@ -1,6 +1,8 @@
 // Runs the jobs of a workflow in file order, with `needs`, `if`, `outputs`, `environment`, `run` steps and a matrix,
 // whose jobs run in parallel.
+
 import type { RunResult } from '../runner/index.ts';
+import { dropOutputsWithSecrets, REGISTRY_SECRETS } from '../runner/secrets.ts';
 import {
   type ExpressionContexts,
   evaluateIfCondition,
@@ -105,7 +107,12 @@ const runJob = async (job: ExampleJob, baseContexts: ExpressionContexts, runner:
       if (step.id !== undefined) steps[step.id] = run;
     } else throw new Error(`test/sandbox/examples/jobs.ts cannot simulate this step: ${JSON.stringify(step)}`);
   }
-  return { runs, outputs: interpolateAll(job.outputs, contexts) };
+  const secrets = [
+    ...REGISTRY_SECRETS,
+    ...Object.values<string>(Object(baseContexts['secrets'])),
+    ...runs.flatMap(({ masks }) => masks),
+  ];
+  return { runs, outputs: dropOutputsWithSecrets(interpolateAll(job.outputs, contexts), secrets) };
 };
 
 export const runWorkflow = async (

@@ -102,6 +102,7 @@ const createWorkflowTrigger = (example: Example, sandbox: Sandbox, temp: string)
       const action: StepRunner['action'] = async (stepInputs, isCheckedOut) => {
         const run = await sandbox.run({
           ...{ bundle: join(ROOT, 'dist/index.js'), inputs: stepInputs, event, env, timeoutMs: 6 * 3_600_000 },
+          secrets: Object.values(secrets),
           ...(isCheckedOut && { workspace }),
           ...(onLine && { onLine }),
         });

@@ -6,6 +6,7 @@ import type { ChildResult } from './child.ts';
 import { runScript } from './child.ts';
 import type { StepAnnotation } from './commands.ts';
 import { createLineReader, parseFileCommands } from './commands.ts';
+import { maskSecretLines } from './secrets.ts';
 
 export interface RunEvent {
   readonly name: string;
@@ -29,6 +30,8 @@ export interface ActionBundleOptions {
     readonly repository: string;
   };
   readonly workspace?: string;
+  /** The job's repository secrets, which are masked in the log and the summary. */
+  readonly secrets?: readonly string[];
   /**
    * Cancels the run as GitHub does, with SIGINT, SIGTERM 7.5 s later, and SIGKILL 2.5 s after that. The post step then
    * runs.
@@ -200,11 +203,11 @@ const runActionStep = async (
   const textsByLocation = Object.fromEntries(Object.entries(outputs).map(([name, value]) => [`output ${name}`, value]));
   return {
     ...child,
-    shown: reader.shown,
+    shown: reader.shown.map((line) => maskSecretLines(line, options.secrets ?? [])),
     outputs,
     state: parseFileCommands(readTextFile(files.GITHUB_STATE)),
     exported: parseFileCommands(readTextFile(files.GITHUB_ENV)),
-    summary,
+    summary: maskSecretLines(summary, options.secrets ?? []),
     annotations: reader.annotations,
     masks: reader.masks,
     leaks: [...reader.leaks, ...findSecretLeaks({ ...textsByLocation, summary }, reader.masks)],

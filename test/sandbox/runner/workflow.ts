@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { evaluateIfCondition, interpolateExpressions } from '../examples/expressions.ts';
+import { dropOutputsWithSecrets, REGISTRY_SECRETS } from './secrets.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 
@@ -9,7 +11,11 @@ export interface DocumentedJob {
   readonly if?: string;
   readonly strategy?: { readonly matrix: { readonly cluster: readonly string[] }; readonly 'fail-fast'?: boolean };
   readonly outputs?: StringMap;
-  readonly steps: readonly { readonly uses?: string; readonly with?: Readonly<Record<string, unknown>> }[];
+  readonly steps: readonly {
+    readonly id?: string;
+    readonly uses?: string;
+    readonly with?: Readonly<Record<string, unknown>>;
+  }[];
 }
 
 export interface DocumentedWorkflow {
@@ -49,19 +55,24 @@ export const getActionStepInputs = (job: DocumentedJob | undefined, values: Stri
 
 type ResultsByJob = Readonly<Record<string, readonly ClusterStepResult[]>>;
 
+const readJobOutputs = (job: DocumentedJob | undefined, result: ClusterStepResult | undefined): StringMap => {
+  const steps = Object.fromEntries((job?.steps ?? []).map(({ id }) => [id, result]));
+  const outputs = Object.entries(job?.outputs ?? {}).map(([name, value]) => [
+    name,
+    interpolateExpressions(value, { steps }),
+  ]);
+  return dropOutputsWithSecrets(Object.fromEntries(outputs), REGISTRY_SECRETS);
+};
+
 const canJobStart = (job: DocumentedJob, { jobs }: DocumentedWorkflow, resultsByJob: ResultsByJob): boolean => {
   const needs = [job.needs ?? []].flat().map((name) => resultsByJob[name] ?? []);
   const hasFailed = needs.flat().some(({ code }) => code !== 0);
   if (job.if === 'failure() || cancelled()') return hasFailed;
   if (hasFailed || needs.some((results) => results.length === 0)) return false;
-  const isConditionTrue = (condition: string): boolean => {
-    const [, name = '', key = '', value] =
-      /^fromJSON\(needs\.(\w+)\.outputs\.result\)\.(\w+) == '(.*)'$/.exec(condition) ?? [];
-    if (jobs[name]?.outputs?.['result'] === undefined)
-      throw new Error(`the sandbox does not implement \`if: ${condition}\``);
-    return JSON.parse(resultsByJob[name]?.at(-1)?.outputs['result'] ?? '')[key] === value;
-  };
-  return job.if?.split(' || ').some(isConditionTrue) ?? true;
+  const neededJobs = [job.needs ?? []]
+    .flat()
+    .map((name) => [name, { outputs: readJobOutputs(jobs[name], resultsByJob[name]?.at(-1)) }]);
+  return evaluateIfCondition(job.if, { needs: Object.fromEntries(neededJobs) });
 };
 
 /**

@@ -39,6 +39,7 @@ const measureWait = async (objects: readonly KubeObject[], laterObjects: readonl
   const discovered = await readNamespaceUntilTransientErrorsClear(
     { cluster, workload: deploymentWorkload, signal: createUnabortedSignal(), clock, log },
     buildCheckoutWorkloadRequest(),
+    300_000,
   );
   expect(discovered.kind).toBe('read');
   return { ms: now, said: logLines };
@@ -54,7 +55,7 @@ test.each<[string, readonly KubeObject[]]>([
     [...readyObjects, withDeletionTimestamp(buildClusterIpService('checkout-canary', { app: 'x' }))],
   ],
 ])('waits for %s, and logs that once', async (_, objects) => {
-  expect(await measureWait(objects, readyObjects)).toEqual({ ms: 15_000, said: [expect.stringContaining('120s')] });
+  expect(await measureWait(objects, readyObjects)).toEqual({ ms: 15_000, said: [expect.stringContaining('300s')] });
 });
 
 test('does not wait if stable is ready, or if there is a problem that waiting cannot fix', async () => {
@@ -67,8 +68,8 @@ test('does not wait if stable is ready, or if there is a problem that waiting ca
   ).toEqual({ ms: 0, said: [] });
 });
 
-test("stops waiting for stable's pods after two minutes", async () => {
+test("stops waiting for stable's pods after `ready-timeout`", async () => {
   expect(await measureWait([startingDeployment, STABLE_SERVICE], [startingDeployment, STABLE_SERVICE])).toMatchObject({
-    ms: 120_000,
+    ms: 300_000,
   });
 });

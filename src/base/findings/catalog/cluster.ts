@@ -72,7 +72,7 @@ export const CLUSTER_CATALOG = {
   ),
   'kubeconfig-expiry': defineErrorRule(
     'credentials-expire',
-    'The cluster credentials expire before the rollout can end (error) or before `timeout` (warning). Use longer-lived credentials, an `exec` plugin or a `tokenFile`.',
+    'The cluster credentials expire before the rollout can end (error) or may do so (warning). Use longer-lived credentials, an `exec` plugin or a `tokenFile`.',
   ),
   'provider-credentials-expiry': defineErrorRule(
     'credentials-expire',

@@ -18,6 +18,10 @@ export const POLICIES_CATALOG = {
     'policy-mismatch',
     'A PodDisruptionBudget covers only stable. Grant the RBAC permissions to copy it.',
   ),
+  'cloud-access-mismatch': defineWarningRule(
+    'policy-mismatch',
+    'A SecurityGroupPolicy (EKS) or an AuthProxyWorkload (Cloud SQL) covers only one version, so the canary may not reach its database. Select both versions, or add a second object for the canary.',
+  ),
   'monitor-misses-canary': defineErrorRule(
     'policy-mismatch',
     'A ServiceMonitor, PodMonitor or similar object scrapes only stable. Grant the RBAC permissions to copy it.',

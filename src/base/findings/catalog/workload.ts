@@ -16,7 +16,10 @@ export const WORKLOAD_CATALOG = {
     'stable-not-healthy',
     'Stable has no pods to compare the canary with. Scale it up first.',
   ),
-  'stable-not-ready': defineErrorRule('stable-not-healthy', 'Stable is not fully ready. Wait for it, or fix it first.'),
+  'stable-not-ready': defineErrorRule(
+    'stable-not-healthy',
+    'A pod of stable is failing, or more than a quarter of its pods are not ready. Resolve the cause that the message names.',
+  ),
   'stable-rolling-out': defineErrorRule(
     'stable-not-healthy',
     'Stable is in the middle of a rolling update. Wait for it, or undo it.',

@@ -1,5 +1,6 @@
 // Counts the requests that each version served in each step, over exactly the same time range.
 
+import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import { isCountingMatchStep } from '../../../base/model/matched-users.ts';
 import type { MetricState, StepTraffic, TrafficCounts } from '../../../base/model/metric.ts';
 import type { ScrapeReading } from '../../../base/model/readings.ts';
@@ -20,13 +21,14 @@ const MAX_STRAY_REQUEST_SHARE = 0.03;
  * Lists when each of a version's pods was first scraped. The list is empty for a router's series, which name no pods.
  */
 export const listFirstPodScrapeTimes = (
-  { plan: { target }, analysis: { rechecks = [] } }: Rollout,
+  { plan: { target }, analysis: { rechecks = [], disruptions = [] } }: Rollout,
   { cursors }: MetricState,
   version: VersionRole,
 ): readonly Ms[] => {
   const keyPrefix = `pod|${version}|${version === 'canary' ? target.canaryDeployment : target.deployment}-`;
-  // The canary's first pods and those of a control are gone.
-  const since = version === 'canary' ? (rechecks.findLast(({ control }) => control)?.control?.replacedAt ?? 0) : 0;
+  // The pods from before a control or a disruption are gone.
+  const controlEnd = rechecks.findLast(({ control }) => control)?.control?.replacedAt ?? 0;
+  const since = version === 'canary' ? Math.max(controlEnd, disruptions.at(-1)?.startedAt ?? 0) : 0;
   return Object.entries(cursors).flatMap(([key, [at]]) => (key.startsWith(keyPrefix) && at >= since ? [at] : []));
 };
 
@@ -56,7 +58,7 @@ const listCanaryWeightTimeRanges = ({
   record: { steps },
   phase,
   traffic,
-  analysis: { rechecks = [] },
+  analysis,
 }: Rollout): readonly WeightPeriod[] => {
   const starts = steps.map(({ verifiedAt, startedAt }) => verifiedAt ?? startedAt);
   const end = (phase === 'progressing' ? null : steps.at(-1)?.endedAt) ?? Number.POSITIVE_INFINITY;
@@ -70,7 +72,7 @@ const listCanaryWeightTimeRanges = ({
     })),
     { step: -1, from: end, to: Number.POSITIVE_INFINITY, weight: Number(traffic.desired.canary === ALL_TRAFFIC) },
   ];
-  for (const { startedAt: since, restoredAt } of rechecks) {
+  for (const { startedAt: since, restoredAt } of listPeriodsWithoutCanary(analysis)) {
     const until = restoredAt ?? Number.POSITIVE_INFINITY;
     const remainingPeriods = periods.flatMap((period) => [
       { ...period, to: Math.min(period.to, since) },

@@ -1,4 +1,5 @@
 import { getNextTimeBucketBoundary, type TimeBuckets } from '../../../base/model/buckets.ts';
+import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import { addRouteCounts, type ScrapeReading } from '../../../base/model/readings.ts';
 import { findRunningControl } from '../../../base/model/recheck.ts';
@@ -164,7 +165,8 @@ const buildCountingOptions = (
   const { signals } = spec;
   const isScrapedCanary = version === 'canary' && spec.provider === undefined;
   const areStepsOver = rollout.promotion.committedAt !== null || rollout.phase === 'rolling-back';
-  const mayHaveHadWeightZero = rollout.analysis.rechecks !== undefined || (version === 'stable' && areStepsOver);
+  const mayHaveHadWeightZero =
+    listPeriodsWithoutCanary(rollout.analysis).length > 0 || (version === 'stable' && areStepsOver);
   return {
     version: version,
     latencyBounds: metric.streams.map(({ latencyBound }) => latencyBound),

@@ -1,6 +1,7 @@
 // Decides whether a finding against the canary needs a recheck before it causes a rollback.
 
 import { LATENCY_SUM_KEY, REQUESTS_KEY } from '../../../base/model/count-keys.ts';
+import { listPeriodsWithoutCanary } from '../../../base/model/disruption.ts';
 import type { MetricState } from '../../../base/model/metric.ts';
 import type { RouteCounts, ScrapeReading } from '../../../base/model/readings.ts';
 import type { Doubt, Recheck, Symptom } from '../../../base/model/recheck.ts';
@@ -77,10 +78,10 @@ export const findExplainingRecheck = (
       outcome === 'continued' && control === undefined && rollbackReason.metric === metric && doubt.signal === signal,
   );
 
-/** Returns since when the canary has had its weight without a recheck. Infinity means that it still lacks it. */
+/** Returns since when the canary has had its weight without a break. Infinity means that it still lacks it. */
 export const getLastRecheckEnd = ({ analysis }: Rollout): Ms => {
-  const recheck = analysis.rechecks?.at(-1);
-  return recheck === undefined ? 0 : (recheck.restoredAt ?? Number.POSITIVE_INFINITY);
+  const period = listPeriodsWithoutCanary(analysis).at(-1);
+  return period === undefined ? 0 : (period.restoredAt ?? Number.POSITIVE_INFINITY);
 };
 
 const wasScrapedSinceRecheck = (rollout: Rollout, metric: MetricState): boolean =>

@@ -18,6 +18,7 @@ import {
   startControlOrRecheck,
   withControlResultInReason,
 } from './control.ts';
+import { findBlockedDisruptionReason, finishDisruption, startDisruption, withClusterBlame } from './disruption.ts';
 import { withDueEffects } from './effects.ts';
 import { findRolloutFailure } from './failure.ts';
 import { describeMissingData } from './first-scrape.ts';
@@ -124,7 +125,9 @@ export const makeNextStateTransition = (rollout: Rollout, now: Ms): Rollout => {
   if (definition === null || isTerminalPhase(rollout.phase)) return rollout;
   const failover = findFailoverDuringStableWait(rollout);
   if (failover !== null) return startFailover(rollout, failover, rollout.observation, now);
-  const blockedRecheck = findBlockedRecheckReason(rollout);
+  const blockedRecheck = hasStageFlag(rollout.stage, 'awaitsReplacedPods')
+    ? findBlockedDisruptionReason(rollout)
+    : findBlockedRecheckReason(rollout);
   if (blockedRecheck !== null) return rollBackOrHalt(rollout, blockedRecheck, now);
   const failure = findRolloutFailure(rollout, now);
   const controlProblem = findControlProblem(rollout, failure);
@@ -159,9 +162,12 @@ const handleStageFailure = (
   failure: Reason,
   now: Ms,
 ): Rollout => {
-  const investigating = startControlOrRecheck(rollout, failure, now) ?? recheckUpdatedStable(rollout, failure, now);
+  const investigating =
+    startDisruption(rollout, failure, now) ??
+    startControlOrRecheck(rollout, failure, now) ??
+    recheckUpdatedStable(rollout, failure, now);
   if (investigating !== null) return investigating;
-  const reason = withControlResultInReason(rollout, failure);
+  const reason = withClusterBlame(rollout, withControlResultInReason(rollout, failure), now);
   if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
   const warning = describeIncompleteCleanup(rollout, reason);
   return enterNextStage(withWarnings(rollout, warning), now);
@@ -233,6 +239,7 @@ const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
 
 const enterNextStage = (ended: Rollout, now: Ms): Rollout => {
   const rollout = withNewConcerns(ended);
+  if (hasStageFlag(rollout.stage, 'awaitsReplacedPods')) return finishDisruption(rollout, now);
   if (hasStageFlag(rollout.stage, 'isControl')) return advanceControl(rollout, now);
   if (hasStageFlag(rollout.stage, 'isRecheck')) return finishRecheck(rollout, now);
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary')) return continueFallbackToCanary(rollout, now);

@@ -152,6 +152,7 @@ const describeNewWaitsForMetricData = (before: Rollout, event: RolloutEvent, aft
     .map(({ why }) => createLogEntry(after, event.now, `Waiting for metrics (${why})`, 'warning'));
 
 const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (before.analysis.disruptions?.length !== after.analysis.disruptions?.length) return [];
   if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
     return [createLogEntry(before, event.now, joinSentences('Load test passed', describeLoadErrorRates(after)))];
   const isPassed = ({ record }: Rollout): boolean => record.steps[before.step]?.verdict === 'passed';

@@ -6,7 +6,7 @@ import type { Observation, VersionStatus } from '../../../base/model/observation
 import type { Reason, ReasonCode } from '../../../base/model/reason.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import { RETRY_NEVER, type Rollout } from '../../../base/model/rollout.ts';
-import { isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
+import { isSplitByRouter, isStableOnOldVersion, isStableUpdatedInPlace } from '../../../base/model/serving.ts';
 import { getStageProperties, hasStageFlag } from '../../../base/model/stages.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../../base/model/workload-kind.ts';
 import { formatDuration } from '../../../base/util/format.ts';
@@ -152,6 +152,22 @@ const isCanaryServingUsers = ({ promotion, plan, stage, traffic }: Rollout): boo
   hasStageFlag(stage, 'needsReadyCanary') &&
   (plan.capabilities.splitUnit === 'requests' || hasStageFlag(stage, 'holdsStep'));
 
+/** True if checks, `load` or mirrored requests may be testing a canary that has been ready. */
+const isCanaryUnderTest = (rollout: Rollout): boolean => {
+  const { needsReadyCanary, checksCanaryWhilePreparing, scalesCanaryFor } = getStageProperties(rollout.stage);
+  return (
+    isSplitByRouter(rollout) &&
+    (needsReadyCanary ?? checksCanaryWhilePreparing) === true &&
+    scalesCanaryFor === undefined
+  );
+};
+
+/** Says how the cluster took away the pods of a canary that needs them now, or returns null. */
+export const findCanaryDisruption = (rollout: Rollout): string | null => {
+  if (!isCanaryServingUsers(rollout) && !isCanaryUnderTest(rollout)) return null;
+  return findFreshObservation(rollout)?.canary?.disruption ?? null;
+};
+
 /**
  * Returns a failure if a version has traffic but no ready pods, or if stable runs an image that was not analysed. A
  * permanent error of the router or the workload is also a failure.
@@ -159,6 +175,12 @@ const isCanaryServingUsers = ({ promotion, plan, stage, traffic }: Rollout): boo
 const checkVersionHealth = (rollout: Rollout): Reason | null => {
   const observation = findFreshObservation(rollout);
   if (observation === null) return null;
+  const disruption = findCanaryDisruption(rollout);
+  if (disruption !== null)
+    return {
+      ...createFailureReason('canary-not-ready', `The canary has no ready pods: ${disruption}`),
+      isClusterFault: true,
+    };
   if (observation.progress?.kind === 'failed')
     return createFailureReason(observation.progress.code, observation.progress.reason);
   if (observation.verification?.kind === 'refused')

@@ -49,7 +49,18 @@ export const recordRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollo
   const withoutEffect = updateRollout(rollout, {
     effects: { pending: rollout.effects.pending.filter(({ id }) => id !== effect.id) },
   });
-  return recordTrafficVerified(recordEffectResult(withoutEffect, effect, event), event.now);
+  return recordTrafficVerified(recordEffectResult(recordClusterAccess(withoutEffect, event), effect, event), event.now);
+};
+
+const recordClusterAccess = (rollout: Rollout, event: EffectResultEvent): Rollout => {
+  const firstAt = rollout.record.credentialFailure?.firstAt;
+  if ('credentialError' in event) {
+    const credentialFailure = { firstAt: firstAt ?? event.now, lastAt: event.now, reason: event.credentialError };
+    return updateRollout(rollout, { record: { credentialFailure } });
+  }
+  if (firstAt === undefined || (event.kind !== 'observed' && event.kind !== 'saved')) return rollout;
+  const { credentialFailure: _ended, ...record } = rollout.record;
+  return { ...rollout, record };
 };
 
 const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResultEvent): Rollout => {
@@ -272,16 +283,21 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
   return updateRollout(rollout, {
     stage: { ...rollout.stage, verifiedAt: now },
     traffic: { verified: desired, verificationLevel, rollbackDoneAt },
-    analysis: markRechecksRestored(rollout, now),
+    analysis: markWeightRestored(rollout, now),
     promotion: desired.canary === ALL_TRAFFIC ? { hadAllTraffic: true } : {},
     record: { weightChanges: addWeightChange(rollout.record.weightChanges, newVersionWeight, now) },
   });
 };
 
-const markRechecksRestored = (
-  { analysis: { rechecks }, traffic, stage }: Rollout,
-  now: Ms,
-): Partial<Rollout['analysis']> => {
-  if (rechecks === undefined || traffic.desired.canary === 0 || hasStageFlag(stage, 'isControl')) return {};
-  return { rechecks: rechecks.map((recheck) => ({ ...recheck, restoredAt: recheck.restoredAt ?? now })) };
+const markWeightRestored = (rollout: Rollout, now: Ms): Partial<Rollout['analysis']> => {
+  const { rechecks, disruptions } = rollout.analysis;
+  if (!doesCanaryServeUsers(rollout, rollout.traffic.desired) || hasStageFlag(rollout.stage, 'isControl')) return {};
+  const restore = <Period extends { readonly restoredAt: Ms | null }>(period: Period): Period => ({
+    ...period,
+    restoredAt: period.restoredAt ?? now,
+  });
+  return {
+    ...(rechecks && { rechecks: rechecks.map(restore) }),
+    ...(disruptions && { disruptions: disruptions.map(restore) }),
+  };
 };

@@ -24,14 +24,15 @@ import { createStageState, enterPhase, enterStageByName } from './stage.ts';
 export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   const phase = findPhaseToResume(saved);
   if (phase === null) return saved;
-  const { analysis, control, effects, record, traffic } = saved;
+  const { analysis, control, effects, traffic } = saved;
+  const { credentialFailure: _ofEarlierRun, ...record } = saved.record;
   const pausedMs = saved.phase === 'left' ? Math.max(0, now - (record.finishedAt ?? now)) : 0;
   const metrics = analysis.metrics.map((metric) => ({
     ...withUncountedGap(saved, withoutRecentScrapes(metric)),
     cursors: {},
     nextQueryAt: now,
   }));
-  let rollout = updateRollout(withHaltReason(withImageDigests(saved)), {
+  let rollout = updateRollout(withHaltReason(withImageDigests({ ...saved, record })), {
     phase,
     stage: createStageState(saved.stage.name, now),
     reason: shouldKeepSavedReason(saved, phase) ? saved.reason : null,

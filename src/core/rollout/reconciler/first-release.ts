@@ -3,9 +3,11 @@
 // finish the work of a lost runner.
 
 import { readObjects } from '../../../base/calls/read-objects.ts';
+import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { retryUntilOk, sleepUncancelled } from '../../../base/calls/retry.ts';
 import type { Finding } from '../../../base/findings/finding.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
+import { findConditionMessage, isDeploymentRolledOut, parseDeployment } from '../../../base/kube/deployment.ts';
 import {
   ANNOTATION_PREFIX,
   buildFencingTokenPath,
@@ -25,7 +27,9 @@ import {
   type WriteRequest,
 } from '../../../base/kube/objects.ts';
 import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
+import { listPodTroubles, type PodTrouble } from '../../../base/kube/pod-trouble.ts';
 import { createListRef, createObjectRef, formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
+import { toSanitizedPodError } from '../../../base/kube/untrusted-text.ts';
 import { type FirstRelease, type JobResult, type ReleaseSubject, toJobResult } from '../../../base/model/outcome.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
 import { toRejectedOutcome } from '../../../base/model/rejection.ts';
@@ -162,7 +166,7 @@ const deleteUnreadyFirstDeployment = async (
 ): Promise<void> => {
   const read = await readObjects(input.cluster, input.workload.discoveryReads(request), createRequestTimeoutSignal());
   // The Deployment is kept if it is ready, or if its status cannot be read.
-  if (read.kind !== 'read' || input.workload.isUnchanged(read.cache, request))
+  if (read.kind !== 'read' || isCreatedAndReady(input, read.cache, request))
     return removeFirstReleaseLabel(input, created.ref);
   const removal = await deleteCreatedDeploymentUnlessChanged(input, created);
   const detail = removal.ok ? ' and never became ready. Replacing it' : `. It is kept because ${removal.problem}`;
@@ -318,10 +322,7 @@ const awaitDeploymentReady = async (
     reason,
     pods: listDeploymentPods(cache, created),
   });
-  // Reuses the pre-flight message for an unhealthy stable, which includes the reason of the worst pod.
-  const describePodProblem = (): string =>
-    workload.resolve(cache, request).findings.find(({ code }) => code === 'stable-not-healthy')?.message ??
-    'Could not read the pods';
+  let podProblem = 'Could not read the pods';
   while ((await checkLockLoss()) === null) {
     if (cancelSignal.aborted) return buildFailure('cancelled', 'The workflow run was cancelled');
     const read = await readObjects(
@@ -331,28 +332,47 @@ const awaitDeploymentReady = async (
     );
     if (read.kind === 'read') {
       cache = read.cache;
-      if (cache.get(created.ref)?.metadata.uid !== created.uid) {
+      const deployment = cache.get(created.ref);
+      if (deployment === null || deployment.metadata.uid !== created.uid) {
         const text = `${name} was deleted before it became ready`;
         return { kind: 'ended', end: { status: 'rolled-back', reasonCode: 'stable-changed', reason: text } };
       }
-      if (workload.isUnchanged(cache, request)) {
+      if (isCreatedAndReady(input, cache, request)) {
         const text = `${name} was created and is ready. This was the first release, so there was no canary analysis`;
         return { kind: 'ended', end: { status: 'promoted', reasonCode: 'completed', reason: text } };
       }
-      const podProblem = describePodProblem();
+      const pods = listDeploymentPods(cache, created);
+      const wait = { now: clock.now(), timeoutMs: spec.readyTimeoutMs };
+      const warnings = await readPodWarnings(cluster, pods, wait);
+      podProblem = describeUnreadyDeployment(name, deployment, listPodTroubles(pods, warnings)[0]);
       if (podProblem !== lastLogged) logFirstReleaseInfo(input, podProblem);
       lastLogged = podProblem;
-      const startError = findPermanentStartFailure(listDeploymentPods(cache, created));
+      const startError = findPermanentStartFailure(pods, { ...wait, warnings });
       if (startError !== null) return buildFailure('canary-not-ready', `The pods cannot start: ${startError}`);
     }
     if (clock.now() >= until)
       return buildFailure(
         'canary-not-ready',
-        `The pods were not ready within ${formatDuration(spec.readyTimeoutMs)}: ${describePodProblem()}`,
+        `The pods were not ready within ${formatDuration(spec.readyTimeoutMs)}: ${podProblem}`,
       );
     await clock.sleepUntil(Math.min(until, clock.now() + POLL_INTERVAL_MS), cancelSignal).catch(() => undefined);
   }
   return { kind: 'lock-lost' };
+};
+
+/** Unlike a stable that has been serving, a new Deployment must have all of its pods. */
+const isCreatedAndReady = ({ workload }: FirstReleaseInput, cache: ObjectCache, request: WorkloadRequest): boolean => {
+  const deployment = cache.get(createObjectRef(DEPLOYMENT, request.namespace, request.deployment));
+  return (
+    deployment !== null && isDeploymentRolledOut(parseDeployment(deployment)) && workload.isUnchanged(cache, request)
+  );
+};
+
+const describeUnreadyDeployment = (name: string, deployment: KubeObject, trouble: PodTrouble | undefined): string => {
+  const { status, replicas } = parseDeployment(deployment);
+  const cause = trouble?.text ?? findConditionMessage(status, 'ReplicaFailure', 'True');
+  const suffix = cause === null ? '' : ` (${toSanitizedPodError(cause)})`;
+  return `${name} has ${status.ready} of ${replicas} pods ready, ${status.availableReplicas} available${suffix}`;
 };
 
 const listDeploymentPods = (

@@ -1,3 +1,4 @@
+import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
 import {
   buildCheckJobCreateRequest,
@@ -5,7 +6,7 @@ import {
   buildCheckJobRef,
   buildJobPodsRef,
 } from '../../../base/kube/check-job.ts';
-import { getJobOutcome } from '../../../base/kube/job-outcome.ts';
+import { describeJobDisruption, getJobOutcome } from '../../../base/kube/job-outcome.ts';
 import { CONFIG_MAP, type KubeObject } from '../../../base/kube/objects.ts';
 import { createObjectRef } from '../../../base/kube/refs.ts';
 import { buildStateObjectName } from '../../../base/kube/state-name.ts';
@@ -25,7 +26,7 @@ import { findFailedCheck } from '../machine/phases/workflows.ts';
 import type { ReconcileContext } from './context.ts';
 import { buildWorkflowInputs } from './workflow-checks.ts';
 
-type JobCheckContext = Pick<ReconcileContext, 'cluster' | 'jobChecks'>;
+type JobCheckContext = Pick<ReconcileContext, 'cluster' | 'clock' | 'jobChecks'>;
 
 const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_ERROR_LENGTH = 500;
@@ -93,7 +94,11 @@ export const pollJobCheck = async (
   }
   if (job.kind === 'ok') {
     const pods = await cluster.list(buildJobPodsRef(ref), signal);
-    return pods.kind === 'ok' ? getJobOutcome(job.value, pods.value) : toCheckErrorOutcome(pods);
+    if (pods.kind !== 'ok') return toCheckErrorOutcome(pods);
+    const disruption = describeJobDisruption(job.value, pods.value);
+    if (disruption !== null) return { kind: 'unasked', why: disruption, final: true };
+    const wait = { now: context.clock.now(), timeoutMs: plan.timings.readyTimeoutMs };
+    return getJobOutcome(job.value, pods.value, await readPodWarnings(cluster, pods.value, wait));
   }
   if (job.kind !== 'missing') return toCheckErrorOutcome(job);
   const requestedCheck = workflows.find((candidate) => candidate.file === file && candidate.step === step);

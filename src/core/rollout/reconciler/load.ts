@@ -2,6 +2,7 @@
 
 import { isReadyConditionTrue } from '../../../base/kube/conditions.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
+import { describePodDisruption } from '../../../base/kube/pod-trouble.ts';
 import {
   type GeneratedRequest,
   LOAD_ROUND_MS,
@@ -78,7 +79,7 @@ interface GeneratorState {
 }
 
 /**
- * Returns a version's pods that are not terminating, from a list made no earlier than `since`. Returns an error message
+ * Returns a version's pods that are not disrupted, from a list made no earlier than `since`. Returns an error message
  * if they cannot be listed.
  */
 const listVersionPods = (
@@ -94,7 +95,7 @@ const listVersionPods = (
   const pods = cluster.list(workload.getPodsRef(cache, state.target, version), signal).then((listResult) => {
     if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.podLists.delete(version);
     if (listResult.kind !== 'ok') return problem(`the pods could not be listed: ${listResult.message}`);
-    return ok(listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
+    return ok(listResult.value.filter((pod) => describePodDisruption(pod) === null));
   });
   state.podLists.set(version, { at: clock.now(), pods });
   return pods;
@@ -117,7 +118,9 @@ export const findLoadTarget = (
 };
 
 type CompletedRequest = LoadRequestResult & { readonly kind: 'completed'; readonly pod: string | null };
-type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly version: VersionRole });
+type RequestAttempt =
+  | CompletedRequest
+  | (UnsentLoadRequest & { readonly version: VersionRole; readonly pod?: string | null });
 
 const sendLoadRequest = async (
   state: GeneratorState,
@@ -143,7 +146,7 @@ const sendLoadRequest = async (
   const now = clock.now();
   if (response.kind === 'unsent') {
     state.pausedUntil = Math.max(state.pausedUntil, now + (response.retryAfterMs ?? 0));
-    return { ...response, version: version };
+    return { ...response, version, pod };
   }
   if (response.kind === 'response' && pod !== null) {
     podStats.answered += 1;
@@ -168,8 +171,19 @@ const sendLoadRequest = async (
   };
 };
 
+const isPossiblePodLoss = ({ load }: GeneratorState, attempt: RequestAttempt): boolean => {
+  if (attempt.pod == null) return false;
+  if (attempt.kind === 'unsent') return attempt.retryAfterMs === undefined;
+  const { response, requestIndex } = attempt;
+  // A 4xx status may also come from the API server's proxy, for a pod that is gone. A HEAD response has no body to show
+  // that, so for HEAD a 4xx also counts as a possibly lost pod.
+  return (
+    response.kind !== 'response' || response.status >= (load.requests[requestIndex]?.method === 'HEAD' ? 400 : 500)
+  );
+};
+
 /**
- * Collects the results of one round of `load` requests. If a version had failures, the results from its pods that have
+ * Collects the results of one round of `load` requests. If a version had failures, the requests to its pods that have
  * since been evicted or deleted are dropped. No Service would have sent user requests to those pods.
  */
 const summariseLoadRound = async (
@@ -178,23 +192,21 @@ const summariseLoadRound = async (
   attempts: readonly RequestAttempt[],
   cache: ObjectCache,
 ): Promise<LoadRound> => {
-  const completed = attempts.filter((attempt) => attempt.kind === 'completed');
-  const isPossiblePodLoss = ({ pod, requestIndex, response }: CompletedRequest): boolean =>
-    pod !== null &&
-    // A 4xx status may also come from the API server's proxy, for a pod that is gone. A HEAD response has no body to
-    // show that, so for HEAD a 4xx also counts as a possibly lost pod.
-    (response.kind !== 'response' ||
-      response.status >= (state.load.requests[requestIndex]?.method === 'HEAD' ? 400 : 500));
   const now = state.context.clock.now();
-  const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ version }) => version))];
+  const suspects = attempts.filter((attempt) => isPossiblePodLoss(state, attempt));
+  const suspectVersions = [...new Set(suspects.map(({ version }) => version))];
   const lists = await Promise.all(suspectVersions.map((version) => listVersionPods(state, version, cache, now)));
   const podNames = new Set<string>();
   for (const list of lists) {
     if (!list.ok) return { at, results: [], problem: list.problem };
     for (const { metadata } of list.value) podNames.add(metadata.name);
   }
-  const results = completed.filter(({ version, pod }) => !suspectVersions.includes(version) || podNames.has(pod ?? ''));
-  return { at, results, problem: attempts.find((attempt) => attempt.kind === 'unsent')?.reason ?? null };
+  const counted = attempts.filter(
+    ({ version, pod }) => pod == null || !suspectVersions.includes(version) || podNames.has(pod),
+  );
+  const results = counted.filter((attempt) => attempt.kind === 'completed');
+  const round = { at, results, problem: counted.find((attempt) => attempt.kind === 'unsent')?.reason ?? null };
+  return dropLoadResultsIfCanaryMissesRequests(state, round, counted);
 };
 
 /**
@@ -286,13 +298,7 @@ const sendLoadRound = async (
     }
   }
   if (attempts.length > 0) {
-    const round = Promise.all(attempts).then(async (roundAttempts) =>
-      dropLoadResultsIfCanaryMissesRequests(
-        state,
-        await summariseLoadRound(state, at, roundAttempts, cache),
-        roundAttempts,
-      ),
-    );
+    const round = Promise.all(attempts).then((roundAttempts) => summariseLoadRound(state, at, roundAttempts, cache));
     state.reportQueue = Promise.all([round, state.reportQueue]).then(([ended]) => state.endedRounds.push(ended));
   }
   await clock.sleepUntil(at + LOAD_ROUND_MS, signal);

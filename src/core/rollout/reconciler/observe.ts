@@ -1,4 +1,6 @@
+import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { DEPLOYMENT, NODE, ObjectCache } from '../../../base/kube/objects.ts';
+import { getPodWarningsRef } from '../../../base/kube/pod-warnings.ts';
 import {
   createListRef,
   createObjectRef,
@@ -16,6 +18,7 @@ import {
   readPodHealth,
 } from '../../../base/model/pod-health.ts';
 import type { Effect, Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Target } from '../../../base/model/target.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
@@ -72,7 +75,9 @@ export const buildClusterPollResult = (
   const readVersionHealth = (version: VersionRole): readonly PodHealth[] =>
     readPodHealth(workload.listPods(cache, target, version));
   const deployment = cache.get(createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
-  const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'));
+  const warnings = cache.list(getPodWarningsRef(target.namespace));
+  const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'), warnings);
+  const wait = { now: polledAt, timeoutMs: rollout.plan.timings.readyTimeoutMs, warnings };
   return {
     polledAt,
     ...(poll.pollDepth === 'pods' && {
@@ -85,7 +90,7 @@ export const buildClusterPollResult = (
     routeChangedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
     hasDesiredTraffic: asWanted,
     verification: router.verify(cache, target, poll.desiredTraffic, originalRoutes),
-    progress: poll.stage === null ? null : workload.readProgress(cache, target, poll.stage),
+    progress: poll.stage === null ? null : workload.readProgress(cache, target, poll.stage, wait),
     isRouteRestored:
       wereAllRoutesRead(router, cache, target) && router.restore(cache, target, originalRoutes, guard).length === 0,
     stable: versions.stable === null ? null : withoutStalePodData(versions.stable, poll),
@@ -101,11 +106,34 @@ const buildCanaryStatus = (canary: VersionStatus, startFailure: string | null, p
 });
 
 /**
- * Clears the per-pod values from which container restarts are detected, unless this poll read the pods. The values
+ * Clears the values from which restarts and disruptions are detected, unless this poll read the pods. The values
  * could otherwise come from pods that an earlier poll left in the cache.
  */
-const withoutStalePodData = (version: VersionStatus, { pollDepth }: ObserveEffect): VersionStatus =>
-  pollDepth === 'pods' ? version : { ...version, restartFingerprints: null };
+const withoutStalePodData = (version: VersionStatus, { pollDepth }: ObserveEffect): VersionStatus => {
+  if (pollDepth === 'pods') return version;
+  const { disruption: _disruption, isBlockedByCluster: _isBlocked, ...status } = version;
+  return { ...status, restartFingerprints: null };
+};
+
+/** Returns the cache with the warning Events of pods that are stuck, or null if there are none. */
+export const withPodWarnings = async (
+  { cluster, clock, workload }: ReconcileContext,
+  { target, timings }: Plan,
+  cache: ObjectCache,
+): Promise<ObjectCache | null> => {
+  const pods = [...workload.listPods(cache, target, 'canary'), ...workload.listPods(cache, target, 'stable')];
+  const warnings = await readPodWarnings(cluster, pods, { now: clock.now(), timeoutMs: timings.readyTimeoutMs });
+  if (warnings.length === 0) return null;
+  const lists = new Map([[toCacheKey(getPodWarningsRef(target.namespace)), warnings]]);
+  return cache.merge(new ObjectCache({ objects: new Map(), lists }));
+};
+
+/** True if the canary seems to have lost its pods. Only the pods can show whether the cluster took them. */
+export const needsPodsForBlame = (rollout: Rollout, { canary }: Observation, { pollDepth }: ObserveEffect): boolean =>
+  pollDepth !== 'pods' &&
+  (hasStageFlag(rollout.stage, 'needsReadyCanary') || hasStageFlag(rollout.stage, 'checksCanaryWhilePreparing')) &&
+  (canary?.replicas ?? 0) > 0 &&
+  (canary?.ready === 0 || canary?.readyEndpoints === 0);
 
 /** True if every route object was read. A route that cannot be read may still send traffic to the canary. */
 const wereAllRoutesRead = ({ listUnreadableRoutes }: TrafficRouter, cache: ObjectCache, target: Target): boolean =>

@@ -6,8 +6,10 @@ import { isJobCheck } from '../../../base/model/checks.ts';
 import type { Effect, Rollout, WriteIntent } from '../../../base/model/rollout.ts';
 import type { RolloutEvent, WriteOutcome } from '../../../base/model/rollout-events.ts';
 import type { Sample, SampleRequest } from '../../../base/model/sample.ts';
+import { isSplitByRouter } from '../../../base/model/serving.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
 import type { Traffic } from '../../../base/model/traffic.ts';
+import type { CallProblem } from '../../../base/ports/cluster.ts';
 import type { Ms } from '../../../base/util/units.ts';
 import { shouldReadDrainCounters } from '../machine/drain-counters.ts';
 import type { ReconcileContext } from './context.ts';
@@ -16,7 +18,13 @@ import { giveBackFields, shouldGiveBackFields } from './give-back-fields.ts';
 import { pollJobCheck } from './jobs.ts';
 import { isLockStillValid } from './lease.ts';
 import type { LoadGenerator } from './load.ts';
-import { buildClusterPollResult, listObjectsToPoll, readNodesIfDigestsDiffer } from './observe.ts';
+import {
+  buildClusterPollResult,
+  listObjectsToPoll,
+  needsPodsForBlame,
+  readNodesIfDigestsDiffer,
+  withPodWarnings,
+} from './observe.ts';
 import { readLogErrorCounts } from './read-logs.ts';
 import { bindMetricQueries, type RawQueryMode, treatScaledToZeroAsIdle } from './sampling.ts';
 import { runSmokeTests } from './smoke.ts';
@@ -38,6 +46,8 @@ export interface LoopState {
 
 /** A read that takes longer than this counts as failed, so that the next one can start. */
 const READ_TIMEOUT_MS: Ms = 10_000;
+/** Users of a canary without pods get errors, so the rollback does not wait longer than this to learn the cause. */
+const BLAME_TIMEOUT_MS: Ms = 1_000;
 const WRITE_TIMEOUT_MS: Ms = 15_000;
 /** A rollback is confirmed only after the write in flight, so this must be well below the 7.5s that a cancel allows. */
 const PRIMING_MS: Ms = 2_000;
@@ -105,6 +115,12 @@ const executeTimerEffect = async (
   return { kind: 'woke', effect: effect.id, now: Math.max(clock.now(), effect.at) };
 };
 
+/** A plugin whose login has ended fails before the API server can reject anything. */
+const pickCredentialError = (problem: CallProblem): { readonly credentialError?: string } => {
+  const hasPluginFailed = problem.kind === 'unreachable' && problem.localFault === 'credential-plugin';
+  return problem.kind === 'unauthorised' || hasPluginFailed ? { credentialError: problem.message } : {};
+};
+
 const executeSaveEffect = async (
   { clock, store }: ReconcileContext,
   rollout: Rollout,
@@ -120,6 +136,7 @@ const executeSaveEffect = async (
     now,
     reason: saved.problem.message,
     ...(saved.problem.kind === 'unauthorised' && { code: 'cluster-unreachable' }),
+    ...pickCredentialError(saved.problem),
   };
 };
 
@@ -150,11 +167,29 @@ const executePollEffect = async (
   if (read.kind === 'failed') {
     const code = read.problem.kind === 'forbidden' ? 'forbidden' : 'cluster-unreachable';
     const reason = `${read.what}: ${read.problem.message}`;
-    return { kind: 'observe-failed', effect: effect.id, now: clock.now(), code, reason };
+    return {
+      kind: 'observe-failed',
+      effect: effect.id,
+      now: clock.now(),
+      code,
+      reason,
+      ...pickCredentialError(read.problem),
+    };
   }
 
   loopState.cache = loopState.cache.merge(read.cache);
   let observation = buildClusterPollResult(context, rollout, effect, loopState.cache, at);
+  // Events are read only while the rollout waits for pods, and never while users are on a canary that has none.
+  const isUrgent = observation.canary?.ready === 0 && rollout.traffic.desired.canary > 0 && isSplitByRouter(rollout);
+  if (effect.stage !== null && effect.pollDepth === 'pods' && !isUrgent) {
+    const cache = await withPodWarnings(context, plan, loopState.cache);
+    if (cache !== null) observation = buildClusterPollResult(context, rollout, effect, cache, at);
+  }
+  if (needsPodsForBlame(rollout, observation, effect)) {
+    const podSignal = AbortSignal.any([abortSignal, AbortSignal.timeout(BLAME_TIMEOUT_MS)]);
+    const withPods = await executePollEffect(context, rollout, { ...effect, pollDepth: 'pods' }, loopState, podSignal);
+    if (withPods.kind === 'observed') return withPods;
+  }
   const cacheWithNodes = await readNodesIfDigestsDiffer(cluster, rollout, observation, effect, loopState.cache, signal);
   if (cacheWithNodes !== null) observation = buildClusterPollResult(context, rollout, effect, cacheWithNodes, at);
   if (rollout.stage.name === 'watchdog') {

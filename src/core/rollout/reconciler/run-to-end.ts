@@ -2,6 +2,7 @@
 
 import type { RequestedCheck } from '../../../base/model/checks.ts';
 import { listMembers } from '../../../base/model/group.ts';
+import { findLostAccess } from '../../../base/model/lost-access.ts';
 import { type JobResult, toJobResult } from '../../../base/model/outcome.ts';
 import { isControlDeployed } from '../../../base/model/recheck.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
@@ -92,9 +93,9 @@ const listReportedDetails = (rollout: Rollout): readonly unknown[] => {
 
 /**
  * Builds a key that changes whenever progress must be reported at once: for a new phase, step or held weight, a
- * command, a pause or a workflow run.
+ * command, a pause, a workflow run, or the loss of canary pods or cluster access.
  */
-const buildProgressReportChangeKey = ({ phase, step, stage, control, checks }: Rollout): string =>
+const buildProgressReportChangeKey = ({ phase, step, stage, control, checks, record, analysis }: Rollout): string =>
   JSON.stringify([
     phase,
     step,
@@ -103,6 +104,8 @@ const buildProgressReportChangeKey = ({ phase, step, stage, control, checks }: R
     control.commands.length,
     control.paused?.since,
     control.approval,
+    analysis.disruptions,
+    findLostAccess(record)?.firstAt,
     checks.workflows?.map(getCheckStateAndRunId),
   ]);
 

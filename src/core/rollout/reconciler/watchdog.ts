@@ -1,4 +1,5 @@
 import { readObjects } from '../../../base/calls/read-objects.ts';
+import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { buildJobPodsRef } from '../../../base/kube/check-job.ts';
 import { type ObjectCache, POD, type WriteRequest } from '../../../base/kube/objects.ts';
 import { createObjectRef, formatObjectRef } from '../../../base/kube/refs.ts';
@@ -100,7 +101,10 @@ export const readWatchdogStartupProgress = async (
   // A job without the watchdog's inputs cannot start one. `superviseWatchdog` warns about that.
   const cannotStartWatchdog = health.kind !== 'unready' && buildWatchdogDryRun(context, plan, pollCache).length === 0;
   if (health.kind === 'alive' || cannotStartWatchdog) return { kind: 'done' };
-  return watchdog.readStartupProgress(plan, health, await readWatchdogPods(context, plan, read.cache, signal));
+  const watchdogPods = await readWatchdogPods(context, plan, read.cache, signal);
+  const wait = { now: context.clock.now(), timeoutMs: plan.timings.readyTimeoutMs };
+  const warnings = await readPodWarnings(cluster, watchdogPods.pods, wait);
+  return watchdog.readStartupProgress(plan, health, watchdogPods, { ...wait, warnings });
 };
 
 /**

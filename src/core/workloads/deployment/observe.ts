@@ -1,12 +1,14 @@
 // Reads the status of stable and of the canary, including the image digests that their pods are running.
+
 import { asBuiltInKind, type ContainerStatus } from '../../../base/kube/built-in.ts';
-import { findStatusCondition } from '../../../base/kube/conditions.ts';
+import { isReadyConditionTrue } from '../../../base/kube/conditions.ts';
 import { type Deployment, findConditionMessage, isDeploymentRolledOut } from '../../../base/kube/deployment.ts';
 import { getPinnedImageId, isSameImageId } from '../../../base/kube/image-id.ts';
 import { type KubeObject, NODE, type ObjectCache } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
-import { describeWorstPodProblem } from '../../../base/kube/pod-problem.ts';
 import { hashPodTemplate, hashWithoutRestarts, hasReleasedVersion } from '../../../base/kube/pod-template.ts';
+import { describeLossOfPods, listPodTroubles, type PodTrouble } from '../../../base/kube/pod-trouble.ts';
+import { getPodWarningsRef } from '../../../base/kube/pod-warnings.ts';
 import { getPodSpec, listContainerStatuses, listObjectItems } from '../../../base/kube/pods.ts';
 import { createListRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { buildRestartFingerprintsByPod } from '../../../base/kube/restart-fingerprints.ts';
@@ -186,23 +188,14 @@ const countReadyEndpoints = (cache: ObjectCache, target: Target, role: VersionRo
 };
 
 /**
- * Describes an evicted pod of a Deployment that has no ready pods left. A node drain or a preemption is not the
- * version's fault. See https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
- */
-const describeEvictedPod = ({ status, replicas }: Deployment, pods: readonly KubeObject[]): string | null => {
-  if (status.ready > 0 || replicas === 0) return null;
-  const disruptions = pods.map((pod) => ({ pod, condition: findStatusCondition(pod['status'], 'DisruptionTarget') }));
-  const eviction = disruptions.find(({ condition }) => condition?.['status'] === 'True');
-  if (eviction === undefined) return null;
-  const reason = asString(eviction.condition?.['reason']) ?? 'no reason given';
-  return toSanitizedLine(`pod ${eviction.pod.metadata.name} was evicted (${reason})`);
-};
-
-/**
  * Describes why some of the Deployment's pods are missing or not ready. Returns null if all are ready, or if no cause
  * is known.
  */
-const describeDeploymentProblem = (deployment: Deployment, pods: readonly KubeObject[]): string | null => {
+const describeDeploymentProblem = (
+  deployment: Deployment,
+  pods: readonly KubeObject[],
+  trouble: PodTrouble | undefined,
+): string | null => {
   const { status } = deployment;
   // A quota, an admission webhook or a missing ServiceAccount prevents pod creation, so only the Deployment's condition
   // shows the cause.
@@ -210,13 +203,31 @@ const describeDeploymentProblem = (deployment: Deployment, pods: readonly KubeOb
   if (failure !== null) return toSanitizedLine(`pods cannot be created: ${failure}`);
   if (isDeploymentRolledOut(deployment)) return null;
   const deadlineMessage = findConditionMessage(status, 'Progressing', 'False', 'ProgressDeadlineExceeded');
-  const podProblems = [describeEvictedPod(deployment, pods), describeWorstPodProblem(pods)]
-    .filter((text) => text !== null)
-    .join('; ');
+  const hasLostPods = status.ready === 0 && pods.some(({ metadata }) => metadata.deletionTimestamp !== undefined);
+  const loss = hasLostPods && deployment.replicas > 0 ? describeLossOfPods(pods) : null;
+  const podProblems = [...new Set([loss, trouble?.text])].filter(Boolean).join('; ');
   if (podProblems !== '') return podProblems;
   if (deadlineMessage !== null) return toSanitizedLine(deadlineMessage);
   const { deletionTimestamp } = deployment.object.metadata;
   return deletionTimestamp === undefined ? null : `Deployment ${deployment.name} is being deleted`;
+};
+
+/** Says what the cluster has done to the canary's pods. */
+const describeClusterTrouble = (
+  { status, replicas, object }: Deployment,
+  pods: readonly KubeObject[],
+  trouble: PodTrouble | undefined,
+): Pick<VersionStatus, 'isBlockedByCluster' | 'disruption'> => {
+  if (replicas === 0 || object.metadata.deletionTimestamp !== undefined) return {};
+  // Any other rejection of a pod is about its spec.
+  const isRejected = /exceeded quota|failed calling webhook/.test(
+    findConditionMessage(status, 'ReplicaFailure', 'True') ?? '',
+  );
+  const isBlocked = trouble === undefined ? isRejected : trouble.blame === 'cluster';
+  // The Deployment's status follows its pods with a delay.
+  const hasServingPod = pods.some((pod) => isReadyConditionTrue(pod) && pod.metadata.deletionTimestamp === undefined);
+  const disruption = status.ready === 0 || !hasServingPod ? describeLossOfPods(pods) : null;
+  return { ...(isBlocked && { isBlockedByCluster: true }), ...(disruption !== null && { disruption }) };
 };
 
 const listContainerImages = (deployment: Deployment): readonly ContainerImage[] =>
@@ -245,6 +256,8 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
     hashPodTemplate(deployment.template),
     hashWithoutRestarts(deployment.template),
   ];
+  const pods = listVersionPods(cache, target, role);
+  const [trouble] = listPodTroubles(pods, cache.list(getPodWarningsRef(target.namespace)));
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,
@@ -257,13 +270,12 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
     ...(restartFreeHash !== templateHash && { restartFreeHash }),
     ...(role === 'stable' && hasReleasedVersion(deployment, target) && { hasNewVersion: true }),
     ...(role === 'canary' && runsControl(deployment) && { isControl: true }),
-    ...(role === 'canary' && findOnlyNode(listVersionPods(cache, target, role))),
+    ...(role === 'canary' && findOnlyNode(pods)),
+    ...(role === 'canary' && hasCachedPodList(cache, target) && describeClusterTrouble(deployment, pods, trouble)),
     images: listContainerImages(deployment),
     ...summarizeRunningImages(cache, target, role),
-    problem: describeDeploymentProblem(deployment, listVersionPods(cache, target, role)),
-    restartFingerprints: hasCachedPodList(cache, target)
-      ? buildRestartFingerprintsByPod(listVersionPods(cache, target, role))
-      : null,
+    problem: describeDeploymentProblem(deployment, pods, trouble),
+    restartFingerprints: hasCachedPodList(cache, target) ? buildRestartFingerprintsByPod(pods) : null,
   };
 };
 

@@ -1,7 +1,7 @@
 import { type Deployment, findConditionMessage } from '../../../base/kube/deployment.ts';
 import type { ObjectCache } from '../../../base/kube/objects.ts';
 import { getControllerUid } from '../../../base/kube/owned.ts';
-import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
+import { findPermanentStartFailure, type PodWait } from '../../../base/kube/pod-start.ts';
 import { hasReleasedVersion } from '../../../base/kube/pod-template.ts';
 import { formatObjectRef, type ObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { toSanitizedPodError } from '../../../base/kube/untrusted-text.ts';
@@ -83,7 +83,12 @@ const describePendingCanaryUpdate = (deployment: Deployment, target: Target, rep
     : describeRemainingOldPods(deployment);
 };
 
-const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: number): StageProgress => {
+const getCanaryScalingProgress = (
+  cache: ObjectCache,
+  target: Target,
+  replicas: number,
+  wait: PodWait | undefined,
+): StageProgress => {
   const deployment = findVersionDeployment(cache, target, 'canary');
   const versionStatus = readVersionStatus(cache, target, 'canary');
   if (deployment === null || versionStatus === null)
@@ -92,7 +97,7 @@ const getCanaryScalingProgress = (cache: ObjectCache, target: Target, replicas: 
     target.existingCanary === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
   const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
   if (waitingFor === null && deployment.replicas >= replicas) return PROGRESS_DONE;
-  const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'));
+  const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'), wait);
   if (startFailure !== null)
     return {
       kind: 'failed',
@@ -113,6 +118,7 @@ const getPodReplacementProgress = (
   cache: ObjectCache,
   target: Target,
   { version }: ReplacePodsStage,
+  wait: PodWait | undefined,
 ): StageProgress => {
   const deployment = findVersionDeployment(cache, target, 'canary');
   const versionStatus = readVersionStatus(cache, target, 'canary');
@@ -127,9 +133,9 @@ const getPodReplacementProgress = (
   if (waitingFor === null) return PROGRESS_DONE;
   const currentUid = findCurrentReplicaSet(listVersionReplicaSets(cache, target, 'canary'))?.metadata.uid;
   const newPods = listVersionPods(cache, target, 'canary').filter((pod) => getControllerUid(pod) === currentUid);
-  // The release can do without a control, so it does not wait for a quota to free up.
+  // The release can do without a control, so it does not wait for a quota or an image.
   const creationFailure = version === 'old' ? findConditionMessage(status, 'ReplicaFailure', 'True') : null;
-  const failure = findPermanentStartFailure(newPods) ?? creationFailure;
+  const failure = findPermanentStartFailure(newPods, version === 'old' ? null : wait) ?? creationFailure;
   if (failure === null) return createPending(waitingFor);
   const reason = `The ${version} version cannot start: ${toSanitizedPodError(failure)}`;
   return { kind: 'failed', code: 'canary-not-ready', reason };
@@ -178,7 +184,12 @@ const getStableUpdateProgress = (
  * Returns the progress of one stage of the rollout, such as scaling the canary, from the cached objects. A pending
  * result names the unmet condition, with pod counts and the most serious pod problem.
  */
-export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
+export const getDeploymentStageProgress = (
+  cache: ObjectCache,
+  target: Target,
+  stage: WorkloadStage,
+  wait?: PodWait,
+): StageProgress => {
   switch (stage.kind) {
     case 'canary-service': {
       if (target.canaryService === null) return PROGRESS_DONE;
@@ -188,9 +199,9 @@ export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, s
         : createPending(`${formatObjectRef(ref)} to be created`);
     }
     case 'canary':
-      return getCanaryScalingProgress(cache, target, stage.replicas);
+      return getCanaryScalingProgress(cache, target, stage.replicas, wait);
     case 'replace-canary-pods':
-      return getPodReplacementProgress(cache, target, stage);
+      return getPodReplacementProgress(cache, target, stage, wait);
     case 'update-stable':
       return getStableUpdateProgress(cache, target, 'released');
     case 'revert-stable':

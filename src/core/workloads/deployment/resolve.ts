@@ -1,8 +1,9 @@
 // Determines the Deployment, Services, labels and autoscaler that a rollout acts on, from its inputs and the objects in
 // the namespace.
+
 import { collectFindings, type Finding, type ReportFinding, reportTo } from '../../../base/findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../../base/kube/copied-kinds.ts';
-import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/deployment.ts';
+import type { Deployment } from '../../../base/kube/deployment.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../../base/kube/managed.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
 import { containersRunImages } from '../../../base/kube/pair.ts';
@@ -24,7 +25,12 @@ import { buildPreviewPodNamesAndLabels, checkPreviewPodConflicts } from './previ
 import { type Discovery, isCreatedByThisRollout, readNamespaceObjectsFromCache } from './read/discovery.ts';
 import { buildCanaryServiceName } from './read/labels.ts';
 import { checkSharedServiceAndFindIstioSubsets } from './shared-service.ts';
-import { buildDeploymentMissingFinding, checkStableHealth, checkStableOwnership } from './validate-stable.ts';
+import {
+  buildDeploymentMissingFinding,
+  checkStableHealth,
+  checkStableOwnership,
+  isStableHealthy,
+} from './validate-stable.ts';
 import { tryAssignImages } from './version/images.ts';
 import { resolveManifestTemplate } from './version/manifest.ts';
 import { checkRemovedPortsAndFields } from './version/removed-fields.ts';
@@ -169,12 +175,13 @@ export const resolveDeploymentTarget: Workload['resolve'] = (cache, request) => 
 };
 
 /**
- * True if all of stable's pods already run the requested version and are ready. Always false for a rollback to the
- * previous version.
+ * True if all of stable's pods already run the requested version, and stable is healthy. Always false for a rollback
+ * to the previous version.
  */
 export const isVersionAlreadyRolledOut = (cache: ObjectCache, request: WorkloadRequest): boolean => {
-  const { stable } = readNamespaceObjectsFromCache(cache, request);
-  if (stable === null || stable.paused || stable.replicas === 0 || !isDeploymentRolledOut(stable)) return false;
+  const discovery = readNamespaceObjectsFromCache(cache, request);
+  const { stable } = discovery;
+  if (stable === null || stable.paused || stable.replicas === 0 || !isStableHealthy(discovery, stable)) return false;
   return hasStableRequestedVersion(cache, request);
 };
 

@@ -6,7 +6,8 @@ import { type Deployment, isDeploymentRolledOut } from '../../../base/kube/deplo
 import { findControllerOwnerRef, type ObjectCache } from '../../../base/kube/objects.ts';
 import { formatNotDeploymentMessage, KNATIVE_SERVICE, OTHER_WORKLOADS } from '../../../base/kube/other-workloads.ts';
 import { listDeploymentPods } from '../../../base/kube/owned.ts';
-import { arePodsOnlyStarting, describeWorstPodProblem } from '../../../base/kube/pod-problem.ts';
+import { listPodTroubles, type PodTrouble } from '../../../base/kube/pod-trouble.ts';
+import { hasPodFinished } from '../../../base/kube/pods.ts';
 import { createObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../../../base/kube/selecting.ts';
 import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
@@ -96,10 +97,12 @@ const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): stri
  * Builds the advice for a stable that is not healthy. `command: rollback` with canary steps needs a healthy stable too,
  * because it also compares the canary with stable.
  */
-const buildUnhealthyStableAdvice = (discovery: Discovery): string => {
+const buildUnhealthyStableAdvice = (discovery: Discovery, trouble?: PodTrouble): string => {
   const { isRollback, namespace, deployment } = discovery.request;
   if (isRollback)
     return `Canary steps need a healthy stable. To restore the previous version immediately, set \`skip-analysis: true\`. In the middle of a rolling update, run \`kubectl -n ${namespace} rollout undo deployment/${deployment}\`.`;
+  if (trouble?.blame === 'cluster')
+    return `The cluster keeps these pods from running. Find the cause with \`kubectl -n ${namespace} describe pod ${trouble.pod.metadata.name}\`, and release again.`;
   return 'Fix stable first. If the new version is the fix, release it with `skip-analysis: true`.';
 };
 
@@ -110,15 +113,37 @@ const buildUnhealthyStableAdvice = (discovery: Discovery): string => {
 const mayStableBecomeReadyByItself = ({ request }: Discovery, { object, paused, replicas }: Deployment): boolean =>
   !request.isRollback && object.metadata.deletionTimestamp === undefined && !paused && replicas > 0;
 
+/** By default, Kubernetes too calls a Deployment available with this share of its pods. */
+const MIN_AVAILABLE_SHARE = 0.75;
+
+const findWorstStableTrouble = (discovery: Discovery, stable: Deployment): PodTrouble | undefined =>
+  listPodTroubles(
+    listDeploymentPods(stable, discovery.replicaSets, discovery.pods).filter((pod) => !hasPodFinished(pod)),
+  )[0];
+
+const isFailingByItself = (trouble: PodTrouble | undefined): boolean =>
+  trouble?.blame === 'version' && trouble.reason !== undefined;
+
+/**
+ * True if stable runs one version on enough pods, and none of them is failing. A large Deployment is never complete,
+ * because some pod is always being added or replaced.
+ */
+export const isStableHealthy = (discovery: Discovery, stable: Deployment): boolean => {
+  if (isDeploymentRolledOut(stable)) return true;
+  const { status, replicas } = stable;
+  const hasOneVersion = status.isGenerationObserved && status.updated === status.replicas;
+  const hasEnoughPods = Math.min(status.ready, status.availableReplicas) >= MIN_AVAILABLE_SHARE * replicas;
+  return hasOneVersion && hasEnoughPods && !isFailingByItself(findWorstStableTrouble(discovery, stable));
+};
+
 /** Checks that stable is running and ready, and is not paused, terminating or in the middle of a rolling update. */
 export const checkStableHealth = (discovery: Discovery, stable: Deployment, report: ReportFinding): void => {
   const { status, replicas } = stable;
   const where = formatStableDeploymentName(discovery);
-  const pods = listDeploymentPods(stable, discovery.replicaSets, discovery.pods);
-  const podProblem = describeWorstPodProblem(pods);
-  const podProblemSuffix = podProblem === null ? '' : ` (${podProblem})`;
+  const trouble = findWorstStableTrouble(discovery, stable);
+  const podProblemSuffix = trouble === undefined ? '' : ` (${trouble.text})`;
   const options =
-    mayStableBecomeReadyByItself(discovery, stable) && arePodsOnlyStarting(pods)
+    mayStableBecomeReadyByItself(discovery, stable) && !isFailingByItself(trouble)
       ? ({ expectedRecovery: 'perhaps' } as const)
       : {};
   const about = (state: string) => ({ where, message: `${where} ${state}${podProblemSuffix}.`, ...options });
@@ -131,7 +156,7 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment, repo
     report('stable-paused', { ...about('is paused'), advice });
   } else if (replicas === 0) {
     report('stable-zero-replicas', { ...about('has 0 replicas'), advice: buildZeroReplicasAdvice(discovery, stable) });
-  } else if (isDeploymentRolledOut(stable)) {
+  } else if (isStableHealthy(discovery, stable)) {
     return;
   } else if (isRollingOut) {
     const countsText = `${status.updated} of ${replicas} pods updated, ${status.ready} ready, ${status.availableReplicas} available, ${status.replicas} total`;
@@ -141,7 +166,7 @@ export const checkStableHealth = (discovery: Discovery, stable: Deployment, repo
     report('stable-rolling-out', { ...about(`is in the middle of a rollout: ${countsText}`), advice });
   } else if (!discovery.request.skipsAnalysis) {
     const state = `has ${status.ready} of ${replicas} pods ready, ${status.availableReplicas} available`;
-    report('stable-not-ready', { ...about(state), advice: buildUnhealthyStableAdvice(discovery) });
+    report('stable-not-ready', { ...about(state), advice: buildUnhealthyStableAdvice(discovery, trouble) });
   }
 };
 

@@ -11,8 +11,8 @@ import {
   isSameKnativeTemplate,
 } from '../../../base/kube/knative.ts';
 import type { KubeObject, ObjectCache } from '../../../base/kube/objects.ts';
-import { describeWorstPodProblem } from '../../../base/kube/pod-problem.ts';
 import { hashPodTemplate } from '../../../base/kube/pod-template.ts';
+import { listPodTroubles } from '../../../base/kube/pod-trouble.ts';
 import { formatObjectRef, toCacheKey } from '../../../base/kube/refs.ts';
 import { buildRestartFingerprintsByPod } from '../../../base/kube/restart-fingerprints.ts';
 import { toSanitizedLine } from '../../../base/kube/untrusted-text.ts';
@@ -52,7 +52,7 @@ const hasReleasedTemplate = (cache: ObjectCache, target: Target): boolean => {
 const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
   if (isConditionTrue(findConditionOfCurrentGeneration(revision, 'Ready'))) return null;
   const conditionFailure = describeFailedCondition(revision, 'Ready');
-  return describeWorstPodProblem(pods) ?? (conditionFailure === null ? null : toSanitizedLine(conditionFailure));
+  return listPodTroubles(pods)[0]?.text ?? (conditionFailure === null ? null : toSanitizedLine(conditionFailure));
 };
 
 /**

@@ -1,5 +1,6 @@
 // Logs the workflow in to EKS, GKE or AKS with GitHub's OIDC token, so that no credential is stored.
 
+import { Scalar } from 'yaml';
 import { truncateNameWithHash } from '../../../base/kube/fencing-tokens.ts';
 import { asString, type UnknownRecord } from '../../../base/util/shape.ts';
 import { ok, problem, type Result } from '../../../base/util/units.ts';
@@ -17,7 +18,7 @@ export interface ClusterAddress {
 export interface CloudLogin {
   readonly kubernetesUser: string;
   readonly workflowSteps: readonly UnknownRecord[];
-  /** The identity that the user has to create, to complete "Create … that trusts this repository". */
+  /** The identity that the user has to create, to complete "Create … that trusts these OIDC subjects". */
   readonly identityToCreate: string;
   readonly setupCommands: readonly string[];
 }
@@ -32,6 +33,10 @@ interface Cloud {
 }
 
 type ClusterFacts = Readonly<Record<string, string>>;
+
+/** Dependabot and Renovate update a pinned action together with the version in its comment. */
+const pinAction = (ref: string, version: string): Scalar<string> =>
+  Object.assign(new Scalar(ref), { comment: ` ${version}` });
 
 const formatVariable = (name: string): string => formatWorkflowExpression(`vars.${name}`);
 
@@ -48,7 +53,7 @@ const EKS: Cloud = {
   buildLogin: ({ cluster, region }, user) => ({
     workflowSteps: [
       {
-        uses: 'aws-actions/configure-aws-credentials@v4',
+        uses: pinAction('aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c', 'v6.2.3'),
         with: {
           'role-to-assume': formatVariable('AWS_ROLE_ARN'),
           'aws-region': region ?? formatVariable('AWS_REGION'),
@@ -89,10 +94,13 @@ const GKE: Cloud = {
     return {
       workflowSteps: [
         {
-          uses: 'google-github-actions/auth@v3',
+          uses: pinAction('google-github-actions/auth@7c6bc770dae815cd3e89ee6cdf493a5fab2cc093', 'v3.0.0'),
           with: { workload_identity_provider: provider, service_account: user },
         },
-        { uses: 'google-github-actions/setup-gcloud@v2', with: { install_components: 'gke-gcloud-auth-plugin' } },
+        {
+          uses: pinAction('google-github-actions/setup-gcloud@aa5489c8933f4cc7a4f7d45035b3b1440c9c10db', 'v3.0.1'),
+          with: { install_components: 'gke-gcloud-auth-plugin' },
+        },
         { run: words.join(' ') },
       ],
       identityToCreate: `a service account ${user}`,
@@ -119,8 +127,14 @@ const AKS: Cloud = {
     ];
     return {
       workflowSteps: [
-        { uses: 'azure/login@v2', with: { 'client-id': client, 'tenant-id': tenant, 'subscription-id': subscription } },
-        { uses: 'azure/use-kubelogin@v1', with: { 'kubelogin-version': 'v0.2.19' } },
+        {
+          uses: pinAction('azure/login@f5d393ae46f8fde4be8b75f32e3fc50e654ad0ca', 'v3.0.1'),
+          with: { 'client-id': client, 'tenant-id': tenant, 'subscription-id': subscription },
+        },
+        {
+          uses: pinAction('azure/use-kubelogin@0ce7c36141aa27d4934872cf00b0120804c98a29', 'v1.3'),
+          with: { 'kubelogin-version': 'v0.2.19' },
+        },
         { run: script.join('\n') },
       ],
       identityToCreate: 'a federated credential',

@@ -134,7 +134,7 @@ const listExtraWorkflowPermissions = (values: InitInputValues, usesOidc: boolean
   if (usesOidc || Object.keys(values).some((name) => name.endsWith('-login')))
     lines.push('  id-token: write # cloud authentication\n');
   if (/\bworkflow\s*:/.test(values['checks'] ?? '')) lines.push('  actions: write # workflows in `checks`\n');
-  if (values['deployment-record'] === 'true') lines.push('  deployments: write # deployment records\n');
+  if (values['deployment-record'] === 'true') lines.push('  artifact-metadata: write # deployment records\n');
   return lines;
 };
 

@@ -110,11 +110,12 @@ const generateInitFiles = async (
   const { apply, ...withoutApply } = values;
   const isApplyDiscovered = apply !== undefined && !('apply' in cli.run.inputs.values);
   const actionRef = getActionRef(cli);
+  const branch = readDefaultGitBranch(cli.workspace);
   const workflow = buildInitWorkflowFile(values, {
     name: chooseWorkflowName(cli, target),
     actionRef,
     secretReferences: references,
-    branch: readDefaultGitBranch(cli.workspace),
+    branch,
     loginSteps: login.value?.workflowSteps,
     imageSteps: setup.imageSteps,
     extraInputs: isApplyDiscovered ? { apply } : {},
@@ -144,6 +145,7 @@ const generateInitFiles = async (
     pinnedTag,
     actionRef,
     login: login.value,
+    branch,
     workflowPath: workflow.path,
   });
 };

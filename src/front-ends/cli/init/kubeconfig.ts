@@ -2,7 +2,6 @@
 // because this tool's client never reads Secret data.
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { stringify } from 'yaml';
 import { loadKubeconfig } from '../../../base/kubeconfig/load.ts';
 import { buildKubeconfigRejection } from '../../../base/model/rejection.ts';
 import { getErrorMessage } from '../../../base/util/format.ts';
@@ -52,20 +51,16 @@ export const printKubeconfig = async (cli: CliContext): Promise<number> => {
     user: CI_SERVICE_ACCOUNT,
     namespace: namespace ?? loadResult.value.namespace,
   };
-  // The output bypasses the terminal's secret masking, which would hide the CA certificate because it is also in the
-  // user's kubeconfig.
-  process.stdout.write(
-    stringify(
-      {
-        apiVersion: 'v1',
-        kind: 'Config',
-        'current-context': CI_SERVICE_ACCOUNT,
-        clusters: [{ name: 'cluster', cluster }],
-        users: [{ name: CI_SERVICE_ACCOUNT, user: { token } }],
-        contexts: [{ name: CI_SERVICE_ACCOUNT, context: contextEntry }],
-      },
-      { lineWidth: 0 },
-    ),
-  );
+  const output = {
+    apiVersion: 'v1',
+    kind: 'Config',
+    'current-context': CI_SERVICE_ACCOUNT,
+    clusters: [{ name: 'cluster', cluster }],
+    users: [{ name: CI_SERVICE_ACCOUNT, user: { token } }],
+    contexts: [{ name: CI_SERVICE_ACCOUNT, context: contextEntry }],
+  };
+  // GitHub's runner masks each line of a secret, such as `apiVersion: v1`, so the kubeconfig is a single line. It
+  // bypasses the terminal's secret masking, which would hide the CA certificate of the user's own kubeconfig.
+  process.stdout.write(`${JSON.stringify(output)}\n`);
   return EXIT_CODES.ok;
 };

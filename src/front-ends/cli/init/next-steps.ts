@@ -20,6 +20,7 @@ export interface InitSummary extends InputsWithSecretReferences {
   readonly setup: ReleaseSetup;
   readonly login: CloudLogin | null;
   readonly actionRef: string;
+  readonly branch: string;
   readonly workflowPath: string;
   readonly guesses: readonly string[];
   /** The running image's tag with its digest, or null if that cannot be used for the check. */
@@ -89,9 +90,20 @@ const describeCheckedVersion = ({ setup, pinnedTag }: InitSummary): string => {
   return setup.imageRepositories.length === 0 ? '' : '. The image is not pulled, so any new tag will do';
 };
 
-const listCloudLoginLines = ({ identityToCreate, setupCommands, workflowSteps }: CloudLogin): readonly string[] => [
-  `# 3. Create ${identityToCreate} that trusts this repository`,
-  '#    (docs/guides/cloud-authentication.md), then tell the workflow about it',
+/**
+ * Only GitHub knows whether a repository's subjects have its ids or just its name, so a command asks for the prefix.
+ * https://docs.github.com/en/actions/reference/security/oidc
+ */
+const listCloudLoginLines = (
+  { identityToCreate, setupCommands, workflowSteps }: CloudLogin,
+  branch: string,
+): readonly string[] => [
+  `# 3. Create ${identityToCreate} that trusts these OIDC subjects:`,
+  `#      repo:ORG/REPO:ref:refs/heads/${branch}`,
+  '#      repo:ORG/REPO:environment:NAME for each job with `environment:`, such as an approval',
+  '#    This command prints your exact `repo:ORG/REPO`, which may contain ids',
+  "gh api 'repos/{owner}/{repo}/actions/oidc/customization/sub' --jq .sub_claim_prefix",
+  '#    Then tell the workflow about the identity (docs/guides/cloud-authentication.md)',
   ...setupCommands,
   ...[...new Set(JSON.stringify(workflowSteps).match(/(?<=\{\{ vars\.)\w+/g))].map((name) => `gh variable set ${name}`),
 ];
@@ -125,7 +137,7 @@ export const formatInitNextSteps = (cli: CliContext, summary: InitSummary): stri
     `  ${formatCommand(`${cli.programName} kubeconfig -n ${namespace}`)} | gh secret set KUBECONFIG`,
   ];
   const loginLines = [
-    ...(login === null ? tokenLines : listCloudLoginLines(login)),
+    ...(login === null ? tokenLines : listCloudLoginLines(login, summary.branch)),
     ...listRepositorySecretNames(values).map((name) => `gh secret set ${name}`),
   ];
   const guessList = guesses.length === 0 ? '' : `\nGuessed:\n${guesses.map((guess) => `  - ${guess}\n`).join('')}`;

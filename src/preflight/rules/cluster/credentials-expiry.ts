@@ -1,5 +1,6 @@
 import type { ReportFinding } from '../../../base/findings/finding.ts';
 import type { Plan } from '../../../base/model/plan.ts';
+import type { ExpiringLogin } from '../../../base/ports/cluster.ts';
 import type { MetricsProvider } from '../../../base/ports/metrics-provider.ts';
 import { formatDuration } from '../../../base/util/format.ts';
 import type { Ms } from '../../../base/util/units.ts';
@@ -28,6 +29,28 @@ export const checkCredentialExpiry = (expiresAt: Ms | null, now: Ms, plan: Plan,
     const message = `${expiryText}, and the rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
     report('kubeconfig-expiry', { ...details, message, severity: 'warning' });
   }
+};
+
+/** Warns of a cloud login that is unlikely to outlast the rollout. It is an error only if the login cannot do so. */
+export const checkCloudLoginExpiry = (
+  { expiresAt, isKnown, description, advice }: ExpiringLogin,
+  now: Ms,
+  plan: Plan,
+  report: ReportFinding,
+): void => {
+  const remainingMs = expiresAt - now;
+  const minDurationMs = estimateMinRolloutDuration(plan);
+  const approvalsMs = plan.steps.filter(({ needsApproval }) => needsApproval).length * plan.policy.approval.timeoutMs;
+  // The canary's pods and stable's each need time to start.
+  const likelyMs = Math.min(plan.timings.timeoutMs, minDurationMs + 2 * plan.timings.readyTimeoutMs + approvalsMs);
+  if (remainingMs >= likelyMs) return;
+  const isCertain = isKnown && remainingMs < minDurationMs && plan.policy.until === null;
+  report('kubeconfig-expiry', {
+    where: 'kubeconfig',
+    message: `${description}, and the rollout may take ${formatRoundedDuration(likelyMs)}. It can be neither finished nor rolled back after the login ends.`,
+    advice: `${advice} (docs/guides/cloud-authentication.md).`,
+    ...(!isCertain && { severity: 'warning' }),
+  });
 };
 
 /**

@@ -78,15 +78,15 @@ const hasNodeAntiAffinityTo = (pod: Partial<PodSpec>, labels: Readonly<Record<st
   );
 
 /**
- * Returns `all` if the required anti-affinity of the new version's pods matches both stable and canary pods, and `from
- * stable` if it matches only stable's. Returns null if it does not match stable's pods.
+ * Returns `all` if a required anti-affinity keeps the pods of both versions apart, and `each version` if it keeps only
+ * those of one version apart. Returns null if it does neither.
  */
-const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'from stable' | null => {
+const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'each version' | null => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return null;
   const pod = getCanaryPodSpec(cache, target, stable);
-  if (!hasNodeAntiAffinityTo(pod, stable.labels)) return null;
-  return hasNodeAntiAffinityTo(pod, buildCanaryPodLabels(stable.labels, target.labelOverrides)) ? 'all' : 'from stable';
+  if (!hasNodeAntiAffinityTo(pod, buildCanaryPodLabels(stable.labels, target.labelOverrides))) return null;
+  return hasNodeAntiAffinityTo(pod, stable.labels) ? 'all' : 'each version';
 };
 
 /**
@@ -102,7 +102,7 @@ const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, repor
   const { unavailable, surge } = resolveUpdateLimits(stable);
   const surgePods = unavailable > 0 ? 0 : surge;
   const requiredNodes =
-    antiAffinityScope === 'all' ? demand.podCount - surge + surgePods : plan.stableReplicas + surgePods + 1;
+    antiAffinityScope === 'all' ? demand.podCount - surge + surgePods : plan.stableReplicas + surgePods;
   const pod = getCanaryPodSpec(cache, target, stable);
   const eligibleNodes = selectEligibleNodes(cache.list(ALL_NODES), pod).length;
   if (eligibleNodes >= requiredNodes) return;

@@ -56,6 +56,25 @@ export const runHelm = async (
   return { kind: 'failed', error: extractHelmError(result.stderr) };
 };
 
+/**
+ * Matches the API server's 403 (k8s.io/apiserver, pkg/endpoints/handlers/responsewriters/errors.go). Only these names
+ * are taken from Helm's error, because the rest may quote a secret.
+ */
+const FORBIDDEN_REQUEST =
+  /cannot (\w+) resource "([a-z0-9/-]+)" in API group "([a-z0-9.-]*)"(?: in the namespace "([a-z0-9-]+)")?/;
+
+const findMissingPermission = (error: string, action: string): Finding | null => {
+  const [, verb, resource, group, namespace] = FORBIDDEN_REQUEST.exec(error) ?? [];
+  if (verb === undefined) return null;
+  const scope = namespace === undefined ? 'at the cluster scope' : `in namespace ${namespace}`;
+  return createFinding('rbac-missing', {
+    where: 'helm',
+    message: `Missing RBAC permissions ${scope} on ${resource}${group && `.${group}`}: ${verb}. Helm needs them to ${action}`,
+    advice:
+      "Ask a cluster admin to run `canary-rollout rbac | kubectl apply -f -` in this checkout. A permission for the chart's `lookup` calls must be added by hand",
+  });
+};
+
 /** Logs Helm's error and returns a finding for it. `action` completes the sentence "Helm could not …". */
 export const reportHelmFailure = (
   { logToolError }: HelmContext,
@@ -70,7 +89,8 @@ export const reportHelmFailure = (
   }
   logToolError('Helm', result.error);
   return problem(
-    createFinding('helm-failed', { where: 'helm', message: `Helm could not ${action}. The log has its error` }),
+    findMissingPermission(result.error, action) ??
+      createFinding('helm-failed', { where: 'helm', message: `Helm could not ${action}. The log has its error` }),
   );
 };
 

@@ -1,12 +1,14 @@
 // Reads the progress of a Job or Pod that runs as a migration or a Helm hook.
 
+import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { createApiTimeout } from '../../../base/calls/retry.ts';
 import { asBuiltInKind } from '../../../base/kube/built-in.ts';
-import { describeWhyPodIsPending, getJobOutcome } from '../../../base/kube/job-outcome.ts';
+import { describeJobDisruption, getJobOutcome } from '../../../base/kube/job-outcome.ts';
 import { type KubeObject, POD } from '../../../base/kube/objects.ts';
+import { describePodDisruption, describeWhyPodIsPending } from '../../../base/kube/pod-trouble.ts';
 import { getPodPhase } from '../../../base/kube/pods.ts';
 import { createListRef } from '../../../base/kube/refs.ts';
-import { isJobKind, isJobOrPod } from '../../../base/kube/workloads.ts';
+import { formatPodLabelSelector, isJobKind, isJobOrPod } from '../../../base/kube/workloads.ts';
 import type { JobOutcome } from '../../../base/model/checks.ts';
 import type { Cluster } from '../../../base/ports/cluster.ts';
 import { asRecord } from '../../../base/util/shape.ts';
@@ -15,6 +17,8 @@ import type { WholeRelease } from '../run/session.ts';
 export interface RunState extends Pick<JobOutcome, 'state' | 'why'> {
   /** True unless the Job or Pod has ended, or is known to be stuck before its first container starts. */
   readonly isRunning: boolean;
+  /** For a run that failed, how the cluster took its pod away. Null or unset if it failed by itself. */
+  readonly disruption?: string | null;
 }
 
 /** A pod is Pending while its init containers run, and one of them may be the migration. */
@@ -24,8 +28,8 @@ const hasStartedContainer = (pod: KubeObject): boolean =>
     ({ state, restartCount = 0 }) => state?.running !== undefined || restartCount > 0,
   );
 
-const isPodStuckPending = (pod: KubeObject): boolean =>
-  !hasStartedContainer(pod) && describeWhyPodIsPending([pod]) !== null;
+const isPodStuckPending = (pod: KubeObject, warnings: readonly KubeObject[]): boolean =>
+  !hasStartedContainer(pod) && describeWhyPodIsPending([pod], warnings) !== null;
 
 /**
  * A new Job normally gets its first pod within this time. It gets none if it is suspended, or if admission rejects its
@@ -41,13 +45,17 @@ const hasJobNeverHadPods = (job: KubeObject, now: number): boolean => {
 };
 
 const readJobState = async (cluster: Cluster, job: KubeObject, now: number): Promise<RunState> => {
-  const selector = `batch.kubernetes.io/controller-uid=${job.metadata.uid}`;
+  // The label by which a Job selects its pods was renamed in Kubernetes 1.27.
+  const selector = formatPodLabelSelector(job) || `job-name=${job.metadata.name}`;
   const listResult = await cluster.list(createListRef(POD, job.metadata.namespace ?? '', selector), createApiTimeout());
   const pods = listResult.kind === 'ok' ? listResult.value : [];
-  const { state, why } = getJobOutcome(job, pods);
-  if (state === 'passed' || state === 'failed') return { state, why, isRunning: false };
+  const warnings = await readPodWarnings(cluster, pods, { now, timeoutMs: FIRST_POD_TIMEOUT_MS });
+  const { state, why } = getJobOutcome(job, pods, warnings);
+  const disruption = listResult.kind === 'ok' ? describeJobDisruption(job, pods) : null;
+  if (state === 'passed' || state === 'failed') return { state, why, isRunning: false, disruption };
   if (pods.some(hasStartedContainer)) return { state: 'started', why, isRunning: true };
-  const isIdle = pods.length === 0 ? hasJobNeverHadPods(job, now) : pods.every(isPodStuckPending);
+  const isIdle =
+    pods.length === 0 ? hasJobNeverHadPods(job, now) : pods.every((pod) => isPodStuckPending(pod, warnings));
   return { state, why, isRunning: !isIdle };
 };
 
@@ -58,7 +66,15 @@ export const readMigrationRunState = async (
 ): Promise<RunState> => {
   if (isJobKind(live)) return readJobState(cluster, live, clock.now());
   const phase = isJobOrPod(live) ? getPodPhase(live) : 'Succeeded';
-  if (phase === 'Failed') return { state: 'failed', why: 'failed', isRunning: false };
+  if (phase === 'Failed') {
+    const disruption = describePodDisruption(live);
+    return { state: 'failed', why: 'failed', isRunning: false, disruption: disruption && `it ${disruption}` };
+  }
   if (phase === 'Succeeded') return { state: 'passed', why: null, isRunning: false };
-  return { state: 'started', why: describeWhyPodIsPending([live]), isRunning: !isPodStuckPending(live) };
+  const warnings = await readPodWarnings(cluster, [live], { now: clock.now(), timeoutMs: FIRST_POD_TIMEOUT_MS });
+  return {
+    state: 'started',
+    why: describeWhyPodIsPending([live], warnings),
+    isRunning: !isPodStuckPending(live, warnings),
+  };
 };

@@ -248,12 +248,17 @@ const waitForMigrationEnd = async (
       'migration-failed',
       `${name} was replaced by another ${ref.kind} of that name before its result was read`,
     );
-  const { state, why, isRunning } = await readMigrationRunState(context.wholeRelease, live);
+  const { state, why, isRunning, disruption } = await readMigrationRunState(context.wholeRelease, live);
   const cause = why === null ? '' : ` (${why})`;
   if (state === 'passed') {
     context.log(`${name} completed`);
     return TASK_DONE;
   }
+  if (disruption != null)
+    return createTaskFailure(
+      'migration-failed',
+      `${name} did not complete: ${disruption}. It was not started again, because it may have done part of its work`,
+    );
   if (state === 'failed') {
     const logs = `. See \`kubectl logs ${ref.kind.toLowerCase()}/${ref.name} --namespace ${ref.namespace}\``;
     return createTaskFailure(

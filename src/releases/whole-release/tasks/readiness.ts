@@ -1,9 +1,10 @@
 // The task that waits for a workload of the release to become ready.
 
+import { readPodWarnings } from '../../../base/calls/read-pod-warnings.ts';
 import { createApiTimeout } from '../../../base/calls/retry.ts';
-import { describeWhyPodIsPending } from '../../../base/kube/job-outcome.ts';
 import { type KubeObject, POD } from '../../../base/kube/objects.ts';
 import { findPermanentStartFailure } from '../../../base/kube/pod-start.ts';
+import { describeWhyPodIsPending } from '../../../base/kube/pod-trouble.ts';
 import { createListRef, type ObjectRef } from '../../../base/kube/refs.ts';
 import { formatPodLabelSelector, getWorkloadReadiness, listWorkloadImages } from '../../../base/kube/workloads.ts';
 import type { ReasonCode } from '../../../base/model/reason.ts';
@@ -43,11 +44,15 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     const pods = (podList.kind === 'ok' ? podList.value : []).filter(
       (pod) => pod.metadata.deletionTimestamp === undefined,
     );
+    const wait = { now: context.wholeRelease.clock.now(), timeoutMs: context.readyTimeoutMs };
+    const warnings = await readPodWarnings(context.wholeRelease.cluster, pods, wait);
     // A pod that cannot start fails the task only if it runs the new images, because old pods may be failing too. It
     // also gets a grace period, because a service that it depends on may have just been created.
     const permanentFailure =
-      elapsedMs < STARTUP_GRACE_MS ? null : findPermanentStartFailure(pods.filter(runsCurrentImages));
-    const podProblem = permanentFailure ?? describeWhyPodIsPending(pods);
+      elapsedMs < STARTUP_GRACE_MS
+        ? null
+        : findPermanentStartFailure(pods.filter(runsCurrentImages), { ...wait, warnings });
+    const podProblem = permanentFailure ?? describeWhyPodIsPending(pods, warnings);
     const why = `${readiness.why}${podProblem === null ? '' : `; ${podProblem}`}`;
     if (readiness.kind === 'failed' || permanentFailure !== null)
       return createTaskFailure(code, `${name} did not become ready (${why})`);

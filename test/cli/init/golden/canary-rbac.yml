@@ -29,7 +29,7 @@ rules:
   - { apiGroups: ["gateway.networking.k8s.io"], resources: ["httproutes"], verbs: [get, patch] }
   # A release works without these.
   - { apiGroups: [""], resources: ["configmaps"], verbs: [watch] } # optional: receive commands without polling
-  - { apiGroups: [""], resources: ["events"], verbs: [create] } # optional: show the release in `kubectl describe`
+  - { apiGroups: [""], resources: ["events"], verbs: [list, create] } # optional: show the release in `kubectl describe`; report why a pod is stuck
   - { apiGroups: ["apps"], resources: ["deployments"], verbs: [watch] } # optional: notice a crashed canary up to 5s sooner
   - { apiGroups: ["autoscaling"], resources: ["horizontalpodautoscalers"], verbs: [get, create, patch, delete] } # optional: release a Deployment that has an autoscaler
   - { apiGroups: ["keda.sh"], resources: ["scaledobjects"], verbs: [get, patch] } # optional: release a Deployment that KEDA scales

@@ -34,7 +34,7 @@ rules:
   - { apiGroups: ["security.istio.io"], resources: ["peerauthentications"], verbs: [get, list, create, patch, delete] } # needed if any PeerAuthentication covers stable, to copy it for the canary
   # A release works without these.
   - { apiGroups: [""], resources: ["configmaps"], verbs: [watch] } # optional: receive commands without polling
-  - { apiGroups: [""], resources: ["events"], verbs: [create] } # optional: show the release in `kubectl describe`
+  - { apiGroups: [""], resources: ["events"], verbs: [list, create] } # optional: show the release in `kubectl describe`; report why a pod is stuck
   - { apiGroups: ["metrics.k8s.io"], resources: ["pods"], verbs: [list] } # optional: report CPU and memory usage of both versions
   - { apiGroups: ["apps"], resources: ["deployments"], verbs: [watch] } # optional: notice a crashed canary up to 5s sooner
   - { apiGroups: [""], resources: ["persistentvolumeclaims"], verbs: [list] } # optional: check that both versions can mount stable's volumes

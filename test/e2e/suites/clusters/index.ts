@@ -6,6 +6,7 @@ import type { E2eSuite } from '../../harness/suite.ts';
 import { formatAlignedTable } from '../../harness/table.ts';
 import { autoscalingCases } from './autoscaling.ts';
 import type { ClusterCase, ClusterCaseContext, ClusterCaseOutcome } from './case.ts';
+import { cloudAccessCases } from './cloud-access.ts';
 import { consulClusterCases } from './consul.ts';
 import { controllerCases } from './controllers.ts';
 import { installCommonCrds, STUBBED_KINDS_NOTE } from './crds.ts';
@@ -26,6 +27,7 @@ const CASES: readonly ClusterCase[] = [
   ...manifestClusterCases,
   ...autoscalingCases,
   ...policyCases,
+  ...cloudAccessCases,
   ...monitorCases,
   ...consulClusterCases,
   ...workloadCases,

@@ -1,11 +1,9 @@
-scenario: three pods with required anti-affinity on four nodes get a warning that the rollout needs five nodes
+scenario: three pods with required anti-affinity on four nodes are promoted, because the canary may share stable's nodes
 source: https://github.com/fluxcd/flagger/issues/648
 with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: promoted completed
-rules: [pod-anti-affinity]
-shows: [podAntiAffinity, 5 nodes]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -1,4 +1,4 @@
-scenario: three pods with required anti-affinity on three nodes get a warning that no node is left for the canary
+scenario: three pods with required anti-affinity on three nodes get a warning that no node is left for stable's update
 source: https://github.com/fluxcd/flagger/issues/923
 base: [auto-metrics]
 with:

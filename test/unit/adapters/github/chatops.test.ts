@@ -197,9 +197,16 @@ describe('verifyCommentCommand', () => {
     expect(await verifyComment(context)).toEqual(buildRefusalMatcher('command-refused', /was changed/));
   });
 
-  test('refuses a comment that was edited before the event was created', async () => {
+  test('accepts an unedited comment whose two timestamps are a second apart', async () => {
     const comment = postUserComment(sandbox.github, '/canary abort');
     comment.updatedAt = '2026-03-01T10:30:01Z';
+
+    expect(await verifyComment(buildCommentRunContext(comment))).toMatchObject({ ok: true });
+  });
+
+  test('refuses a comment that was edited before the event was created', async () => {
+    const comment = postUserComment(sandbox.github, '/canary abort');
+    comment.updatedAt = '2026-03-01T10:30:09Z';
 
     expect(await verifyComment(buildCommentRunContext(comment))).toEqual(
       buildRefusalMatcher('command-refused', /was edited/),

@@ -15,8 +15,10 @@ const buildPodInContainerState = (state: object): KubeObject =>
   buildPodWithStatus({ containerStatuses: [{ name: 'watchdog', image: 'kubectl', state }] });
 const RUNNING_POD = buildPodInContainerState({ running: {} });
 
+const AFTER_TWO_MINUTES = { now: 120_000, timeoutMs: 300_000 };
+
 const evaluateUnreadyJob = (pods: readonly KubeObject[], log = '') =>
-  evaluateStartup(plan, { kind: 'unready' }, { pods, log });
+  evaluateStartup(plan, { kind: 'unready' }, { pods, log }, AFTER_TWO_MINUTES);
 const matchStartupFailure = (text: string) => ({
   kind: 'failed',
   code: 'watchdog-not-ready',
@@ -36,7 +38,7 @@ test('the watchdog’s startup fails immediately if its Role is missing', () => 
   expect(evaluateUnreadyJob([RUNNING_POD], log)).toEqual(matchStartupFailure('RoleBinding'));
 });
 
-test('the watchdog’s startup fails immediately if its image does not exist', () => {
+test('the watchdog’s startup fails before its timeout if its image does not exist', () => {
   const pod = buildPodInContainerState({ waiting: { reason: 'ErrImagePull', message: 'manifest unknown' } });
 
   expect(evaluateUnreadyJob([pod])).toEqual(matchStartupFailure('kubectl does not exist'));
@@ -45,7 +47,9 @@ test('the watchdog’s startup fails immediately if its image does not exist', (
 test('the watchdog’s startup fails immediately if its Job failed', () => {
   const health = { kind: 'dead', reason: 'BackoffLimitExceeded' } as const;
 
-  expect(evaluateStartup(plan, health, { pods: [], log: '' })).toEqual(matchStartupFailure('BackoffLimitExceeded'));
+  expect(evaluateStartup(plan, health, { pods: [], log: '' }, AFTER_TWO_MINUTES)).toEqual(
+    matchStartupFailure('BackoffLimitExceeded'),
+  );
 });
 
 test("waits for a watchdog that cannot reach the API server, and shows kubectl's last error", () => {

@@ -21,6 +21,9 @@ test("a check Job gets no retries and a deadline, and loses an exported Job's TT
 
   expect(buildCheckJobSpec({ ttlSecondsAfterFinished: 0, selector: {}, template: { metadata: { labels } } })).toEqual({
     backoffLimit: 0,
+    podFailurePolicy: {
+      rules: [{ action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }],
+    },
     activeDeadlineSeconds: 120,
     template: { metadata: { labels: { team: 'a' }, annotations: {} }, spec: { restartPolicy: 'Never' } },
   });

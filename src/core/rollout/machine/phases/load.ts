@@ -45,7 +45,8 @@ export const shouldStopLoadBeforeUsers = ({ load, metrics }: Plan): boolean =>
   load?.hasUrl === true && metrics.length > 0;
 
 export const shouldSendLoadTestRequests = ({ plan, phase, stage, step, control }: Rollout): boolean => {
-  if (plan.load === undefined || control.isSampleOnly || hasStageFlag(stage, 'isControl')) return false;
+  if (plan.load === undefined || control.isSampleOnly) return false;
+  if (hasStageFlag(stage, 'isControl') || hasStageFlag(stage, 'awaitsReplacedPods')) return false;
   if (phase !== 'progressing') return stage.name === 'load' && phase === 'preparing';
   return !shouldStopLoadBeforeUsers(plan) || isStepWithoutUsers(plan.steps[step]);
 };

@@ -13,6 +13,7 @@ import {
   wasCanaryAnalysed,
 } from '../step-gate.ts';
 import { controlStages, describeYoungPodsWait } from './control.ts';
+import { disruptionStage } from './disruption.ts';
 import { getFullCanarySize } from './in-place.ts';
 import { describeFirstLoadAnalysisWait, describeLoadTestWait } from './load.ts';
 import { endMatchStage } from './match.ts';
@@ -150,5 +151,6 @@ export const progressingStages: readonly StageDefinition[] = [
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),
   recheckStage,
+  disruptionStage,
   ...controlStages,
 ];

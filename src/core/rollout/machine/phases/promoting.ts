@@ -7,6 +7,7 @@ import { describeWaitForMetricsAtWeight } from '../first-scrape.ts';
 import { describeStableAutoscalerWait } from '../sizing.ts';
 import { cleanupStages } from './cleaning.ts';
 import { controlStages } from './control.ts';
+import { disruptionStage } from './disruption.ts';
 import { failoverStages } from './failover.ts';
 import { computeCanaryWeightAfterFailedPromotion, getFullCanarySize, isStableDeployedByUser } from './in-place.ts';
 import { recheckStage } from './recheck.ts';
@@ -75,6 +76,7 @@ export const promotingStages: readonly StageDefinition[] = [
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),
   recheckStage,
+  disruptionStage,
   ...controlStages,
   defineStage('commit', 'promote-failed', { intent: () => ({ kind: 'commit' }), onFailure: 'halt' }),
   defineStage('update-stable', 'promote-failed', {

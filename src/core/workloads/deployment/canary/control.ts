@@ -33,7 +33,7 @@ export const runsControl = ({ template }: Deployment): boolean =>
 
 /** The canary's labels stay, because its Deployment, Service, monitors and policies select them. */
 const buildControlPodTemplate = (stable: Deployment, canary: Deployment): UnknownRecord => {
-  const oldVersion = buildCanaryPodTemplate(stable, { template: null, images: [], labelOverrides: {} });
+  const oldVersion = buildCanaryPodTemplate(stable, { template: null, images: [], labelOverrides: canary.labels });
   const metadata = asRecord(oldVersion['metadata']);
   const annotations = { ...asRecord(metadata['annotations']), [CONTROL_ANNOTATION]: 'true' };
   return { ...oldVersion, metadata: { ...metadata, labels: canary.labels, annotations } };

@@ -18,6 +18,7 @@ import type { Target } from '../../../../base/model/target.ts';
 import { asArray, asRecord, omitKeys, toJson, type UnknownRecord } from '../../../../base/util/shape.ts';
 import type { Json } from '../../../../base/util/units.ts';
 import { buildCanaryLabelSelector } from '../read/labels.ts';
+import { withCanarySpread } from './spread.ts';
 
 /** Kubernetes allows longer pod names, but the name is also the pod's hostname, which is limited to 63 characters. */
 const MAX_POD_NAME_LENGTH = 63;
@@ -52,34 +53,26 @@ export const buildCanaryPodLabels = (labels: Labels, relabel: Labels): Labels =>
   ...relabel,
 });
 
-/**
- * Builds the canary's pod template from the released template, or from stable's if only images are released.
- *
- * Topology spread constraints and pod affinities are left unchanged, even if they select a label whose value differs on
- * the canary. They then refer only to stable's pods, so anti-affinity still keeps the canary away from stable.
- * Selecting the canary's label instead would let a canary pod land next to a stable pod. A spread constraint can still
- * be met, because the scheduler does not count a pod that its own constraint does not select.
- */
+/** Builds the canary's pod template from the released template, or from stable's if only images are released. */
 export const buildCanaryPodTemplate = (
   stable: Deployment,
   target: Pick<Target, 'template' | 'images' | 'labelOverrides' | 'wholeRelease'>,
 ): UnknownRecord => {
   const { template, labels } = withReleasedTemplate(stable, target);
   const metadata = asRecord(template['metadata']);
+  const canaryLabels = buildCanaryPodLabels(labels, target.labelOverrides);
+  const podSpec = withCanarySpread(asRecord(template['spec']), { stable: labels, canary: canaryLabels });
 
   return {
     ...template,
     metadata: {
       ...omitKeys(metadata, new Set(['creationTimestamp', 'name', 'namespace', 'ownerReferences', 'finalizers'])),
-      labels: buildCanaryPodLabels(labels, target.labelOverrides),
+      labels: canaryLabels,
       ...(metadata['annotations'] === undefined
         ? {}
         : { annotations: withoutTrackingMetadata(asStringMap(metadata['annotations'])) }),
     },
-    spec: withConfigCopies(
-      withContainerImages(asRecord(template['spec']), target.images),
-      target.wholeRelease?.configCopies,
-    ),
+    spec: withConfigCopies(withContainerImages(podSpec, target.images), target.wholeRelease?.configCopies),
   };
 };
 

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { createFinding } from '../../../../../src/base/findings/finding.ts';
 import { DEPLOYMENT, type KubeObject } from '../../../../../src/base/kube/objects.ts';
 import { createObjectRef } from '../../../../../src/base/kube/refs.ts';
 import type { FirstRelease } from '../../../../../src/base/model/outcome.ts';
@@ -45,15 +44,13 @@ const PREPARED_RELEASE: PreparedFirstRelease = {
   permissions: [],
 };
 
-/** A mock workload that counts as ready once the test sets the Deployment's status to `ready`. */
+const READY_STATUS = { observedGeneration: 9, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1 };
+
+/** Only the Deployment's status decides whether this workload is ready. */
 const statusWatchingWorkload: Workload = {
   ...mockWorkload,
   discoveryReads: () => [DEPLOYMENT_REF],
-  isUnchanged: (cache) => cache.get(DEPLOYMENT_REF)?.['status'] === 'ready',
-  resolve: () => ({
-    target: null,
-    findings: [createFinding('stable-not-ready', { where: '', message: '0 of 1 pods ready (it crashes)' })],
-  }),
+  isUnchanged: () => true,
 };
 
 interface FirstReleaseHarness {
@@ -122,7 +119,7 @@ const listSentWrites = ({ cluster }: FirstReleaseHarness): readonly string[] =>
 describe('runFirstRelease', () => {
   test('promotes a first release once it is ready, and releases the lock without keeping state', async () => {
     const harness = createHarness();
-    runBeforeSecondRead(harness, (live) => harness.cluster.put(DEPLOYMENT_REF, { ...live, status: 'ready' }));
+    runBeforeSecondRead(harness, (live) => harness.cluster.put(DEPLOYMENT_REF, { ...live, status: READY_STATUS }));
 
     expect(await runRelease(harness)).toMatchObject({ status: 'promoted', reason: { code: 'completed' } });
     expect(harness.cluster.get(DEPLOYMENT_REF)?.['spec']).toEqual(DEPLOYMENT_BODY.spec);
@@ -131,10 +128,12 @@ describe('runFirstRelease', () => {
 
   test('deletes a first release that is not ready in time, and reports the reason', async () => {
     const harness = createHarness();
+    const conditions = [{ type: 'ReplicaFailure', status: 'True', message: 'exceeded quota' }];
+    runBeforeSecondRead(harness, (live) => harness.cluster.put(DEPLOYMENT_REF, { ...live, status: { conditions } }));
     const { status, reason } = await runRelease(harness);
 
     expect([status, reason.code]).toEqual(['rolled-back', 'canary-not-ready']);
-    expect(reason.text).toContain('0 of 1 pods ready (it crashes)');
+    expect(reason.text).toMatch(/0 of 1 pods ready.*exceeded quota/);
     expect(harness.cluster.get(DEPLOYMENT_REF)).toBeNull();
     expect(listSentWrites(harness)).toEqual(['create ok', 'delete ok']);
     expect(harness.released).toEqual([false]);
@@ -206,7 +205,7 @@ describe('runFirstRelease', () => {
         ...DEPLOYMENT_BODY.metadata,
         managedFields: [{ manager: 'canary-rollout', operation: 'Update' }],
       };
-      harness.cluster.put(DEPLOYMENT_REF, { ...DEPLOYMENT_BODY, metadata, status: 'ready' });
+      harness.cluster.put(DEPLOYMENT_REF, { ...DEPLOYMENT_BODY, metadata, status: READY_STATUS });
       return { kind: 'unreachable', message: `connection reset (${ref.kind})` };
     });
 

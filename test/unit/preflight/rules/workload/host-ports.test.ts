@@ -47,9 +47,9 @@ describe('required pod anti-affinity', () => {
     ]);
   });
 
-  test('needs only one extra node for all canary pods if the anti-affinity matches only stable', () => {
+  test('needs an extra node only for the surge pod if the anti-affinity matches only stable', () => {
     expect(checkOnThreeNodes(buildAntiAffinityDeployment({ app: 'checkout' }))).toMatchObject([
-      buildRuleMatcher('pod-anti-affinity', 5, 3),
+      buildRuleMatcher('pod-anti-affinity', 4, 3),
     ]);
   });
 

@@ -131,7 +131,7 @@ describe('metadata of the canary Deployment and Service', () => {
 });
 
 describe('the canary Deployment', () => {
-  test("copies stable's pod template with the new images, and changes only its metadata", () => {
+  test("copies stable's pod template with the new images, and changes only its metadata and its spread", () => {
     const { canary } = createCanaryObjects(STABLE);
     const { template } = getSpec(canary) as { template: { metadata: unknown; spec: unknown } };
     const [app, proxy] = POD_SPEC.containers;
@@ -139,6 +139,10 @@ describe('the canary Deployment', () => {
 
     expect(template.spec).toEqual({
       ...POD_SPEC,
+      affinity: expect.anything(),
+      topologySpreadConstraints: [
+        { maxSkew: 1, topologyKey: 'zone', labelSelector: { matchLabels: { app: 'checkout-canary' } } },
+      ],
       initContainers: [{ ...migrate, image: 'app:2' }],
       containers: [{ ...app, image: 'app:2' }, proxy],
     });

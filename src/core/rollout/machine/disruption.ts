@@ -1,0 +1,78 @@
+// Handles failures that the cluster caused. If it took the canary's pods away, the rollout waits for new ones at weight
+// 0 and repeats the step. If the trouble lasts, the rollback names the cluster instead of the version.
+
+import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
+import type { Reason } from '../../../base/model/reason.ts';
+import type { Rollout } from '../../../base/model/rollout.ts';
+import { hasStageFlag } from '../../../base/model/stages.ts';
+import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { formatTime } from '../../../base/util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
+import { withReplacedPods } from '../../analysis/samples.ts';
+import { findCanaryDisruption } from './failure.ts';
+import { findFailedCheck } from './phases/workflows.ts';
+import { restoreWeight } from './recheck.ts';
+import { enterStageByName } from './stage.ts';
+import { dropCancellableEffects } from './transitions.ts';
+
+/** Each disruption costs some users their requests, and a version that exhausts its node is evicted every time. */
+const MAX_DISRUPTIONS = 3;
+
+/** Starts waiting for new pods if this failure is only that the cluster took the canary's. Otherwise returns null. */
+export const startDisruption = (rollout: Rollout, failure: Reason, now: Ms): Rollout | null => {
+  const cause = failure.isClusterFault ? findCanaryDisruption(rollout) : null;
+  const { disruptions = [], metrics } = rollout.analysis;
+  if (cause === null || disruptions.length >= MAX_DISRUPTIONS) return null;
+  const { desired } = rollout.traffic;
+  const hasUsers = doesCanaryServeUsers(rollout, desired);
+  const disruption = { reason: cause, startedAt: now, restoredAt: hasUsers ? null : now };
+  const harm = hasUsers ? '. Requests may have failed until traffic left the canary' : '';
+  const disrupted = updateRollout(dropCancellableEffects(rollout), {
+    analysis: { disruptions: [...disruptions, disruption], metrics: metrics.map(withReplacedPods) },
+    record: {
+      warnings: [...rollout.record.warnings, `The canary lost its ready pods at ${formatTime(now)}: ${cause}${harm}`],
+    },
+  });
+  if (rollout.phase === 'preparing') return enterStageByName(disrupted, 'canary', now);
+  if (!hasUsers) return restoreWeight(disrupted, now);
+  // While the canary scales up for the promotion, it still has the last step's weight. That step is then repeated.
+  const phase = desired.canary < ALL_TRAFFIC ? 'progressing' : rollout.phase;
+  return enterStageByName({ ...disrupted, phase }, 'disruption', now);
+};
+
+export const finishDisruption = (rollout: Rollout, now: Ms): Rollout =>
+  restoreWeight(updateRollout(rollout, { analysis: { metrics: rollout.analysis.metrics.map(withReplacedPods) } }), now);
+
+/** A rollback starts at once if the weight cannot be written, because its own write has a last resort. */
+export const findBlockedDisruptionReason = ({ stage, analysis, plan }: Rollout): Reason | null => {
+  const isBlocked = plan.capabilities.splitUnit === 'requests' && stage.write.kind === 'none' && stage.problem !== null;
+  if (!isBlocked) return null;
+  const text = `The canary has no ready pods: ${analysis.disruptions?.at(-1)?.reason}`;
+  return { code: 'canary-not-ready', text, metric: null, isClusterFault: true };
+};
+
+/** Returns what the cluster did to the canary while a check that failed was testing it, or null. */
+const findDisruptionOfCheck = (rollout: Rollout, now: Ms): string | null => {
+  const check = findFailedCheck(rollout, now);
+  if (check === null) return null;
+  return (
+    rollout.analysis.disruptions?.findLast(({ restoredAt }) => (restoredAt ?? now) >= check.requestedAt)?.reason ?? null
+  );
+};
+
+/** Marks a failure as the cluster's fault if the canary's pods show that. */
+export const withClusterBlame = (rollout: Rollout, reason: Reason, now: Ms): Reason => {
+  if (reason.code === 'check-failed') {
+    const cause = findDisruptionOfCheck(rollout, now);
+    if (cause === null) return reason;
+    return {
+      ...reason,
+      text: `${reason.text}. The canary had no ready pods meanwhile: ${cause}`,
+      isClusterFault: true,
+    };
+  }
+  const { stage, observation } = rollout;
+  const awaitsPods = hasStageFlag(stage, 'reportsCanaryStartErrors') || hasStageFlag(stage, 'setsStepWeight');
+  const isBlocked = reason.code === 'canary-not-ready' && reason.cause === undefined && awaitsPods;
+  return isBlocked && observation?.canary?.isBlockedByCluster ? { ...reason, isClusterFault: true } : reason;
+};
