@@ -51,8 +51,8 @@ const validateCheckJob = async (
   job: JobCheck,
 ): Promise<readonly Finding[]> => {
   const { target } = preflight.plan;
-  const placeholderValues = buildJobValues(preflight.plan, -1);
-  const options = { target, stepIndex: -1, placeholderValues, stateConfigMapUid: null };
+  const placeholderValues = buildJobValues(preflight.plan, { step: -1 });
+  const options = { target, execution: { step: -1 }, placeholderValues, stateConfigMapUid: null };
   const creation = buildCheckJobCreateRequest(job, options);
   const findings: Finding[] = [];
   const report = reportTo(findings);

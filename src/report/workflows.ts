@@ -27,8 +27,8 @@ export const describePlannedCheckWorkflows = ({ workflows = [], capabilities }: 
 
 const getCheckStepWeight = ({ plan }: Rollout, { step }: RequestedCheck): number => plan.steps[step]?.weight ?? 0;
 
-const getCheckJobName = ({ plan }: Rollout, { file, step }: RequestedCheck): string =>
-  buildCheckJobRef(plan.target, file, step).name;
+const getCheckJobName = ({ plan }: Rollout, check: RequestedCheck): string =>
+  buildCheckJobRef(plan.target, check.file, check).name;
 
 const CHECK_STATE_LABELS: Readonly<Record<RequestedCheck['state'], string>> = {
   asked: 'not started yet',

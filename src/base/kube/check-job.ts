@@ -1,4 +1,4 @@
-import type { JobCheck } from '../model/checks.ts';
+import { type CheckExecution, formatCheckExecutionId, type JobCheck } from '../model/checks.ts';
 import { getStateOwner } from '../model/group.ts';
 import type { Target } from '../model/target.ts';
 import { asRecord, asString, type UnknownRecord } from '../util/shape.ts';
@@ -35,9 +35,9 @@ const GENERATED_JOB_LABEL = /^(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-
 export const buildCheckJobRef = (
   { namespace, deployment, rolloutId }: Target,
   file: string,
-  step: number,
+  execution: CheckExecution,
 ): ObjectRef => {
-  const name = `canary-check-${deployment.replaceAll('.', '-')}-${computeShortHash(`${rolloutId} ${file}`)}-${step + 1}`;
+  const name = `canary-check-${deployment.replaceAll('.', '-')}-${computeShortHash(`${rolloutId} ${file}`)}-${formatCheckExecutionId(execution)}`;
   return createObjectRef(JOB, namespace, truncateNameWithHash(name, MAX_JOB_NAME_LENGTH));
 };
 
@@ -101,7 +101,7 @@ const buildJobSpec = (
 
 export interface CheckJobOptions {
   readonly target: Target;
-  readonly stepIndex: number;
+  readonly execution: CheckExecution;
   readonly placeholderValues: Readonly<Record<string, string>>;
   /**
    * The UID of the state ConfigMap, which owns the Job so that the Job is deleted when the rollout ends. Null in a dry
@@ -112,9 +112,9 @@ export interface CheckJobOptions {
 
 export const buildCheckJobCreateRequest = (
   { file, manifest, timeoutMs }: JobCheck,
-  { target, stepIndex, placeholderValues, stateConfigMapUid }: CheckJobOptions,
+  { target, execution, placeholderValues, stateConfigMapUid }: CheckJobOptions,
 ): WriteRequest => {
-  const ref = buildCheckJobRef(target, file, stepIndex);
+  const ref = buildCheckJobRef(target, file, execution);
   const filledManifest = fillPlaceholders(manifest, new Map(Object.entries(placeholderValues)));
   const { labels, annotations } = readUserLabelsAndAnnotations(filledManifest);
   const owner = {

@@ -106,6 +106,11 @@ export const requestedCheckSchema = z.object({
    * the gap in polling. The gap then does not count towards the check's time limit.
    */
   requestedAt: instantSchema,
+  /**
+   * How often the cluster had taken the canary's pods away before this request. It tells a check that is run again from
+   * the one that failed meanwhile. Unset for 0.
+   */
+  earlierDisruptions: z.number().int().positive().exactOptional(),
   /** When the check reached its final state, or null until then. */
   endedAt: instantSchema.nullable(),
   /**
@@ -168,3 +173,10 @@ export interface WorkflowFile {
   /** The workflow's `run-name`, or '' if GitHub generates the name. */
   readonly runName: string;
 }
+
+/** The fields that tell the executions of one check apart. */
+export type CheckExecution = Pick<RequestedCheck, 'step' | 'earlierDisruptions'>;
+
+/** The id depends only on the saved state, so a job that takes over computes the same one. */
+export const formatCheckExecutionId = ({ step, earlierDisruptions }: CheckExecution): string =>
+  earlierDisruptions === undefined ? `${step + 1}` : `${step + 1}-${earlierDisruptions}`;

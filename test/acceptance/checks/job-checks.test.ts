@@ -5,7 +5,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { finishJob } from '../../sandbox/cluster/jobs.ts';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
 import { expectFinding } from '../harness/findings.ts';
-import { JOB_RUNNING } from '../harness/log-lines.ts';
+import { evictAppPods, waitMs } from '../harness/lifecycle.ts';
+import { CLUSTER_BLAMED, HOLDING_WEIGHT, JOB_RUNNING } from '../harness/log-lines.ts';
 import {
   expectStatus,
   readRouteWeights,
@@ -125,6 +126,32 @@ describe('a Job check', () => {
     inShop({}, async (shop) => {
       await expectCheckRollback(shop, await shop.release({ checks }, createJobWorkspace(text)), reason);
     })(),
+  );
+
+  test.for([
+    [0, 'promoted'],
+    [1, 'rolled-back'],
+  ] as const)(
+    'runs a Job again that failed while the canary was evicted, and exit code %i ends as %s',
+    ([code, status]) =>
+      inShop({}, async (shop) => {
+        const { ended, waitForLogLine } = startShopRelease(shop, { checks }, createJobWorkspace());
+        await finishNextJob(shop, 0);
+        await waitForLogLine(HOLDING_WEIGHT);
+        await shop.until('the second Job to run', () => JSON.stringify(listJobs(shop)).includes('"ready":1'));
+        evictAppPods(shop, 'checkout-canary', 5_000);
+        await waitMs(1_000);
+        shop.cluster.pace.startDelayMs = 100;
+        const disrupted = await finishNextJob(shop, 7);
+        const repeated = await finishNextJob(shop, code);
+        const release = await ended;
+
+        expect(repeated.metadata.name).not.toBe(disrupted.metadata.name);
+        expect(release.outputs['status'], release.stdout).toBe(status);
+        expect(CLUSTER_BLAMED.test(release.summary)).toBe(false);
+        expect(release.result).toMatchObject({ workflows: [{ state: 'passed' }, { job: repeated.metadata.name }] });
+        await expectJobsCleanedUp(shop);
+      })(),
   );
 
   test(

@@ -1,6 +1,7 @@
 // Tests when the Jobs of a whole release run, and what the plan says about them.
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../sandbox/cluster/objects.ts';
+import { patchClusterObject } from '../../sandbox/controllers/mock-controller.ts';
 import { buildConfigMapManifest, buildHookJobManifest, buildRoutedService } from '../../sandbox/manifests.ts';
 import { expectFinding } from '../harness/findings.ts';
 import { expectStatus } from '../harness/rollout-control.ts';
@@ -35,6 +36,24 @@ const recordJobStarts = (shop: WholeReleaseShop): readonly string[] => {
   });
   return starts;
 };
+
+test('an evicted migration is not started again, and the report names the eviction', () =>
+  inWholeReleaseShop('apply', async (shop) => {
+    const starts = recordJobStarts(shop);
+    const listJobPods = () =>
+      shop.cluster.list('v1', 'Pod', 'shop').filter(({ metadata }) => metadata.labels?.['job-name'] === 'migrate');
+    shop.cluster.context.store.listeners.add(({ object }) => {
+      if (object.kind !== 'Job' || !JSON.stringify(object.status ?? {}).includes('BackoffLimitExceeded')) return;
+      const conditions = [{ type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' }];
+      for (const pod of listJobPods())
+        setTimeout(() => patchClusterObject(shop.cluster, pod, { status: { phase: 'Failed', conditions } }));
+    });
+    const release = await shop.deploy('registry.example/checkout:broken-migration');
+
+    expectStatus(release, 'rolled-back', 'migration-failed', 1);
+    expect(release.result.reason).toContain('EvictionByEvictionAPI');
+    expect(starts).toHaveLength(1);
+  }));
 
 describe.concurrent('Jobs with a hook annotation in `apply`', () => {
   test('run by phase, wave and name, in every release', () =>

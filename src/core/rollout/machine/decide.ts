@@ -18,7 +18,13 @@ import {
   startControlOrRecheck,
   withControlResultInReason,
 } from './control.ts';
-import { findBlockedDisruptionReason, finishDisruption, startDisruption, withClusterBlame } from './disruption.ts';
+import {
+  findBlockedDisruptionReason,
+  finishDisruption,
+  repeatDisruptedCheck,
+  startDisruption,
+  withClusterBlame,
+} from './disruption.ts';
 import { withDueEffects } from './effects.ts';
 import { findRolloutFailure } from './failure.ts';
 import { describeMissingData } from './first-scrape.ts';
@@ -164,6 +170,7 @@ const handleStageFailure = (
 ): Rollout => {
   const investigating =
     startDisruption(rollout, failure, now) ??
+    repeatDisruptedCheck(rollout, failure, now) ??
     startControlOrRecheck(rollout, failure, now) ??
     recheckUpdatedStable(rollout, failure, now);
   if (investigating !== null) return investigating;

@@ -348,8 +348,9 @@ const describeApprovalRequest = (before: Rollout, event: RolloutEvent, after: Ro
 const describeCheckUpdates = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (before.checks.workflows === after.checks.workflows) return [];
   const entries: JournalEntry[] = [];
-  for (const [index, check] of (after.checks.workflows ?? []).entries()) {
-    const update = describeCheckStatusChange(before.checks.workflows?.[index], check);
+  for (const check of after.checks.workflows ?? []) {
+    const previous = before.checks.workflows?.find(({ file, step }) => file === check.file && step === check.step);
+    const update = describeCheckStatusChange(previous, check);
     if (update === null) continue;
     const text = `The ${describeCheckKind(check)} ${check.file} ${update.text}`;
     entries.push(createLogEntry(after, event.now, text, update.level));

@@ -1,11 +1,12 @@
 // Handles failures that the cluster caused. If it took the canary's pods away, the rollout waits for new ones at weight
 // 0 and repeats the step. If the trouble lasts, the rollback names the cluster instead of the version.
 
+import { describeCheckKind, type RequestedCheck } from '../../../base/model/checks.ts';
 import { doesCanaryServeUsers } from '../../../base/model/matched-users.ts';
 import type { Reason } from '../../../base/model/reason.ts';
 import type { Rollout } from '../../../base/model/rollout.ts';
 import { hasStageFlag } from '../../../base/model/stages.ts';
-import { updateRollout } from '../../../base/model/update-rollout.ts';
+import { updateRollout, withWarnings } from '../../../base/model/update-rollout.ts';
 import { formatTime } from '../../../base/util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../base/util/units.ts';
 import { withReplacedPods } from '../../analysis/samples.ts';
@@ -51,19 +52,25 @@ export const findBlockedDisruptionReason = ({ stage, analysis, plan }: Rollout):
   return { code: 'canary-not-ready', text, metric: null, isClusterFault: true };
 };
 
-/** Returns what the cluster did to the canary while a check that failed was testing it, or null. */
-const findDisruptionOfCheck = (rollout: Rollout, now: Ms): string | null => {
-  const check = findFailedCheck(rollout, now);
-  if (check === null) return null;
-  return (
-    rollout.analysis.disruptions?.findLast(({ restoredAt }) => (restoredAt ?? now) >= check.requestedAt)?.reason ?? null
-  );
+/** Returns what the cluster did to the canary after this check was requested, or null. */
+const findDisruptionOfCheck = ({ analysis }: Rollout, check: RequestedCheck | null): string | null =>
+  (check && analysis.disruptions?.slice(check.earlierDisruptions ?? 0).at(-1)?.reason) ?? null;
+
+/** Forgets a check that failed while the cluster took the canary's pods, so that it runs again. Otherwise returns null. */
+export const repeatDisruptedCheck = (rollout: Rollout, failure: Reason, now: Ms): Rollout | null => {
+  const check = failure.code === 'check-failed' ? findFailedCheck(rollout, now) : null;
+  if (check?.state !== 'failed' || findDisruptionOfCheck(rollout, check) === null) return null;
+  const warning = `The ${describeCheckKind(check)} ${check.file} failed after the canary had lost its ready pods, and runs again`;
+  return updateRollout(withWarnings(rollout, warning), {
+    checks: { workflows: (rollout.checks.workflows ?? []).filter((other) => other !== check) },
+    effects: { revision: rollout.effects.revision + 1 },
+  });
 };
 
 /** Marks a failure as the cluster's fault if the canary's pods show that. */
 export const withClusterBlame = (rollout: Rollout, reason: Reason, now: Ms): Reason => {
   if (reason.code === 'check-failed') {
-    const cause = findDisruptionOfCheck(rollout, now);
+    const cause = findDisruptionOfCheck(rollout, findFailedCheck(rollout, now));
     if (cause === null) return reason;
     return {
       ...reason,

@@ -11,6 +11,7 @@ import { CONFIG_MAP, type KubeObject } from '../../../base/kube/objects.ts';
 import { createObjectRef } from '../../../base/kube/refs.ts';
 import { buildStateObjectName } from '../../../base/kube/state-name.ts';
 import {
+  type CheckExecution,
   isJobCheck,
   type JobPlaceholder,
   type PlannedWorkflow,
@@ -32,8 +33,8 @@ const REQUEST_TIMEOUT_MS = 15_000;
 const MAX_ERROR_LENGTH = 500;
 const MISSING_MANIFEST_ADVICE = 'Add a checkout step and the same `checks` to this job';
 
-export const buildJobValues = (plan: Plan, step: number): Readonly<Record<JobPlaceholder, string>> => ({
-  ...buildWorkflowInputs(plan, step),
+export const buildJobValues = (plan: Plan, execution: CheckExecution): Readonly<Record<JobPlaceholder, string>> => ({
+  ...buildWorkflowInputs(plan, execution),
   image: plan.target.images[0]?.image ?? '',
 });
 
@@ -49,11 +50,11 @@ const toCheckErrorOutcome = ({ kind, message }: CallProblem): WorkflowOutcome =>
 const startJobCheck = async (
   { cluster, jobChecks }: JobCheckContext,
   plan: Plan,
-  { file, step }: RequestedCheck,
+  execution: RequestedCheck,
   signal: AbortSignal,
 ): Promise<WorkflowOutcome> => {
   const { target } = plan;
-  const check = jobChecks?.find((candidate) => candidate.file === file);
+  const check = jobChecks?.find(({ file }) => file === execution.file);
   if (check === undefined)
     return { kind: 'unasked', why: `this job does not have its manifest. ${MISSING_MANIFEST_ADVICE}`, final: true };
   const state = await cluster.read(
@@ -63,8 +64,8 @@ const startJobCheck = async (
   if (state.kind !== 'ok') return toCheckErrorOutcome(state);
   const order = {
     target,
-    stepIndex: step,
-    placeholderValues: buildJobValues(plan, step),
+    execution,
+    placeholderValues: buildJobValues(plan, execution),
     stateConfigMapUid: state.value.metadata.uid ?? '',
   };
   const response = await cluster.send(buildCheckJobCreateRequest(check, order), { dryRun: false, signal });
@@ -83,7 +84,8 @@ export const pollJobCheck = async (
 ): Promise<WorkflowOutcome> => {
   const { cluster } = context;
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-  const ref = buildCheckJobRef(plan.target, file, step);
+  const requestedCheck = workflows.find((candidate) => candidate.file === file && candidate.step === step);
+  const ref = buildCheckJobRef(plan.target, file, requestedCheck ?? { step });
   const job = await cluster.read(ref, signal);
   if (cancels) {
     if (job.kind === 'missing') return { kind: 'cancelled' };
@@ -101,7 +103,6 @@ export const pollJobCheck = async (
     return getJobOutcome(job.value, pods.value, await readPodWarnings(cluster, pods.value, wait));
   }
   if (job.kind !== 'missing') return toCheckErrorOutcome(job);
-  const requestedCheck = workflows.find((candidate) => candidate.file === file && candidate.step === step);
   if (requestedCheck?.state === 'asked') return startJobCheck(context, plan, requestedCheck, signal);
   return { kind: 'unasked', why: 'it was deleted before it finished', final: true };
 };
@@ -145,7 +146,7 @@ export const listFailedJobCheckPods = async (
   const failedCheck = rollout.reason?.code === 'check-failed' ? findFailedCheck(rollout, clock.now()) : null;
   if (failedCheck === null || !isJobCheck(failedCheck)) return [];
   const pods = await cluster.list(
-    buildJobPodsRef(buildCheckJobRef(rollout.plan.target, failedCheck.file, failedCheck.step)),
+    buildJobPodsRef(buildCheckJobRef(rollout.plan.target, failedCheck.file, failedCheck)),
     signal,
   );
   if (pods.kind !== 'ok') return [];

@@ -1,6 +1,12 @@
 // Runs the GitHub Actions workflows of the `checks` input.
 
-import type { PlannedWorkflow, WORKFLOW_INPUT_NAMES, WorkflowOutcome } from '../../../base/model/checks.ts';
+import {
+  type CheckExecution,
+  formatCheckExecutionId,
+  type PlannedWorkflow,
+  type WORKFLOW_INPUT_NAMES,
+  type WorkflowOutcome,
+} from '../../../base/model/checks.ts';
 import type { Plan } from '../../../base/model/plan.ts';
 import type { Effect, Rollout } from '../../../base/model/rollout.ts';
 import type { WorkflowRunRequest } from '../../../base/ports/workflows.ts';
@@ -19,22 +25,28 @@ const formatPreviewHeader = ({ target: { preview } }: Plan): string => {
 type WorkflowInputName = (typeof WORKFLOW_INPUT_NAMES)[number];
 
 /** Builds the input values for a workflow check. A workflow receives only the inputs that it declares. */
-export const buildWorkflowInputs = (plan: Plan, step: number): Readonly<Record<WorkflowInputName, string>> => {
+export const buildWorkflowInputs = (
+  plan: Plan,
+  execution: CheckExecution,
+): Readonly<Record<WorkflowInputName, string>> => {
   const { rolloutId, namespace, deployment, canaryService } = plan.target;
   return {
-    // The check's id depends only on the rollout and the step, so a job that takes over computes the same one.
-    'check-id': `${rolloutId}-${step + 1}`,
+    'check-id': `${rolloutId}-${formatCheckExecutionId(execution)}`,
     rollout: rolloutId,
     namespace,
     deployment,
     service: canaryService ?? '',
-    weight: String((plan.steps[step]?.weight ?? 0) / 100),
+    weight: String((plan.steps[execution.step]?.weight ?? 0) / 100),
     preview: formatPreviewHeader(plan),
   };
 };
 
-const buildWorkflowDispatch = (plan: Plan, { file, ref }: PlannedWorkflow, step: number): WorkflowRunRequest => {
-  const inputs = buildWorkflowInputs(plan, step);
+const buildWorkflowDispatch = (
+  plan: Plan,
+  { file, ref }: PlannedWorkflow,
+  execution: CheckExecution,
+): WorkflowRunRequest => {
+  const inputs = buildWorkflowInputs(plan, execution);
   return { file, gitRef: ref, inputs, correlationId: inputs['check-id'] };
 };
 
@@ -54,7 +66,7 @@ export const pollWorkflowCheck = async (
   if (plannedCheck === undefined || requestedCheck === undefined)
     return { kind: 'unasked', why: 'it is not part of the plan', final: true };
   if (workflowClient === undefined) return { kind: 'unasked', why: 'this job has no `github-token`', final: true };
-  const dispatch = buildWorkflowDispatch(plan, plannedCheck, step);
+  const dispatch = buildWorkflowDispatch(plan, plannedCheck, requestedCheck);
   if (!cancels)
     return requestedCheck.state === 'asked'
       ? workflowClient.start(dispatch)

@@ -10,7 +10,8 @@ const target = { namespace: 'shop', deployment: 'checkout', rolloutId: 'r1', ann
 const buildCheckJobSpec = (spec: Json, placeholderValues = {}): unknown => {
   const check = { file: 'k8s/a.yaml', timeoutMs: 60_000, trigger: 'start', manifest: { spec } } as const;
   return (
-    buildCheckJobCreateRequest(check, { target, stepIndex: 0, placeholderValues, stateConfigMapUid: 'u' }).body as {
+    buildCheckJobCreateRequest(check, { target, execution: { step: 0 }, placeholderValues, stateConfigMapUid: 'u' })
+      .body as {
       spec: unknown;
     }
   ).spec;
@@ -41,7 +42,7 @@ test("keeps a check Job's own backoffLimit and shorter deadline, and escapes pla
 test('gives each check file and step a unique, label-safe Job name, even for a long Deployment name', () => {
   const longNameTarget = { ...target, deployment: 'a.b'.repeat(60) };
   const names = ['a/a', 'a/b'].flatMap((file) =>
-    [-1, 0].map((step) => buildCheckJobRef(longNameTarget, file, step).name),
+    [-1, 0].map((step) => buildCheckJobRef(longNameTarget, file, { step }).name),
   );
 
   expect(new Set(names.filter((name) => /^[a-z0-9-]{1,63}$/.test(name))).size).toBe(4);

@@ -72,11 +72,13 @@ export const withDueChecksMarkedAsRequested = (rollout: Rollout, now: Ms): Rollo
   if (dueChecks.length === 0) return rollout;
   const { step } = rollout;
   const { workflows: before = [] } = rollout.checks;
+  const earlierDisruptions = rollout.analysis.disruptions?.length ?? 0;
   const newChecks = dueChecks.map(
     ({ file }): RequestedCheck => ({
       file,
       step,
       requestedAt: now,
+      ...(earlierDisruptions > 0 && { earlierDisruptions }),
       endedAt: null,
       state: 'asked',
       run: null,
