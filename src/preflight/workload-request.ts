@@ -1,5 +1,7 @@
+import { sendStrictDryRun } from '../base/calls/strict-dry-run.ts';
 import { type Finding, hasErrors } from '../base/findings/finding.ts';
 import { asBuiltInKind } from '../base/kube/built-in.ts';
+import { getManifestPodTemplate } from '../base/kube/manifest.ts';
 import type { ObjectCache, WriteRequest } from '../base/kube/objects.ts';
 import { formatObjectRef } from '../base/kube/refs.ts';
 import { findPlaceholders } from '../base/model/placeholders.ts';
@@ -75,7 +77,8 @@ export const resolvePodTemplateByDryRun = async (
   if (newVersion.kind !== 'manifest' || write === null) return { request, createRequest: null, findings };
   const createRequest = write.verb === 'create' ? write : null;
   if (hasErrors(findings)) return { request, createRequest, findings };
-  const response = await cluster.send(write, { dryRun: true, signal });
+  const fields = createRequest?.body ?? { spec: { template: getManifestPodTemplate(newVersion.manifest) } };
+  const response = await sendStrictDryRun(cluster, write, fields, signal);
   if (response.kind !== 'ok') {
     const { file, positions } = newVersion.manifest;
     const apiFinding = toApiErrorFinding(response, `${file}:${positions.template.line}`, cluster.server);

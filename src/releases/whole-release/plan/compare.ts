@@ -1,5 +1,6 @@
 // Compares the desired objects with the cluster. It resolves their kinds, checks RBAC permissions, and sends each
 // change as a dry run.
+import { sendStrictDryRun } from '../../../base/calls/strict-dry-run.ts';
 import { createFinding, type Finding, type ReportFinding } from '../../../base/findings/finding.ts';
 import { getApiGroup, type KubeObject, type Permission, type WriteRequest } from '../../../base/kube/objects.ts';
 import { formatObjectRef, type ObjectRef } from '../../../base/kube/refs.ts';
@@ -167,10 +168,8 @@ export const dryRunPlannedObjects = async (
   );
   const results = await mapInBatches(items, async (item): Promise<{ item: PlannedObject; refused?: Finding }> => {
     if (item.request === null) return { item };
-    const result = await wholeRelease.cluster.send(
-      { ...item.request, ...(isLenient && { dropsUnknownFields: isLenient }) },
-      { dryRun: true, signal },
-    );
+    const request = { ...item.request, ...(isLenient && { dropsUnknownFields: isLenient }) };
+    const result = await sendStrictDryRun(wholeRelease.cluster, request, request.body, signal);
     if (result.kind === 'missing' && mayBeMissing) return { item };
     // A custom resource is validated against the old schema, which the release's CRD replaces.
     const hasNewSchema = changedKinds.some(
