@@ -1,7 +1,7 @@
 // Runs the end-to-end tests: the shipped bundle against a real control plane, data plane and Prometheus. The harness
 // counts the traffic independently.
 //
-//    npm run e2e [-- SUITE... --full --seed WORD --only CASE --list]
+//    npm run e2e [-- SUITE... --full --oldest --seed WORD --only CASE --list]
 //
 // Everything runs in its own network namespace, so no traffic leaves it, and two runs on one machine do not interfere.
 
@@ -21,6 +21,7 @@ import type { E2eSuite } from './harness/suite.ts';
 import { type AuditedWorld, createSuiteAudit, type SuiteAudit } from './harness/suite-audit.ts';
 import { formatSuiteSummaryTable } from './harness/table.ts';
 import { enterLinuxNamespace, isInLinuxNamespace } from './stack/namespace.ts';
+import { isOldestKubernetes, OLDEST_VARIABLE } from './stack/oldest.ts';
 import { startStack } from './stack/stack.ts';
 import { ALL_E2E_SUITES, SHORT_FORM_SUITES } from './suites/index.ts';
 
@@ -42,11 +43,13 @@ const parseCommandLine = (): Options => {
     allowPositionals: true,
     options: {
       full: { type: 'boolean', default: false },
+      oldest: { type: 'boolean', default: false },
       seed: { type: 'string', default: String(Math.floor(Date.now() / 1000) % 100_000) },
       list: { type: 'boolean', default: false },
       only: { type: 'string', multiple: true, default: [] },
     },
   });
+  if (values.oldest) process.env[OLDEST_VARIABLE] = '1';
   if (values.list) {
     for (const { name, title } of ALL_E2E_SUITES) console.log(`${name.padEnd(14)} ${title}`);
     process.exit(0);
@@ -140,6 +143,7 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
 const prepareBundleAndComponents = ({ suites, full, only }: Options): void => {
   pinBundleCopy();
   const groups = new Set(['tier1', ...suites.flatMap(({ components = [] }) => components)]);
+  if (isOldestKubernetes()) groups.add('oldest');
   if (full || only.length > 0)
     for (const name of suites.flatMap(({ fullComponents = [] }) => fullComponents)) groups.add(name);
   execFileSync(join(import.meta.dirname, 'stack/build.sh'), [...groups], { stdio: ['ignore', 'ignore', 'inherit'] });

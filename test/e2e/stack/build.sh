@@ -12,6 +12,7 @@
 #   build.sh rivals           Flagger and Argo Rollouts, for npx node test/bench/rivals.ts; takes 4 more minutes
 #   build.sh proxies          nginx and HAProxy, from Debian's packages; takes seconds
 #   build.sh prometheus3 histograms   Prometheus 3 and an app with native histograms, both compiled
+#   build.sh oldest           the control plane of the oldest supported Kubernetes, for npm run e2e -- --oldest
 #   build.sh tools            actionlint and act
 #   build.sh kwok             one component
 #
@@ -21,6 +22,7 @@ set -euo pipefail
 # --- pins -------------------------------------------------------------------
 declare -A PIN=(
   [kubernetes]=1.34.3 # conda-forge: apiserver, controller-manager, scheduler, kubelet, kube-proxy, kubectl
+  [oldest]=1.23.5     # conda-forge: the oldest Kubernetes that the README claims
   [etcd]=3.6.14       # compiled: Debian and conda-forge have 3.4, which cannot serve watch-lists or consistent cached reads
   [gatewayapi]=1.5.1  # CRDs only; the version that Traefik's conformance report covers
   [httproute]=1.5.1   # Gateway API version for the experimental HTTPRoute CRD
@@ -149,6 +151,11 @@ build_etcd() {
 build_kubernetes() {
   conda_programs "kubernetes-server=$1" kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy
   conda_programs "kubernetes-client=$1" kubectl
+}
+
+build_oldest() {
+  mkdir -p "$BIN/oldest"
+  BIN=$BIN/oldest conda_programs "kubernetes-server=$1" kube-apiserver kube-controller-manager kube-scheduler
 }
 
 build_gatewayapi() {

@@ -6,6 +6,7 @@ import {
   API_URL,
   BIN,
   getAuditLogPath,
+  getControlPlaneProgram,
   getFarmRequestLogPath,
   getManifestsFolder,
   getStackKubeconfigPath,
@@ -31,7 +32,7 @@ export const startEtcd = (processes: ProcessSupervisor, { data }: StackFolders):
   ]);
 
 export const startApiserver = (processes: ProcessSupervisor, folders: StackFolders): void =>
-  processes.start('kube-apiserver', join(BIN, 'kube-apiserver'), [
+  processes.start('kube-apiserver', getControlPlaneProgram('kube-apiserver'), [
     `--etcd-servers=http://127.0.0.1:${PORT.etcd}`,
     '--bind-address=127.0.0.1',
     '--advertise-address=127.0.0.1',
@@ -56,7 +57,7 @@ const buildKubeconfigFlags = (folders: StackFolders, user: StackUser): readonly 
   );
 
 export const startControllerManagerAndScheduler = (processes: ProcessSupervisor, folders: StackFolders): void => {
-  processes.start('kube-controller-manager', join(BIN, 'kube-controller-manager'), [
+  processes.start('kube-controller-manager', getControlPlaneProgram('kube-controller-manager'), [
     ...buildKubeconfigFlags(folders, 'controller-manager'),
     '--leader-elect=false',
     `--service-account-private-key-file=${join(folders.run, 'sa.key')}`,
@@ -69,7 +70,7 @@ export const startControllerManagerAndScheduler = (processes: ProcessSupervisor,
     '--bind-address=127.0.0.1',
     `--secure-port=${PORT.controllerManager}`,
   ]);
-  processes.start('kube-scheduler', join(BIN, 'kube-scheduler'), [
+  processes.start('kube-scheduler', getControlPlaneProgram('kube-scheduler'), [
     ...buildKubeconfigFlags(folders, 'scheduler'),
     '--leader-elect=false',
     `--cert-dir=${join(folders.run, 'scheduler')}`,

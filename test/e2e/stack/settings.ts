@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { copyDefinitionsForOldest, isOldestKubernetes } from './oldest.ts';
 
 /** The ports are fixed. Every stack has its own network namespace, so they never collide. */
 export const PORT = {
@@ -107,4 +108,8 @@ export const getStackKubeconfigPath = (folders: StackFolders, user: StackUser): 
   join(folders.run, `kubeconfig-${user}`);
 export const getAuditLogPath = (folders: StackFolders): string => join(folders.data, 'audit.log');
 export const getFarmRequestLogPath = (folders: StackFolders): string => join(folders.data, 'requests.log');
-export const getManifestsFolder = (name: string): string => join(BIN, 'manifests', name);
+export const getManifestsFolder = (name: string): string => {
+  const folder = join(BIN, 'manifests', name);
+  return isOldestKubernetes() ? copyDefinitionsForOldest(folder, join(BIN, 'oldest/manifests')) : folder;
+};
+export const getControlPlaneProgram = (name: string): string => join(BIN, isOldestKubernetes() ? 'oldest' : '', name);
