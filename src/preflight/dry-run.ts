@@ -7,6 +7,7 @@ import { createFencingGuard, type FencingGuard } from '../base/kube/fencing-toke
 import { JsonPatch } from '../base/kube/json-patch.ts';
 import { type KubeObject, ObjectCache, type WriteRequest } from '../base/kube/objects.ts';
 import { formatObjectRef, toCacheKey } from '../base/kube/refs.ts';
+import { listWorkloadImages } from '../base/kube/workloads.ts';
 import type { Plan } from '../base/model/plan.ts';
 import type { WorkloadStage } from '../base/model/rollout.ts';
 import type { Target } from '../base/model/target.ts';
@@ -209,10 +210,16 @@ const checkAdmissionRewritesTemplate = (
   );
   const remainingWrites = workload.planStage(cacheAfterWrite, plan.target, stage, guard);
   if (!remainingWrites.ok || remainingWrites.value.length === 0) return;
+  const { images, template } = plan.target;
+  const admittedImages = listWorkloadImages(response.value).filter(({ container }) =>
+    images.some((image) => image.container === container),
+  );
   report('admission-rewrites-template', {
+    ...(template === null && admittedImages.length > 0 && { admittedImages }),
     where: formatObjectRef(request.ref),
     message: `The API server modifies the pod template that promotion would write to ${formatObjectRef(request.ref)}.`,
-    advice: 'An admission webhook rewrites images or pod templates. Release the rewritten image or template instead.',
+    advice:
+      'An admission webhook rewrites images or pod templates. Release an image or template that it leaves as it is.',
   });
 };
 

@@ -32,6 +32,7 @@ import { checkSuspectImageNames } from './rules/cluster/manifest-pods.ts';
 import { checkMetricsConfigured } from './rules/metrics/no-metrics.ts';
 import { runClusterChecks, withNeighbourCheck } from './run-rules.ts';
 import { runSmokeTestsOnStable } from './smoke.ts';
+import { checkStateObjectsAreAdmitted } from './state-objects.ts';
 import { withRouteAffinity } from './sticky.ts';
 import { checkPodTemplate } from './validate-references.ts';
 import { checkRoutesCanBeSplit, readRoutesAndWorkload } from './validate-routes.ts';
@@ -61,7 +62,7 @@ const MAX_BYPASS_PATHS = 20;
  * Reads and checks everything before any write, and reports all errors together. The order of the steps matters,
  * because the first error determines the reason code.
  */
-export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightResult> => {
+const checkRelease = async (rawInput: PreflightInput): Promise<PreflightResult> => {
   const initialInput = await buildPreflightContext(rawInput);
   const { cluster, workload, namespace, signal } = initialInput;
   const { allow } = initialInput.spec.clusterOptions;
@@ -161,6 +162,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
 
   // 8. Dry-run every write. Then add the remaining notices, which matter only if the release has not been rejected.
   findings.push(...(await checkWritesAreAdmitted(input, router, plan, cacheWithSamplePod)));
+  findings.push(...(await checkStateObjectsAreAdmitted(input, target)));
   checkMetricsConfigured(spec, report);
   if (spec.command === 'plan') {
     checkSuspectImageNames(spec, report);
@@ -177,6 +179,21 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
     cache: cacheWithSamplePod,
     permissions,
   };
+};
+
+/**
+ * Checks a release and makes its plan. If an admission webhook pins the image to a digest or moves it to a mirror,
+ * stable will run that image, so it is the one to release.
+ */
+export const runPreflight = async (input: PreflightInput): Promise<PreflightResult> => {
+  const result = await checkRelease(input);
+  const findings = result.kind === 'rejected' ? result.findings : [];
+  const images = findings.find(({ admittedImages }) => admittedImages !== undefined)?.admittedImages;
+  if (images === undefined) return result;
+  const admitted = await checkRelease({ ...input, spec: { ...input.spec, images } });
+  if (admitted.kind !== 'ready') return admitted;
+  const target = { ...admitted.plan.target, requestedImages: input.spec.images.map(({ image }) => image) };
+  return { ...admitted, plan: { ...admitted.plan, target } };
 };
 
 /** Returns every RBAC permission that the release needs, without running the pre-flight checks. */

@@ -67,6 +67,8 @@ export interface Finding {
   readonly bypassingObjects?: readonly string[];
   /** Set if the finding is about a route's own session affinity, which the rollout and its analysis must allow for. */
   readonly routeAffinity?: RouteAffinity;
+  /** Set if an admission webhook rewrites the released images. These are the images that it would store. */
+  readonly admittedImages?: readonly { readonly container: string; readonly image: string }[];
 }
 
 /** The text of a finding. Optional fields such as `severity` override the defaults from the rule catalog. */

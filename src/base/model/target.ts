@@ -202,6 +202,8 @@ const targetFieldsSchema = z.object({
   allPodsSelector: textSchema.exactOptional(),
   /** The new image of each container that is released. */
   images: z.array(containerImageSchema).max(100),
+  /** The values of the `image` input, if an admission webhook has turned them into `images`. */
+  requestedImages: z.array(textSchema).max(100).exactOptional(),
   /**
    * The complete pod template of the new version, as stable will get it. If null, stable keeps its own template and
    * only the images change. If `wholeRelease` is set, the saved state holds digests in place of the `env` values.

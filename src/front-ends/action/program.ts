@@ -143,7 +143,7 @@ const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
   const spec = getParsedSpec(config);
   if (spec === null) return 1;
   const reporting = createReportingContext(run, config.settings, spec, config.allow);
-  const cluster = connectToCluster(run, reporting, savedRun.holder);
+  const cluster = connectToCluster(run, reporting, savedRun.holder, spec);
   if (!cluster.ok) {
     run.log.error(cluster.problem.message);
     return 1;

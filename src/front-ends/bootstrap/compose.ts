@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { type ConnectedCluster, createClusterClient } from '../../adapters/cluster/cluster.ts';
 import { withGuardedDeletes } from '../../adapters/cluster/deletes.ts';
+import { withPolicyLabels } from '../../adapters/cluster/policy-labels.ts';
 import { toSavedWorkflowRunInfo } from '../../adapters/github/context.ts';
 import { createWorkflowsClient, readDispatchableRef } from '../../adapters/github/workflows.ts';
 import { createAuthenticators } from '../../adapters/providers/auth/index.ts';
@@ -56,6 +57,7 @@ export const connectToCluster = (
   run: Invocation,
   { settings, earlyWarnings }: Pick<ReportingContext, 'settings' | 'earlyWarnings'>,
   holder: string,
+  spec: CommonSpec | null = null,
 ): ReturnType<typeof createClusterClient> => {
   const { env, log } = run;
   const connection = (run.connectToCluster ?? createClusterClient)({
@@ -74,8 +76,12 @@ export const connectToCluster = (
   earlyWarnings.warn(connection.value.warnings);
   const logDelete = (text: string): void =>
     log.entry({ at: systemClock.now(), group: 'Cluster', level: 'debug', text });
-  return ok(withRegisteredObjects(withGuardedDeletes(connection.value, logDelete), run.secrets));
+  const cluster = withPolicyLabels(connection.value, spec?.deployment ?? null, selectWorkload(spec).getStableRef);
+  return ok(withRegisteredObjects(withGuardedDeletes(cluster, logDelete), run.secrets));
 };
+
+const selectWorkload = (spec: CommonSpec | null): Adapters['workload'] =>
+  WORKLOADS.find(({ name }) => name === spec?.workloadAdapter) ?? deploymentWorkload;
 
 export interface RunIds {
   readonly holder: string;
@@ -136,7 +142,7 @@ export const createCommandAdapters = (
   routers,
   unsupportedRouters: UNSUPPORTED_ROUTERS,
   clusterChecks: CLUSTER_CHECKS,
-  workload: WORKLOADS.find(({ name }) => name === spec.workloadAdapter) ?? deploymentWorkload,
+  workload: selectWorkload(spec),
   workloads: WORKLOADS,
   controllers: EXTERNAL_CONTROLLERS,
   files: createHelmOrApplyAdapter(run, spec, cluster),

@@ -83,7 +83,7 @@ const authoriseAndRunRelease = async (
     if (denial !== null) return toJobResult(toRejectedOutcome(denial.code, denial.text));
   }
 
-  const cluster = connectToCluster(run, reporting, ids.holder);
+  const cluster = connectToCluster(run, reporting, ids.holder, spec);
   if (!cluster.ok) {
     // Configuration errors that do not apply under Flagger or Argo Rollouts were deferred until the cluster is read.
     // The connection failed, so they are reported now.
@@ -156,7 +156,7 @@ const authoriseAndRunControlCommand = async (
   const actor = await authorizeCommandActor(run.context, github, spec.command);
   if (!actor.ok) return toJobResult(toRejectedOutcome(actor.problem.code, actor.problem.text));
   onAuthorised();
-  const cluster = connectToCluster(run, reporting, ids.holder);
+  const cluster = connectToCluster(run, reporting, ids.holder, spec);
   if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
   const { login, comment } = actor.value;
   const host = createCommandHost(run, reporting, spec, cluster.value, ids);

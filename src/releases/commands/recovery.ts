@@ -10,7 +10,7 @@ import type { Reason } from '../../base/model/reason.ts';
 import { rejectWithFindings, toRejectedOutcome } from '../../base/model/rejection.ts';
 import type { Rollout } from '../../base/model/rollout.ts';
 import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../../base/model/run-order.ts';
-import type { Spec } from '../../base/model/spec.ts';
+import type { ImageChange, Spec } from '../../base/model/spec.ts';
 import type { StateStore } from '../../base/ports/state-store.ts';
 import type { Ms } from '../../base/util/units.ts';
 import {
@@ -256,6 +256,9 @@ export const isRolloutOfSameRelease = (
   if (target.manifestHash !== undefined) return false;
   if ((command === 'rollback') !== (target.template !== null)) return false;
   if (command === 'rollback') return true;
+  const { requestedImages } = target;
+  const isRequested = ({ image }: ImageChange): boolean => requestedImages?.includes(image) === true;
+  if (requestedImages?.length === images.length && images.every(isRequested)) return true;
   // If the same image is listed for several registries, the rollout releases only one of them.
   if (images.length > 1 && images.every(({ container }) => container === null))
     return target.images.every((targetImage) => images.some(({ image }) => isSameImage(targetImage.image, image)));

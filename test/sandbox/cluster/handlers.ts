@@ -105,7 +105,8 @@ const pruneAndDefaultObject = (
   strict: boolean,
 ): KubeObject => {
   if (strict) rejectUnknownFields(request.resource, object, verb);
-  return withServerDefaults(pruneUnknownFields(request.resource, object));
+  const defaulted = withServerDefaults(pruneUnknownFields(request.resource, object));
+  return [...request.store.webhooks].reduce((admitted, webhook) => webhook(admitted), defaulted);
 };
 
 export const handleCreate = (request: ObjectWriteRequest): HandlerResponse => {

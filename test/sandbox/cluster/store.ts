@@ -23,6 +23,8 @@ export interface ObjectStore {
    * `revision` is that of the latest change. `forgotten` is that of the last change that a watch can no longer replay.
    */
   readonly counter: { revision: number; forgotten: number };
+  /** Admission webhooks, which see each write through the API. One returns the object to store, or throws an `ApiError`. */
+  readonly webhooks: Set<(object: KubeObject) => KubeObject>;
   /** Caches the results of list calls until the next change. */
   readonly listed: Map<string, readonly KubeObject[]>;
 }
@@ -50,6 +52,7 @@ export const createObjectStore = (): ObjectStore => ({
   history: [],
   listeners: new Set(),
   counter: { revision: 100, forgotten: 100 },
+  webhooks: new Set(),
   listed: new Map(),
 });
 

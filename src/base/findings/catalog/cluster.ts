@@ -20,7 +20,7 @@ export const CLUSTER_CATALOG = {
   ),
   'admission-rewrites-template': defineErrorRule(
     'refused-by-cluster',
-    'An admission webhook changes the update of stable, so the new version would never be observed. Release the image or template that the webhook produces.',
+    'An admission webhook changes the update of stable, and changes its own result again, so the new version would never be observed. Release an image or template that the webhook leaves as it is.',
   ),
   'admission-rewrites-route': defineErrorRule(
     'route-unsupported',

@@ -37,7 +37,15 @@ describe('`command: plan`', () => {
     const dryRuns = shop.cluster.calls.filter(({ dryRun }) => dryRun);
 
     expect(new Set(dryRuns.map(({ verb, resource }) => `${verb} ${resource}`))).toEqual(
-      new Set(['create services', 'create deployments', 'create pods', 'patch httproutes', 'patch deployments']),
+      new Set([
+        'create configmaps',
+        'create leases',
+        'create services',
+        'create deployments',
+        'create pods',
+        'patch httproutes',
+        'patch deployments',
+      ]),
     );
     expect(dryRuns.filter(({ code }) => code >= 300)).toEqual([]);
   });
